@@ -2,6 +2,8 @@
 
 import { toBase64 } from '../../base/base64.ts';
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { agreedItems } from '../../base/committee/agreed-answers.ts';
+import type { Committee } from '../../base/committee/committee.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
@@ -121,7 +123,7 @@ export async function recoverCluster(
   const before = definitions.find(({ epoch }) => epoch === last?.number) ?? backup.definition;
   const kept = await about(report.dir, async () => {
     await verifyBackup(backup, options);
-    return readKept(backup, size, before.committee.f, options);
+    return readKept(backup, size, before.committee, options);
   });
   // The newest source may conceal a machine that another one shows.
   const shown = sources.flatMap((source) =>
@@ -312,7 +314,7 @@ interface Kept {
   readonly isWhole: boolean;
 }
 
-async function readKept(backup: Backup, size: number, f: number, work: BackupWork): Promise<Kept> {
+async function readKept(backup: Backup, size: number, committee: Committee, work: BackupWork): Promise<Kept> {
   const { reader, end, firstIndex } = backup;
   const streams = new Map<string, number>();
   const named = new Map<string, Set<string>>();
@@ -339,10 +341,7 @@ async function readKept(backup: Backup, size: number, f: number, work: BackupWor
     }
     reportProgress(work, 'messages', first + tile.width, end.size);
   }
-  const lists = [...named.values()];
-  const machines = [...new Set(lists.flatMap((names) => [...names]))].filter(
-    (name) => lists.filter((names) => names.has(name)).length > f,
-  );
+  const machines = agreedItems(committee, named.values());
   return { streams, machines, missingPayloads, isWhole: firstIndex === 1 && missingPayloads === 0 };
 }
 

@@ -1,6 +1,7 @@
 import { FRAME_KIND, WIRE_VERSION_CHANNELS } from '../../base/codec/frame.ts';
 import { decodeMessages } from '../../base/codec/frame-cursor.ts';
 import { encodeFrame } from '../../base/codec/message-codec.ts';
+import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { LinkState } from '../../node/calls/status.ts';
@@ -112,11 +113,8 @@ export class BootstrapSession {
    * undefined.
    */
   starts(): readonly number[] | undefined {
-    const { adopt } = this.#options.cluster.committee.quorums;
-    const starts = this.#counts.map((counts) => {
-      const said = [...counts.values()];
-      return said.find((messages) => said.filter((other) => other === messages).length >= adopt);
-    });
+    const { committee } = this.#options.cluster;
+    const starts = this.#counts.map((counts) => agreedAnswers(committee, counts.values())[0]);
     return starts.every((messages) => messages !== undefined)
       ? starts.map((messages) => messages + 1)
       : undefined;

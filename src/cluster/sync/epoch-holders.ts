@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { toHex } from '../../base/bytes.ts';
+import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { monotonicMs } from '../../host/platform/clock.ts';
@@ -157,8 +158,7 @@ export class EpochHolders {
    */
   #alike(what: (summary: WholeSummary) => string | undefined): WholeSummary | undefined {
     const said = this.#whole().flatMap(([, summary]) => (what(summary) === undefined ? [] : summary));
-    const { adopt } = this.#cluster.committee.quorums;
-    return said.find((one) => said.filter((other) => what(other) === what(one)).length >= adopt);
+    return agreedAnswers(this.#cluster.committee, said, what)[0];
   }
 }
 

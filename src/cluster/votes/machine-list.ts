@@ -1,5 +1,6 @@
 // The state machines that a proposal names: docs/design/record-and-state.md, "The beginning".
 
+import { agreedItems } from '../../base/committee/agreed-answers.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
@@ -18,14 +19,12 @@ export interface KnownMachines {
 
 export function knownMachines({ current, machines, inventory, name }: Node): KnownMachines {
   const { definition } = current;
-  const { ids, f } = definition.committee;
-  const peers = ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
+  const { committee } = definition;
+  const peers = committee.ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
   const lists = [inventory.own(), ...peers.map((peer) => inventory.of(peer))].map((holdings) =>
     holdings === undefined ? [] : [...holdings.running, ...holdings.kept],
   );
-  const counts = new Map<string, number>();
-  for (const list of lists) for (const one of new Set(list)) counts.set(one, (counts.get(one) ?? 0) + 1);
-  const common = [...counts].flatMap(([one, count]) => (count > f ? [one] : []));
+  const common = agreedItems(committee, lists);
   const own = machines.all.flatMap((machine) =>
     machine.holding === 'used' || machine.isSigned ? [machine.name] : [],
   );

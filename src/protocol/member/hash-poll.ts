@@ -1,5 +1,6 @@
-import { bytesEqual, copyBytes } from '../../base/bytes.ts';
+import { bytesEqual, copyBytes, toHex } from '../../base/bytes.ts';
 import { WIRE_VERSION_HASHES } from '../../base/codec/frame.ts';
+import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { MemberEffect } from './effect.ts';
 import type { PeerState } from './peer-state.ts';
@@ -38,7 +39,8 @@ export class HashPoll {
 
   /** The peers that have stated it. */
   get vouchers(): readonly NodeId[] {
-    return this.#agreed === undefined ? [] : this.#saying(this.#agreed);
+    const agreed = this.#agreed;
+    return [...this.#answers].flatMap(([id, said]) => (agreed && bytesEqual(said, agreed) ? [id] : []));
   }
 
   /** Counts an answer, and accuses each peer once whose answer turns out wrong. An empty `hash` is no answer. */
@@ -46,15 +48,11 @@ export class HashPoll {
     if (hash.length === 0 || this.#answers.has(from)) return;
     this.#answers.set(from, copyBytes(hash));
     const unjudged = this.#agreed === undefined ? [...this.#answers.keys()] : [from];
-    if (this.#saying(hash).length >= this.#committee.quorums.adopt) this.#agreed ??= this.#answers.get(from);
+    this.#agreed ??= agreedAnswers(this.#committee, this.#answers.values(), toHex)[0];
     if (this.#agreed === undefined) return;
     const { vouchers } = this;
     for (const id of unjudged)
       if (!vouchers.includes(id)) effects.push(wrongHash(id, this.#sender, this.instance));
-  }
-
-  #saying(hash: Uint8Array): NodeId[] {
-    return [...this.#answers].flatMap(([id, said]) => (bytesEqual(said, hash) ? [id] : []));
   }
 }
 

@@ -1,4 +1,5 @@
 import type { CatchUpMessage, SkipMessage } from '../../base/codec/message.ts';
+import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
 
@@ -172,11 +173,8 @@ export class SkipAhead {
 
   /** The positions on which f+1 peers agree, lowest first. */
   #agreed({ counts }: SenderReports): ResumePoint[] {
-    const { adopt } = this.#committee.quorums;
     const points = [...counts].flatMap(([instance, answers]) => {
-      const said = [...answers.values()];
-      const equal = (messages: number): number => said.filter((other) => other === messages).length;
-      const messages = said.find((one) => equal(one) >= adopt);
+      const [messages] = agreedAnswers(this.#committee, answers.values());
       return messages === undefined ? [] : [{ instance, nextSeq: messages + 1 }];
     });
     return points.sort((a, b) => a.instance - b.instance);

@@ -1,6 +1,7 @@
 import { toHex } from '../../../base/bytes.ts';
 import { FRAME_KIND } from '../../../base/codec/frame.ts';
 import { textFrame } from '../../../base/codec/message-codec.ts';
+import { agreedItems } from '../../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../../base/committee/committee.ts';
 import type { Limits } from '../../../base/committee/limits.ts';
 import type { Sha256 } from '../../../base/crypto/digest.ts';
@@ -82,7 +83,6 @@ export class Checkpoints {
       if (frame !== undefined && known.length > 0) this.#send(from, frame);
       return [];
     }
-    const { adopt } = this.#cluster.committee.quorums;
     const lines = text
       .split('\n', REMEMBERED + 1)
       .map((line) => ({ line, digest: toHex(this.#sha256(encodeUtf8(line))) }));
@@ -90,11 +90,10 @@ export class Checkpoints {
       from,
       lines.map(({ digest }) => digest),
     );
-    const saying = (digest: string): number =>
-      [...this.#said.values()].filter((said) => said.includes(digest)).length;
+    const agreed = agreedItems(this.#cluster.committee, this.#said.values());
     // One of them is a correct member's, so it can be parsed.
     return lines.flatMap(({ line, digest }) =>
-      saying(digest) >= adopt ? [JSON.parse(line) as OrderedCheckpoint] : [],
+      agreed.includes(digest) ? [JSON.parse(line) as OrderedCheckpoint] : [],
     );
   }
 

@@ -1,3 +1,4 @@
+import { agreedAnswers } from '../../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../../base/committee/committee.ts';
 import type { OrderCut } from '../../../protocol/order/total-order.ts';
 import type { OrderedCheckpoint } from './checkpoints.ts';
@@ -60,8 +61,8 @@ export class Joining {
     if (total === undefined) return undefined;
     const claim = ordered - total.messages;
     this.#claims.set(sender, claim);
-    const alike = [...this.#claims.values()].filter((other) => other === claim).length;
-    return claim >= 0 && alike >= this.#committee.quorums.adopt ? claim : undefined;
+    const isAgreed = agreedAnswers(this.#committee, this.#claims.values()).includes(claim);
+    return claim >= 0 && isAgreed ? claim : undefined;
   }
 
   /** Derives the same number from a checkpoint that f+1 members have sent. Returns undefined if its cut was not made here. */

@@ -1,0 +1,29 @@
+import type { Committee } from './committee.ts';
+
+/**
+ * Returns the answers that f+1 members have given, so that at least one correct member stands behind each. Pass at most one
+ * answer of each member. Two answers are equal if their keys are. The result has the first of each group, in the given order.
+ */
+export function agreedAnswers<Answer>(
+  { quorums }: Pick<Committee, 'quorums'>,
+  answers: Iterable<Answer>,
+  keyOf: (answer: Answer) => unknown = (answer) => answer,
+): Answer[] {
+  const groups = new Map<unknown, { readonly first: Answer; count: number }>();
+  for (const answer of answers) {
+    const key = keyOf(answer);
+    const group = groups.get(key) ?? { first: answer, count: 0 };
+    group.count += 1;
+    groups.set(key, group);
+  }
+  return [...groups.values()].flatMap(({ first, count }) => (count >= quorums.adopt ? [first] : []));
+}
+
+/** Returns the items that are in the lists of f+1 members. A member that repeats an item counts once. */
+export function agreedItems(
+  committee: Pick<Committee, 'quorums'>,
+  lists: Iterable<Iterable<string>>,
+): string[] {
+  const items = [...lists].flatMap((list) => [...new Set(list)]);
+  return agreedAnswers(committee, items);
+}
