@@ -96,7 +96,6 @@ export async function joinIfAsked(
       throw signal.aborted ? new QuorumcastError('ERR_CLOSED', 'interrupted before the start') : error;
     });
     await replaceFile(config.cluster, serializeClusterDefinition(next));
-    await syncFolder(dirname(config.cluster));
     cli.terminal.talk(`${next.shortDigest} has won, and is saved as ${config.cluster}`);
   }
   if (newPath !== keyPath && (await exists(newPath))) await promote(newPath, keyPath);

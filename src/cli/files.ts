@@ -1,8 +1,8 @@
-import { randomBytes } from 'node:crypto';
-import { access, open, readFile, rename, rm } from 'node:fs/promises';
+import { access, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { expandHome } from '../base/home.ts';
+import { codeOf } from '../base/realm.ts';
 import { reasonOf } from '../base/reason.ts';
 import { decodeText } from '../base/text.ts';
 import { CommandError } from './command-error.ts';
@@ -20,22 +20,31 @@ export async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Replaces a file atomically: readers see the old or the new text, also after a crash. @throws CommandError ERR_CONFIG */
-export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o644): Promise<void> {
-  const temporary = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
-  try {
-    const file = await open(temporary, 'wx', mode);
+/** Some shared file systems cannot sync a folder, and nobody can sync one that they may write but not read. */
+const CANNOT_SYNC: readonly unknown[] = ['EINVAL', 'ENOTSUP', 'EACCES'];
+
+/**
+ * Replaces a file atomically and durably: readers see the old or the new text, also after a crash. A caller that writes many files
+ * can pass `syncsFolder: false`, and sync their folders itself.
+ * @throws CommandError ERR_CONFIG
+ */
+export async function replaceFile(
+  path: string,
+  text: string | Uint8Array,
+  { syncsFolder = true } = {},
+): Promise<void> {
+  // Loaded lazily: commands that only use HTTP start much faster without it.
+  const { replaceUserFile, syncFolder } = await import('../host/platform/durable-file.ts');
+  const sync = async (dir: string): Promise<void> => {
     try {
-      await file.writeFile(text);
-      // Loaded lazily: commands that only use HTTP start much faster without it.
-      const { syncFile } = await import('../host/platform/durable-file.ts');
-      await syncFile(file.fd);
-    } finally {
-      await file.close();
+      if (syncsFolder) await syncFolder(dir);
+    } catch (error) {
+      if (!CANNOT_SYNC.includes(codeOf(error))) throw error;
     }
-    await rename(temporary, path);
+  };
+  try {
+    await replaceUserFile(path, text, 0o644, sync);
   } catch (cause) {
-    await rm(temporary, { force: true });
     throw new CommandError('ERR_CONFIG', `${path} cannot be written: ${reasonOf(cause)}`, {
       hint: 'check the folder',
       cause,

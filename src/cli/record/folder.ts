@@ -46,7 +46,7 @@ export class ExportFolder {
     this.keep(path);
     if (present !== undefined && bytesEqual(present, bytes)) return;
     await makeFolder(dirname(file)).catch(cannotWrite(file));
-    await replaceFile(file, bytes);
+    await replaceFile(file, bytes, { syncsFolder: false });
   }
 
   /** A stranger's folder may have links to other folders, where nothing must be written. @throws CommandError */

@@ -1,6 +1,7 @@
-import { close, fdatasync, fsync, open as openDescriptor } from 'node:fs';
-import { mkdir, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { randomBytes } from 'node:crypto';
+import { close, fdatasync, fsync, open as openDescriptor, writeFile } from 'node:fs';
+import { mkdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { reasonOf } from '../../base/reason.ts';
 import { QuorumcastError } from './errors.ts';
@@ -56,6 +57,7 @@ export const syncData: (fd: number) => Promise<void> = promisify(fdatasync);
 
 const openFile = promisify(openDescriptor);
 const closeFile = promisify(close);
+const writeWhole = promisify(writeFile);
 
 /**
  * Resolves when the names in a folder survive a power failure. Windows refuses to sync folders, and journals names itself.
@@ -64,4 +66,71 @@ export async function syncFolder(path: string, platform: NodeJS.Platform = proce
   if (platform === 'win32') return;
   const fd = await openFile(path, 'r');
   await syncFile(fd).finally(() => closeFile(fd));
+}
+
+/** The calls to a file system with which `replaceThrough` replaces a file. */
+export interface ReplaceCalls {
+  remove(path: string): Promise<void>;
+  open(path: string, how: 'new'): Promise<number>;
+  write(fd: number, parts: readonly [Uint8Array], position: 0): Promise<void>;
+  sync(fd: number): Promise<void>;
+  rename(from: string, to: string): Promise<void>;
+  syncDirectory(dir: string): Promise<void>;
+  close(fd: number): Promise<void>;
+}
+
+/**
+ * Replaces a file atomically and durably: it writes `draft`, which must lie in the same folder, and renames that. After a crash the
+ * file has its old or its new bytes. Returns the file open.
+ * @throws errors of the file system
+ */
+export async function replaceThrough(
+  draft: string,
+  path: string,
+  bytes: Uint8Array,
+  calls: ReplaceCalls,
+): Promise<number> {
+  let fd: number | undefined;
+  try {
+    await calls.remove(draft);
+    fd = await calls.open(draft, 'new');
+    await calls.write(fd, [bytes], 0);
+    await calls.sync(fd);
+    await calls.rename(draft, path);
+    await calls.syncDirectory(dirname(path));
+    return fd;
+  } catch (error) {
+    if (fd !== undefined) await calls.close(fd).catch(() => undefined);
+    // On a full disk others need the room.
+    await calls.remove(draft).catch(() => undefined);
+    throw error;
+  }
+}
+
+/**
+ * Replaces a file outside the data directory. No lock guards such a folder, so the draft has a random name.
+ * @throws errors of the file system
+ */
+export async function replaceUserFile(
+  path: string,
+  contents: string | Uint8Array,
+  mode: number,
+  syncDirectory: (dir: string) => Promise<void> = syncFolder,
+): Promise<void> {
+  const draft = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
+  const fd = await replaceThrough(
+    draft,
+    path,
+    typeof contents === 'string' ? Buffer.from(contents) : contents,
+    {
+      remove: (name) => rm(name, { force: true }),
+      open: (name) => openFile(name, 'wx', mode),
+      write: (file, [bytes]) => writeWhole(file, bytes),
+      sync: syncFile,
+      rename,
+      syncDirectory,
+      close: closeFile,
+    },
+  );
+  await closeFile(fd);
 }

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
 import { codeOf } from '../../base/realm.ts';
 import type { Files } from '../../node/ports.ts';
-import { cannotWrite } from '../platform/durable-file.ts';
+import { cannotWrite, replaceThrough } from '../platform/durable-file.ts';
 import type { Disk } from './disk.ts';
 
 /** The text files of a folder. */
@@ -36,21 +36,10 @@ export function readNowIfThere(path: string, disk: Disk): Buffer | undefined {
 
 /** Replaces a file atomically and durably, and returns it open. @throws QuorumcastError ERR_STORAGE_FAILED */
 export async function replaceFile(path: string, bytes: Uint8Array, disk: Disk): Promise<number> {
-  const draft = `${path}.new`;
-  let fd: number | undefined;
   try {
     await disk.makeDirectory(dirname(path));
-    await disk.remove(draft);
-    fd = await disk.open(draft, 'new');
-    await disk.write(fd, [bytes], 0);
-    await disk.sync(fd);
-    await disk.rename(draft, path);
-    await disk.syncDirectory(dirname(path));
-    return fd;
+    return await replaceThrough(`${path}.new`, path, bytes, disk);
   } catch (cause) {
-    if (fd !== undefined) await disk.close(fd).catch(() => undefined);
-    // On a full disk others need the room.
-    await disk.remove(draft).catch(() => undefined);
     throw cannotWrite(path, cause);
   }
 }

@@ -1,10 +1,8 @@
-import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { open, readFile, rename, rm } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { codeOf } from '../../../base/realm.ts';
 import { reasonOf } from '../../../base/reason.ts';
-import { syncFile, syncFolder } from '../../platform/durable-file.ts';
+import { replaceUserFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type ClusterDefinition, shortDigest } from './definition.ts';
 
@@ -102,19 +100,9 @@ function refuseRival({ epoch }: Epoch, next: Successor, earlier: string, gone: r
 }
 
 async function writeApproved(path: string, approved: ReadonlyMap<string, string>): Promise<void> {
-  const draft = `${path}.${randomBytes(6).toString('hex')}.tmp`;
   try {
-    const file = await open(draft, 'wx', 0o600);
-    try {
-      await file.writeFile(`${JSON.stringify(Object.fromEntries(approved))}\n`);
-      await syncFile(file.fd);
-    } finally {
-      await file.close();
-    }
-    await rename(draft, path);
-    await syncFolder(dirname(path));
+    await replaceUserFile(path, `${JSON.stringify(Object.fromEntries(approved))}\n`, 0o600);
   } catch (cause) {
-    await rm(draft, { force: true });
     throw new QuorumcastError('ERR_CONFIG', `${path} cannot be written: ${reasonOf(cause)}`, {
       hint: 'the folder of the key must be writable: it keeps the key from approving two successors of one epoch',
       cause,
