@@ -9,7 +9,7 @@ import { LIMITS_DEFAULT, type Limits } from '../src/base/committee/limits.ts';
 import { faultyMax } from '../src/base/committee/quorum.ts';
 import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/base/crypto/digest.ts';
 import { Prng } from '../src/base/prng.ts';
-import { NODE_LIMITS_DEFAULT } from '../src/host/options/options.ts';
+import { NODE_LIMITS_DEFAULT } from '../src/host/options/defaults.ts';
 import {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,

@@ -1,56 +1,19 @@
+import { Option } from 'commander';
 import type { ConfigSources } from '../server/config/load.ts';
+import { SETTINGS } from '../server/config/settings.ts';
 
-/** The flags that override the settings of a member, which `run` and `doctor` share. */
+/** The options that `run` and `doctor` share: the config file, and the flags of `SETTINGS`, which only `flagsOf` reads. */
 export interface SettingOptions {
   readonly config?: string;
-  readonly cluster?: string;
-  readonly identity?: string;
-  readonly coin?: string;
-  readonly dataDir?: string | false;
-  readonly history?: true | string;
-  readonly historyFor?: string;
-  readonly fromBackup?: string;
-  readonly archive?: string;
-  readonly machine?: readonly string[];
-  readonly retention?: string;
-  readonly pastEpochs?: string;
-  readonly listen?: string;
-  readonly http?: string | false;
-  readonly tokenFile?: string;
-  readonly allowedHosts?: string;
-  readonly public?: string;
-  readonly publicOrigins?: string;
-  readonly publicValues?: string;
-  readonly publicRecord?: string;
-  readonly publicProxies?: string;
-  readonly logLevel?: string;
-  readonly logFormat?: string;
 }
 
 /** Returns the flags by the keys of their settings. */
 export function flagsOf(options: SettingOptions): ConfigSources['flags'] {
-  return {
-    cluster: options.cluster,
-    identity: options.identity,
-    coin: options.coin,
-    dataDir: options.dataDir,
-    history: options.history === true ? 'true' : options.history,
-    historyFor: options.historyFor,
-    fromBackup: options.fromBackup,
-    archive: options.archive,
-    machines: options.machine,
-    'retention.bytes': options.retention,
-    pastEpochs: options.pastEpochs,
-    listen: options.listen,
-    'http.listen': options.http,
-    'http.tokenFile': options.tokenFile,
-    'http.allowedHosts': options.allowedHosts,
-    'public.listen': options.public,
-    'public.origins': options.publicOrigins,
-    'public.values': options.publicValues,
-    'public.record': options.publicRecord,
-    'public.proxies': options.publicProxies,
-    'log.level': options.logLevel,
-    'log.format': options.logFormat,
-  };
+  const given = new Map(Object.entries(options));
+  const flags = SETTINGS.map(({ key, flag }) => {
+    const value = flag && given.get(new Option(flag).attributeName());
+    // A flag without its optional argument gives true.
+    return [key, value === true ? 'true' : value];
+  });
+  return Object.fromEntries(flags);
 }

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { RETENTION_DEFAULT } from '../../src/host/options/defaults.ts';
 import { limitsOf } from '../../src/host/options/options.ts';
-import { keepsAll, RETENTION_DEFAULT, retentionOf } from '../../src/host/options/store-notices.ts';
+import { keepsAll, retentionOf } from '../../src/host/options/store-notices.ts';
 import { servePublic } from '../../src/server/serve.ts';
 import { TestCluster } from './kit.ts';
 

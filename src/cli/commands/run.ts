@@ -94,23 +94,10 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const parts = { service, token, logger };
   const early: { http?: HttpServer | undefined } = {};
   const waiting = new AbortController();
+  // All other settings are options of the node, under the same names.
+  const { machines: _machines, http: _http, public: _public, log: _log, ...settings } = config;
   const node = await startNode(
-    {
-      cluster,
-      identity,
-      nextIdentity: `${identityPath}.next`,
-      dataDir: config.dataDir,
-      history: config.history,
-      historyFor: config.historyFor,
-      ...(config.fromBackup === undefined ? {} : { fromBackup: config.fromBackup }),
-      ...(config.archive === undefined ? {} : { archive: config.archive }),
-      limits: config.limits,
-      retention: config.retention,
-      ...(config.pastEpochs === undefined ? {} : { pastEpochs: config.pastEpochs }),
-      logger,
-      ...(config.listen === undefined ? {} : { listen: config.listen }),
-      ...(config.coin === undefined ? {} : { coin: config.coin }),
-    },
+    { ...settings, cluster, identity, nextIdentity: `${identityPath}.next`, logger },
     internals,
     {
       onEpoch: ({ epoch }) => logger.setFields({ node: identity.name, epoch }),

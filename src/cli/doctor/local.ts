@@ -7,7 +7,7 @@ import { checkLogs } from '../../cluster/epochs/epochs-on-disk.ts';
 import { checkState, storedMachines } from '../../host/lmdb/check.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { NODE_LIMITS_DEFAULT } from '../../host/options/options.ts';
+import { NODE_LIMITS_DEFAULT } from '../../host/options/defaults.ts';
 import { indexBoundBytes, keepsAll, retentionOf } from '../../host/options/store-notices.ts';
 import { parseAddress } from '../../host/platform/address.ts';
 import { syncData } from '../../host/platform/durable-file.ts';

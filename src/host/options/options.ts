@@ -6,15 +6,7 @@ import { ClusterDefinition } from '../membership/definition/definition.ts';
 import { Identity, nameField } from '../membership/identity/identity.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Logger, NodeLimits, NodeOptions } from './api.ts';
-import { RETENTION_DEFAULT } from './store-notices.ts';
-
-/** The default limits of a node. */
-export const NODE_LIMITS_DEFAULT: NodeLimits = {
-  bufferedBytesPerPeer: 33_554_432,
-  pendingBytes: 16_777_216,
-  backlogMessages: 65_536,
-  backlogBytes: 67_108_864,
-};
+import { NODE_LIMITS_DEFAULT, RETENTION_DEFAULT } from './defaults.ts';
 
 const OPTIONS: readonly string[] = [
   'cluster',

@@ -6,14 +6,7 @@ import type { StoreNotice } from '../storage/open-log.ts';
 import type { Retention } from '../storage/retention.ts';
 import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
 import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
-
-/** The default retention of a node. */
-export const RETENTION_DEFAULT: RetentionLimits = {
-  bytes: 1_073_741_824,
-  messages: Number.POSITIVE_INFINITY,
-  ageSeconds: Number.POSITIVE_INFINITY,
-  laggardBytes: 1_073_741_824,
-};
+import { RETENTION_DEFAULT } from './defaults.ts';
 
 /** The permitted range. Data for peers in the window is far below the minimum. */
 export const RETENTION_RANGE: Readonly<Record<keyof RetentionLimits, readonly [number, number]>> = {

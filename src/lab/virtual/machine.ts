@@ -5,7 +5,7 @@ import type { PayloadHasher } from '../../base/crypto/digest.ts';
 import type { KeyPair } from '../../base/crypto/ed25519.ts';
 import { Prng } from '../../base/prng.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { NODE_LIMITS_DEFAULT } from '../../host/options/options.ts';
+import { NODE_LIMITS_DEFAULT } from '../../host/options/defaults.ts';
 import { retentionOf } from '../../host/options/store-notices.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { diskStorage } from '../../host/ports/storage.ts';

@@ -12,14 +12,8 @@ import { readTextFile } from '../../host/platform/file-kind.ts';
 import { parseStrictJson, StrictJsonError } from '../../host/platform/strict-json.ts';
 import type { PublicSettings } from '../http/public/settings.ts';
 import { type ConfigFile, configSchema } from './schema.ts';
-import {
-  OTHER_VARIABLES,
-  parseSetting,
-  SETTINGS,
-  type Setting,
-  type SettingValue,
-  valueInFile,
-} from './settings.ts';
+import { OTHER_VARIABLES, SETTINGS, type Setting, type SettingValue } from './settings.ts';
+import { parseSetting, valueInFile } from './values.ts';
 
 /** The default name of the config file. */
 export const CONFIG_FILE_NAME = 'quorumcast.json';
@@ -35,24 +29,21 @@ export interface ConfigSources {
   readonly file?: string | undefined;
 }
 
+/** The settings as the file has them, without its groups. One that is not set and has no default is absent. */
+type PlainSettings = {
+  readonly [Key in Exclude<keyof ConfigFile, '$schema' | Group>]?: NonNullable<ConfigFile[Key]>;
+};
+type Group = 'http' | 'public' | 'limits' | 'retention' | 'log';
+
 /** The settings a node runs with. Paths are absolute. */
-export interface Config {
+export interface Config extends Omit<PlainSettings, 'machines'> {
   readonly cluster: string;
-  /** Undefined if no key is configured: `requireIdentity` reports that. */
-  readonly identity: string | undefined;
-  readonly coin: string | undefined;
   readonly dataDir: string | false;
-  readonly history: boolean | 'available';
-  readonly historyFor: 'all' | 'none' | readonly string[];
-  readonly fromBackup: string | undefined;
-  readonly pastEpochs: 'keep' | 'drop' | undefined;
-  readonly archive: string | undefined;
   /** The files with the rules of state machines. */
   readonly machines: readonly string[];
-  readonly listen: string | undefined;
   readonly http: {
     readonly listen: string | false;
-    readonly tokenFile: string | undefined;
+    readonly tokenFile?: string;
     readonly allowedHosts: readonly string[];
   };
   readonly public: Partial<PublicSettings> & { readonly listen: string | false };
@@ -176,45 +167,15 @@ function effective(
   return { setting, value, origin: 'default' };
 }
 
+/** Puts each value under its key. The schema has checked their types. */
 function assemble(settings: readonly EffectiveSetting[]): Config {
-  const values = new Map(settings.map(({ setting, value }) => [setting.key, value]));
-  const text = (key: string): string | undefined => {
-    const value = values.get(key);
-    return typeof value === 'string' ? value : undefined;
-  };
-  const list = (key: string): readonly string[] => {
-    const value = values.get(key);
-    return typeof value === 'object' ? value : [];
-  };
-  const orFalse = (key: string): string | false => text(key) ?? false;
-  const group = (prefix: string): unknown =>
-    Object.fromEntries(
-      settings
-        .filter(({ setting, value }) => setting.key.startsWith(prefix) && value !== undefined)
-        .map(({ setting, value }) => [setting.key.slice(prefix.length), value] as const),
-    );
-  return {
-    cluster: text('cluster') ?? '',
-    identity: text('identity'),
-    coin: text('coin'),
-    dataDir: orFalse('dataDir'),
-    history: values.get('history') as Config['history'],
-    historyFor: values.get('historyFor') as Config['historyFor'],
-    fromBackup: text('fromBackup'),
-    pastEpochs: values.get('pastEpochs') as Config['pastEpochs'],
-    archive: text('archive'),
-    machines: list('machines'),
-    listen: text('listen'),
-    http: {
-      listen: orFalse('http.listen'),
-      tokenFile: text('http.tokenFile'),
-      allowedHosts: list('http.allowedHosts'),
-    },
-    public: group('public.') as Config['public'],
-    limits: group('limits.') as Partial<NodeLimits>,
-    retention: group('retention.') as Partial<RetentionLimits>,
-    log: { level: values.get('log.level') as LogLevel, format: values.get('log.format') as LogFormat },
-  };
+  const config: Record<string, unknown> = { machines: [], http: { allowedHosts: [] } };
+  for (const { setting, value } of settings) {
+    if (value === undefined) continue;
+    const [name = '', inner] = setting.key.split('.');
+    config[name] = inner === undefined ? value : { ...(config[name] as object), [inner]: value };
+  }
+  return config as unknown as Config;
 }
 
 /**

@@ -1,8 +1,5 @@
-import * as v from 'valibot';
-import { NODE_LIMITS_DEFAULT } from '../../host/options/options.ts';
-import { RETENTION_DEFAULT } from '../../host/options/store-notices.ts';
+import { NODE_LIMITS_DEFAULT, RETENTION_DEFAULT } from '../../host/options/defaults.ts';
 import { PUBLIC_DEFAULT } from '../http/public/settings.ts';
-import { type ConfigFile, configSchema } from './schema.ts';
 
 /** The type of a setting in the config file. */
 export type SettingValue = string | number | boolean | readonly string[];
@@ -12,47 +9,178 @@ export interface Setting {
   /** Path in the file, with dots. */
   readonly key: string;
   readonly env: string;
-  /** The flag of `quorumcast run`; undefined if there is none. */
+  /** The flag of `quorumcast run` and `quorumcast doctor`; undefined if there is none. */
   readonly flag?: string;
+  /** What `--help` shows after the flag: `<required>` or `[optional]`. */
+  readonly argument?: string;
+  readonly help?: string;
+  /** If present, `--no-FLAG` sets the value false, and this is its help. */
+  readonly helpOff?: string;
+  /** Whether the flag may be repeated, to give a list. */
+  readonly repeats?: boolean;
   /** Whether it is a path, to be resolved relative to its source. */
   readonly path?: boolean;
   /** The value if it is not set. */
   readonly default?: SettingValue;
 }
 
-/** All settings. The schema of the file defines their values. */
+/**
+ * All settings. Flags, variables and the keys of `Config` follow from this table, and `configSchema` defines the values. Every
+ * command loads this file for its flags, so it must import little.
+ */
 export const SETTINGS: readonly Setting[] = [
   {
     key: 'cluster',
     env: 'QUORUMCAST_CLUSTER',
     flag: '--cluster',
+    argument: '<file>',
+    help: 'the cluster definition; default cluster.json',
     path: true,
     default: 'cluster.json',
   },
-  { key: 'identity', env: 'QUORUMCAST_IDENTITY', flag: '--identity', path: true },
-  { key: 'coin', env: 'QUORUMCAST_COIN', flag: '--coin', path: true },
+  {
+    key: 'identity',
+    env: 'QUORUMCAST_IDENTITY',
+    flag: '--identity',
+    argument: '<file>',
+    help: 'the key file of this member',
+    path: true,
+  },
+  {
+    key: 'coin',
+    env: 'QUORUMCAST_COIN',
+    flag: '--coin',
+    argument: '<file>',
+    help: 'share of the common coin, if there is one',
+    path: true,
+  },
   {
     key: 'dataDir',
     env: 'QUORUMCAST_DATA_DIR',
     flag: '--data-dir',
+    argument: '<dir>',
+    help: 'folder of the log; default .quorumcast',
+    helpOff: 'keep everything in memory',
     path: true,
     default: '.quorumcast',
   },
-  { key: 'history', env: 'QUORUMCAST_HISTORY', flag: '--history', default: false },
-  { key: 'historyFor', env: 'QUORUMCAST_HISTORY_FOR', flag: '--history-for', default: 'all' },
-  { key: 'fromBackup', env: 'QUORUMCAST_FROM_BACKUP', flag: '--from-backup', path: true },
-  { key: 'pastEpochs', env: 'QUORUMCAST_PAST_EPOCHS', flag: '--past-epochs' },
-  { key: 'archive', env: 'QUORUMCAST_ARCHIVE', flag: '--archive', path: true },
-  { key: 'machines', env: 'QUORUMCAST_MACHINES', flag: '--machine', path: true },
-  { key: 'listen', env: 'QUORUMCAST_LISTEN', flag: '--listen' },
-  { key: 'http.listen', env: 'QUORUMCAST_HTTP_LISTEN', flag: '--http', default: '127.0.0.1:7480' },
-  { key: 'http.tokenFile', env: 'QUORUMCAST_TOKEN_FILE', flag: '--token-file', path: true },
-  { key: 'http.allowedHosts', env: 'QUORUMCAST_ALLOWED_HOSTS', flag: '--allowed-hosts' },
-  { key: 'public.listen', env: 'QUORUMCAST_PUBLIC_LISTEN', flag: '--public', default: false },
-  { key: 'public.origins', env: 'QUORUMCAST_PUBLIC_ORIGINS', flag: '--public-origins' },
-  { key: 'public.values', env: 'QUORUMCAST_PUBLIC_VALUES', flag: '--public-values', default: false },
-  { key: 'public.record', env: 'QUORUMCAST_PUBLIC_RECORD', flag: '--public-record', default: false },
-  { key: 'public.proxies', env: 'QUORUMCAST_PUBLIC_PROXIES', flag: '--public-proxies' },
+  {
+    key: 'history',
+    env: 'QUORUMCAST_HISTORY',
+    flag: '--history',
+    argument: '[available]',
+    help: 'download all earlier epochs before the first start in a running cluster, or those that are not lost',
+    default: false,
+  },
+  {
+    key: 'historyFor',
+    env: 'QUORUMCAST_HISTORY_FOR',
+    flag: '--history-for',
+    argument: '<names>',
+    help: 'new members that may download earlier epochs here; all or none; default all',
+    default: 'all',
+  },
+  {
+    key: 'fromBackup',
+    env: 'QUORUMCAST_FROM_BACKUP',
+    flag: '--from-backup',
+    argument: '<dir>',
+    help: "anybody's backup, from which it takes the states and the record that it lacks",
+    path: true,
+  },
+  {
+    key: 'pastEpochs',
+    env: 'QUORUMCAST_PAST_EPOCHS',
+    flag: '--past-epochs',
+    argument: '<what>',
+    help: '`drop` their logs under retention, or `keep` them; default: drop in new data directories',
+  },
+  {
+    key: 'archive',
+    env: 'QUORUMCAST_ARCHIVE',
+    flag: '--archive',
+    argument: '<dir>',
+    help: 'a folder of `record export`, from which gaps in the record are filled',
+    path: true,
+  },
+  {
+    key: 'machines',
+    env: 'QUORUMCAST_MACHINES',
+    flag: '--machine',
+    argument: '<file>',
+    help: 'run the state machine whose rules this module exports; repeatable',
+    repeats: true,
+    path: true,
+  },
+  {
+    key: 'listen',
+    env: 'QUORUMCAST_LISTEN',
+    flag: '--listen',
+    argument: '<host:port>',
+    help: 'address for peers; default: the port of its first address in the definition',
+  },
+  {
+    key: 'http.listen',
+    env: 'QUORUMCAST_HTTP_LISTEN',
+    flag: '--http',
+    argument: '<host:port>',
+    help: 'address of the HTTP API; default 127.0.0.1:7480',
+    helpOff: 'no HTTP API',
+    default: '127.0.0.1:7480',
+  },
+  {
+    key: 'http.tokenFile',
+    env: 'QUORUMCAST_TOKEN_FILE',
+    flag: '--token-file',
+    argument: '<file>',
+    help: 'the token of the HTTP API; required beyond loopback',
+    path: true,
+  },
+  {
+    key: 'http.allowedHosts',
+    env: 'QUORUMCAST_ALLOWED_HOSTS',
+    flag: '--allowed-hosts',
+    argument: '<names>',
+    help: 'more host names of the HTTP API, with commas',
+  },
+  {
+    key: 'public.listen',
+    env: 'QUORUMCAST_PUBLIC_LISTEN',
+    flag: '--public',
+    argument: '<host:port>',
+    help: 'serve clients with their own keys here; default: nowhere',
+    default: false,
+  },
+  {
+    key: 'public.origins',
+    env: 'QUORUMCAST_PUBLIC_ORIGINS',
+    flag: '--public-origins',
+    argument: '<origins>',
+    help: 'web pages that may use that, with commas, or *',
+  },
+  {
+    key: 'public.values',
+    env: 'QUORUMCAST_PUBLIC_VALUES',
+    flag: '--public-values',
+    argument: '<parts>',
+    help: 'keys that anybody may read, by first part, or *',
+    default: false,
+  },
+  {
+    key: 'public.record',
+    env: 'QUORUMCAST_PUBLIC_RECORD',
+    flag: '--public-record',
+    argument: '<what>',
+    help: 'show the order to anybody: entries or payloads',
+    default: false,
+  },
+  {
+    key: 'public.proxies',
+    env: 'QUORUMCAST_PUBLIC_PROXIES',
+    flag: '--public-proxies',
+    argument: '<addresses>',
+    help: 'proxies whose X-Forwarded-For counts',
+  },
   { key: 'public.rate', env: 'QUORUMCAST_PUBLIC_RATE', default: PUBLIC_DEFAULT.rate },
   { key: 'public.keyRate', env: 'QUORUMCAST_PUBLIC_KEY_RATE', default: PUBLIC_DEFAULT.keyRate },
   {
@@ -79,6 +207,8 @@ export const SETTINGS: readonly Setting[] = [
     key: 'retention.bytes',
     env: 'QUORUMCAST_RETENTION_BYTES',
     flag: '--retention',
+    argument: '<size>',
+    help: 'size of the log; `all` keeps everything; default 1GiB',
     default: RETENTION_DEFAULT.bytes,
   },
   { key: 'retention.messages', env: 'QUORUMCAST_RETENTION_MESSAGES' },
@@ -88,66 +218,23 @@ export const SETTINGS: readonly Setting[] = [
     env: 'QUORUMCAST_RETENTION_LAGGARD_BYTES',
     default: RETENTION_DEFAULT.laggardBytes,
   },
-  { key: 'log.level', env: 'QUORUMCAST_LOG_LEVEL', flag: '--log-level', default: 'info' },
-  { key: 'log.format', env: 'QUORUMCAST_LOG_FORMAT', flag: '--log-format', default: 'auto' },
+  {
+    key: 'log.level',
+    env: 'QUORUMCAST_LOG_LEVEL',
+    flag: '--log-level',
+    argument: '<level>',
+    help: 'debug, info, warn, error or silent; default info',
+    default: 'info',
+  },
+  {
+    key: 'log.format',
+    env: 'QUORUMCAST_LOG_FORMAT',
+    flag: '--log-format',
+    argument: '<format>',
+    help: 'auto, json or pretty; default auto',
+    default: 'auto',
+  },
 ];
 
 /** Variables of the environment that are not settings of a node. */
 export const OTHER_VARIABLES: readonly string[] = ['QUORUMCAST_CONFIG', 'QUORUMCAST_HTTP'];
-
-/** The value of a setting in a file; undefined if there is none. */
-export function valueInFile(file: ConfigFile, { key }: Setting): SettingValue | undefined {
-  let value: unknown = file;
-  for (const step of key.split('.')) {
-    if (typeof value !== 'object' || value === null) return undefined;
-    value = (value as Readonly<Record<string, unknown>>)[step];
-  }
-  return value as SettingValue | undefined;
-}
-
-/** Parses the text of a flag or variable. Returns the value, or the error. */
-export function parseSetting(
-  { key }: Setting,
-  text: string,
-): { readonly value: SettingValue } | { readonly problem: string } {
-  const schema = schemaOf(key);
-  // The schema expects other types than strings: tries all possible conversions.
-  const readings: unknown[] = [text, text.split(',')];
-  if (text === 'false' || text === 'off') readings.unshift(false);
-  if (text === 'true' || text === 'on') readings.unshift(true);
-  if (/^\d{1,15}$/.test(text)) readings.unshift(Number(text));
-  const issues: v.BaseIssue<unknown>[] = [];
-  for (const reading of readings) {
-    const result = v.safeParse(schema, reading);
-    if (result.success) return { value: result.output as SettingValue };
-    issues.push(result.issues[0]);
-  }
-  // An error for a value of the right type is the most helpful one.
-  const [issue] = issues.toSorted((a, b) => Number(isOfType(b)) - Number(isOfType(a)));
-  return { problem: issue === undefined ? '' : describe(issue) };
-}
-
-function isOfType({ kind }: v.BaseIssue<unknown>): boolean {
-  return kind === 'validation';
-}
-
-function describe(issue: v.BaseIssue<unknown>): string {
-  const subIssue = issue.issues?.find(({ kind }) => kind === 'validation');
-  if (subIssue !== undefined) return subIssue.message;
-  if (issue.kind === 'validation') return issue.message;
-  const expected = issue.expected === 'number' ? 'a number' : (issue.expected ?? 'something else');
-  return `must be ${expected.replaceAll(/[()"]/g, '').replaceAll(' | ', ', ')}, not ${JSON.stringify(issue.input)}`;
-}
-
-function schemaOf(key: string): v.GenericSchema {
-  let schema: v.GenericSchema = configSchema;
-  for (const step of key.split('.')) {
-    const { entries } = unwrap(schema) as unknown as { entries: Readonly<Record<string, v.GenericSchema>> };
-    schema = entries[step] ?? v.never();
-  }
-  return unwrap(schema);
-}
-
-function unwrap(schema: v.GenericSchema): v.GenericSchema {
-  return 'wrapped' in schema ? (schema.wrapped as v.GenericSchema) : schema;
-}
