@@ -10,7 +10,7 @@ const layers = sections(page).get('The layers') ?? '';
 function tables(text: string): string[][] {
   return text
     .split(/\n(?!\|)/)
-    .map((block) => [...block.matchAll(/^\| (`.*?) \|/gm)].flatMap(([, cell = '']) => names(cell)))
+    .map((block) => [...block.matchAll(/^\| (\[?`.*?) \|/gm)].flatMap(([, cell = '']) => names(cell)))
     .filter((table) => table.length > 0);
 }
 
@@ -29,4 +29,41 @@ test('docs/design/architecture.md names files and folders that exist', () => {
 
 test('docs/design/architecture.md describes every room in its order', () => {
   expect(tables(layers)[0]).toEqual(Object.keys(ROOMS));
+});
+
+const sources = tree('src').filter((path) => path.endsWith('.ts'));
+const texts = sources.map((path) => read(path) ?? '');
+const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
+
+/** The names in code spans that the source lacks. Of `Class.method`, the file of that class must have the method. */
+function unknownNames(markdown: string): string[] {
+  return [...markdown.matchAll(/`([A-Za-z]+)(?:\.(#?\w+))?`/g)]
+    .filter(([, name = '', member]) => {
+      if (member === undefined || !/^[A-Z]/.test(name)) return member === undefined && !words.has(name);
+      const [declared, method] = [
+        new RegExp(`class ${name}\\b`),
+        new RegExp(`^  [a-z *]*(?<!\\w)${member}[(<]`, 'm'),
+      ];
+      return !texts.some((text) => declared.test(text) && method.test(text));
+    })
+    .map(([span]) => span);
+}
+
+test('the ways through the code name classes, methods and functions that exist', () => {
+  const ways = [...sections(page)].filter(([heading]) => heading.startsWith('The way of '));
+  expect(ways).toHaveLength(4);
+  expect(ways.flatMap(([, text]) => unknownNames(text))).toEqual([]);
+  expect(unknownNames('`Replica.close`, `Replica.fly`, `Reprica`')).toEqual(['`Replica.fly`', '`Reprica`']);
+});
+
+test.each(Object.keys(ROOMS))('the README of %s names all its folders, and only what exists', (room) => {
+  const readme = read(`src/${room}/README.md`);
+  expect(readme).toBeDefined();
+  const paths = [...(readme ?? '').matchAll(/`([\w./-]+(?:\/|\.ts|\.mjs))`/g)].map(([, path = '']) =>
+    /^(?:src|scripts)\//.test(path) ? path : `src/${room}/${path}`,
+  );
+  expect(paths.filter((path) => read(path) === undefined)).toEqual([]);
+  const folders = new Set(sources.flatMap((path) => path.match(`^src/${room}/[^/]+/`) ?? []));
+  expect([...folders].filter((folder) => !paths.includes(folder))).toEqual([]);
+  expect(unknownNames(readme ?? '')).toEqual([]);
 });
