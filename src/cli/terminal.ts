@@ -34,6 +34,9 @@ const OWN_STYLE = new RegExp(`(\u001b\\[(?:0|${Object.values(STYLES).join('|')})
 /**
  * Data goes to stdout, messages for people to stderr. Except for `raw` and `taken`, no control character gets out but line ends
  * and styles. Since a peer could write those too, callers pass any text that others chose through `visible`.
+ *
+ * `runCli` creates one and hands it to the command, which prints results with `emit` or `table`, and remarks with
+ * `talk` or `warn`. `runCli` passes what the command throws to `error`.
  */
 export class Terminal {
   readonly json: boolean;

@@ -85,6 +85,12 @@ type WithSignal = { readonly signal?: Signal };
 /**
  * A member of a cluster, as programs see it. Readers, listeners and callers stay with it through all epochs, while a
  * `RunningEpoch` does the work of each. It reaches time, peers and storage through its ports alone.
+ *
+ * Its builder calls `attach` if the node can change epochs, and then `begin` for each epoch. Programs broadcast and
+ * read from the first `begin` on. `close` stops the state machines, then the links, then the logs.
+ *
+ * One epoch runs at a time, and a `begin` that fails leaves the node as it was. After a fatal error the node sends no
+ * further votes and closes itself; `closed` has the error.
  */
 export class Node<Definition extends EpochDefinition = EpochDefinition> implements QuorumcastNode {
   readonly ports: Ports<Definition>;

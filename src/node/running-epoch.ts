@@ -117,7 +117,13 @@ export interface EpochContext<Definition extends EpochDefinition> {
   readonly onFatal: (cause: unknown) => void;
 }
 
-/** A member at work in one epoch: connects its engine with links, timers and callers. */
+/**
+ * A member at work in one epoch: connects its engine with links, timers and callers.
+ *
+ * `Node` creates it with `open`. When the epoch changes, `end` ends this member's stream, and `retire` stops the work
+ * once everything is delivered. `close` ends the node's last epoch. A retired epoch takes no more turns, but its
+ * messages can still be read.
+ */
 export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> implements StatusSource {
   readonly id: NodeId;
   readonly name: string;

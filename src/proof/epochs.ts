@@ -89,7 +89,12 @@ export function parseDigest(digest: string | Uint8Array): Uint8Array {
   throw new UsageError('the digest of a definition is 32 bytes, or 64 hexadecimal digits');
 }
 
-/** Follows a cluster from one definition, an epoch at a time. */
+/**
+ * Follows a cluster from one definition, an epoch at a time.
+ *
+ * Create it from a trusted definition, or with `through`, and then call `add` for each successor. `add` verifies a
+ * successor before it takes it. `recover` relies on the caller's trust instead.
+ */
 export class EpochChain implements VerifiedEpochs {
   readonly #crypto: ProofCrypto;
   readonly epochs: RecordEpoch[] = [];

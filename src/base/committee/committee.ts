@@ -8,7 +8,11 @@ export type NodeId = Brand<number, 'NodeId'>;
 /** Most members a committee may have: ids travel as 16 bits, and votes cost n^2 messages. */
 export const MEMBERS_MAX = 256;
 
-/** The members of a cluster, how many of them may be faulty, and the resulting thresholds. Immutable. */
+/**
+ * The members of a cluster, how many of them may be faulty, and the resulting thresholds. Immutable.
+ *
+ * Create one for each epoch, and turn numbers from outside into ids with `node`. Every committee has n >= 3f+1.
+ */
 export class Committee {
   readonly n: number;
   readonly f: number;

@@ -74,7 +74,15 @@ interface Parts {
   readonly hasher: PayloadHasher | undefined;
 }
 
-/** A `Store` in a directory of append-only files: `docs/reference/formats.md` describes them byte by byte. */
+/**
+ * A `Store` in a directory of append-only files: `docs/reference/formats.md` describes them byte by byte.
+ *
+ * Call `open`, then `restored` before the first `append`. `sync` makes all that was appended durable, with one write
+ * for many callers. Call `trim` periodically, and `close` at the end.
+ *
+ * The store holds the lock of its directory while it is open. After a failed write or sync, nothing more becomes
+ * durable.
+ */
 export class FileStore extends IndexedStore implements Store {
   readonly logId: Uint8Array;
   readonly #dir: string;

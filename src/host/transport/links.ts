@@ -29,6 +29,9 @@ const STALL_MS = 1_000;
 /**
  * The authenticated links of one member to all others. The member with the lower number dials. Frames arrive in order and at
  * most once. A broken link loses frames in flight, and members repeat what their peers still need.
+ *
+ * `open` listens and begins to dial, and broken links are dialled again until `close`. `send` takes frames only while
+ * the link to that peer is up.
  */
 export class Links {
   readonly #options: LinksOptions;

@@ -51,7 +51,13 @@ export interface ConsumersOptions {
   readonly wait?: ((more: Promise<void>) => Promise<void>) | undefined;
 }
 
-/** All readers of the deliveries of a node. */
+/**
+ * All readers of the deliveries of a node.
+ *
+ * A node has one for its deliveries, and another for the total order if there is one. Programs call `open` or
+ * `openBatches`. The engine reports new messages with `onDelivered` or `onKnown`, `advance` follows a change of epoch,
+ * and `close` ends all readers. A named consumer has one reader at a time.
+ */
 export class Consumers {
   readonly #options: ConsumersOptions;
   readonly #log: DeliveryLog;

@@ -66,7 +66,13 @@ export interface PublisherOptions {
   readonly wait?: (<Value>(delivered: Promise<Value>, seq: number) => Promise<Value>) | undefined;
 }
 
-/** Broadcasts this node's own messages. */
+/**
+ * Broadcasts this node's own messages.
+ *
+ * `broadcast` checks a message and submits it to the `Driver`. The call resolves when the driver reports through
+ * `accepted` that the message is durable, or later if the caller asked to wait for more. `close` rejects the calls that
+ * are not accepted yet. A repeated idempotency key that is still known sends nothing again.
+ */
 export class Publisher {
   readonly #options: PublisherOptions;
   readonly #own = new PendingBroadcasts();

@@ -105,6 +105,9 @@ class Turn {
  *
  * Turns do not wait for the disk. While one group of them is being synced, the next ones are computed and written, and share
  * the following sync. A turn that only delivers marks does not even begin one.
+ *
+ * `frame`, `submit`, `linkUp`, `linkDown` and `tick` each lead to a turn, which `#turn` runs. `hasten` and `stop` come
+ * last. Turns are released in the order in which they were computed.
  */
 export class Driver {
   readonly #options: DriverOptions;

@@ -162,7 +162,12 @@ class View extends Reader implements StateView {
   }
 }
 
-/** The one implementation of `StateStore`: a trie in the records of a backend. */
+/**
+ * The one implementation of `StateStore`: a trie in the records of a backend.
+ *
+ * Read at any time, call `commit` for one set of writes at a time, and `close` at the end. Reads see the last commit
+ * that has resolved. A `view` keeps showing its commit until it is released.
+ */
 export class TrieStore extends Reader implements StateStore {
   readonly #backend: Backend;
   readonly #hash: HashBytes;

@@ -55,6 +55,9 @@ type Outs = Effects<InstanceMessage, BrachaOutput>;
  * nothing and returns `NOTHING`: `#due` decides, `#act` acts.
  *
  * Holds at most 2n + 2 digests, one of them certified, and two payloads, whatever peers send.
+ *
+ * After a restart call `restore` first. The sender calls `propose` once; every member calls `handle` or `vote` for each
+ * message, and `retry` on each tick. A member sends at most one ECHO and one READY, and delivers at most once.
  */
 export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutput> {
   readonly #options: BrachaOptions;

@@ -42,6 +42,8 @@ const RESYNC_TICKS = 10;
  *
  * Drive it in turns: any calls of `handle`, `submit`, `linkUp`, `linkDown` and `tick`, then one `flush`; then make `keep`,
  * `said` and `deliver` of the turn durable with one sync, and only then carry out the rest. Call `tick` about every 50 ms.
+ *
+ * Call `restore` once, before the first turn. The member then never contradicts what it said before a restart.
  */
 export class Member {
   readonly #options: MemberOptions;

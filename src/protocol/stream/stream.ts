@@ -38,6 +38,10 @@ interface Slot {
  * All instances of one sender: a window of open ones, first-in first-out output, and bounds on memory. Holds
  * `limits.window` instances and `limits.bytesPerSender` of payload at most, and one payload more; the lowest
  * undelivered instance is always admitted, so a full budget never stops the stream.
+ *
+ * `Member` calls `restore` for each instance that was open before a restart, then `handle` or `vote` for each message,
+ * `retry` on ticks, and `linkReset` when a link is new. Effects go to the sink that a call is given. Instances are
+ * delivered in the order of their numbers, and only `skipTo` leaves a gap.
  */
 export class Stream {
   readonly #options: StreamOptions;

@@ -42,6 +42,8 @@ export function checkContext(scenario: Scenario): CheckContext {
 /**
  * One run of a world: it carries out, counts and records decisions, and has the events judged. Each back end chooses the
  * decisions, in two phases: first everything may go wrong that the scenario names, then nothing does.
+ *
+ * Call `apply` for each decision, and `end` once for the result. A decision that is not possible changes nothing.
  */
 export class Run<World extends BaseWorld> {
   readonly world: World;

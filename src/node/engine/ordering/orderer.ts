@@ -110,6 +110,9 @@ export interface OrdererOptions {
  *
  * It is part of the node's turns: what a turn delivers can be in the mark that leaves with the same sync. Messages get their
  * indexes once the turn is durable.
+ *
+ * After `open`, the `Driver` calls in each turn `take` for every delivery, `speak` once, and `computed` at the end. It
+ * calls `durable` when that turn is on disk. `finish` ends the epoch.
  */
 export class Orderer {
   readonly #options: OrdererOptions;

@@ -43,7 +43,12 @@ export interface GateLimits {
   readonly requestTimeoutMs: number;
 }
 
-/** Limits what one address, one key and all of them together can make this member do. */
+/**
+ * Limits what one address, one key and all of them together can make this member do.
+ *
+ * The public server calls `connect` for each connection, and `arrive` and then `admit` for each request. Routes pay for
+ * further work with `take`, `charge` and `takeForKey`. No route runs for a request that was not admitted.
+ */
 export class Gate {
   /** Where reads of payloads wait. Each reserves megabytes, so together they get only half of the memory. */
   readonly reads: MemoryQueue;
