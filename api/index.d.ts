@@ -15,6 +15,7 @@ export {
   BroadcastManyOptions,
   BroadcastOptions,
   BroadcastRange,
+  BuiltRules,
   Card,
   ChangingNode,
   ClientAccess,
@@ -114,6 +115,7 @@ export {
   VoteOptions,
   approveCluster,
   awaitAdmission,
+  buildRules,
   createNode,
   defineRules,
   generateIdentity,
@@ -304,6 +306,20 @@ interface AdmissionOptions {
     readonly signal?: AbortSignal;
 }
 declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
+
+// host/bundler/build-rules
+interface BuiltRules {
+    readonly file: Uint8Array;
+    readonly digest: string;
+    readonly machine: string;
+    readonly warnings: readonly {
+        readonly message: string;
+        readonly hint: string;
+    }[];
+}
+declare function buildRules(source: string | URL, options?: {
+    readonly limits?: Partial<RulesLimits>;
+}): Promise<BuiltRules>;
 
 // host/membership/definition/approvals
 declare function approveCluster(before: ClusterDefinition, next: ClusterDefinition, identity: Identity): ClusterDefinition;
@@ -1326,6 +1342,15 @@ interface RecordView {
     readonly certified: number;
     readonly missing: number;
     readonly bytes: number;
+}
+
+// node/loaded-rules
+interface RulesLimits {
+    readonly commandFuel: number;
+    readonly tickFuel: number;
+    readonly migrationFuel: number;
+    readonly queryFuel: number;
+    readonly memoryMiB: number;
 }
 
 // proof/agreed-rules

@@ -19,6 +19,7 @@ export type {
 } from './cluster/epochs/changing-node.ts';
 export { type AnyMachine, machinesOf, openMachine, replicate, rulesFileOf } from './cluster/replicate.ts';
 export { type AdmissionOptions, awaitAdmission } from './cluster/votes/admission.ts';
+export { type BuiltRules, buildRules } from './host/bundler/build-rules.ts';
 export { approveCluster, requireSuccessor, verifyApprovals } from './host/membership/definition/approvals.ts';
 export {
   ClusterDefinition,

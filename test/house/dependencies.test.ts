@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { BUNDLER_VERSION } from '../../src/host/bundler/bundler.ts';
 import { ROOT, read } from './rules/tree.ts';
 
 interface Locked {
@@ -54,6 +55,10 @@ test('nothing that users install runs a script on installation, but for the prob
   // It loads the binary that came as an optional package, and compiles one only if that fails. Nothing needs it to run.
   expect(lock.packages['node_modules/lmdb']?.optional).toBe(true);
   expect(manifestAt('node_modules/lmdb').scripts?.['install']).toBe('node-gyp-build-optional-packages');
+});
+
+test('the bundler is optional, and has the version that builds of rules demand', () => {
+  expect(manifestAt('.').optionalDependencies['esbuild-wasm']).toBe(BUNDLER_VERSION);
 });
 
 test('the lockfile names no registry and pins every byte', () => {

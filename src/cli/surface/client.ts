@@ -5,6 +5,7 @@ import { bridgeCommands } from './bridges.ts';
 import type { LoadCommand } from './load-command.ts';
 import { collect, jsonHelp, reach } from './options.ts';
 import { recordCommands } from './record.ts';
+import { rulesCommands } from './rules.ts';
 import { stateCommands } from './state.ts';
 
 export type { ReachOptions } from './options.ts';
@@ -15,6 +16,7 @@ export function clientCommands(program: Command, lazily: LoadCommand): void {
   messages(program, lazily);
   consumers(program, lazily);
   stateCommands(program, lazily);
+  rulesCommands(program, lazily);
   recordCommands(program, lazily);
   backupCommands(program, lazily);
   bridgeCommands(program, lazily);

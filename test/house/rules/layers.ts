@@ -24,7 +24,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
     ['platform'],
     ['membership'],
     ['transport', 'storage'],
-    ['lmdb', 'options', 'evidence', 'rules'],
+    ['lmdb', 'options', 'evidence', 'rules', 'bundler'],
     ['logging', 'ports'],
   ],
   cluster: [],

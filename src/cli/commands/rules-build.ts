@@ -1,0 +1,33 @@
+import { readFile } from 'node:fs/promises';
+import { buildRulesFile } from '../../host/bundler/build.ts';
+import { isRulesFile } from '../../machine/sandbox/rules-file.ts';
+import type { RulesLimits } from '../../node/loaded-rules.ts';
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom, replaceFile } from '../files.ts';
+import { formatBytes } from '../terminal.ts';
+
+interface BuildFlags {
+  readonly out?: string;
+  readonly limit?: Partial<RulesLimits>;
+}
+
+/** Bundles rules into the one file that members agree on, and prints its digest. */
+export async function run(cli: Cli, [source = '']: readonly string[], flags: BuildFlags): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const { file, rules, warnings } = await buildRulesFile(pathFrom(cwd, source), { cwd, limits: flags.limit });
+  const out = flags.out ?? source.replace(/\.\w+$/, '.rules');
+  const path = pathFrom(cwd, out);
+  const before = await readFile(path).catch(() => undefined);
+  if (before !== undefined && before.length > 0 && !isRulesFile(before))
+    throw usage(`${path} exists, and is no rules file`, 'name another file with --out, or remove this one');
+  await replaceFile(path, file);
+  for (const { message, hint } of warnings) terminal.warn(`${message}\n  -> ${hint}`);
+  const { digest, engine, limits, name: machine = 'state' } = rules;
+  terminal.emit(
+    { file: path, machine, digest, bytes: file.length, engine, limits, warnings },
+    `built ${out}: ${formatBytes(file.length)} of rules for the machine ${machine}\n  digest  ${digest}`,
+  );
+  return EXIT.ok;
+}

@@ -1,0 +1,71 @@
+import { readFileSync } from 'node:fs';
+import { basename, dirname, extname, join, relative, sep } from 'node:path';
+import type { Loader } from 'esbuild-wasm';
+import { decodeText } from '../../base/text.ts';
+
+/** One file that goes into the rules. */
+export interface Module {
+  /** `source` for the author's own files, `package` for the files of libraries. */
+  readonly kind: 'source' | 'package';
+  /** `lib/fees.ts`, seen from the folder of the first file, or `valibot@1.5.0/dist/index.mjs`. */
+  readonly name: string;
+  /** Where the file lies on this machine. */
+  readonly path: string;
+}
+
+const LOADERS: Readonly<Record<string, Loader>> = {
+  '.js': 'js',
+  '.mjs': 'js',
+  '.cjs': 'js',
+  '.ts': 'ts',
+  '.mts': 'ts',
+  '.cts': 'ts',
+  '.json': 'json',
+};
+
+/** Returns how the bundler parses this file; undefined unless it is JavaScript, TypeScript or JSON. */
+export function loaderOf(path: string): Loader | undefined {
+  return LOADERS[extname(path).toLowerCase()];
+}
+
+/**
+ * Reads a file as the same text, whichever encoding and line ends it was saved with.
+ * @throws Error that names the cause
+ */
+export function readModule(path: string): string {
+  return decodeText(readFileSync(path)).replace(/\r\n?/g, '\n');
+}
+
+/**
+ * Names a file by what it is rather than by where it lies, since the bundler writes names into the code. The name is the same
+ * in every folder, on every system, and however a package manager has laid out `node_modules`.
+ */
+export function moduleAt(path: string, entry: string): Module {
+  for (let folder = dirname(path); !contains(folder, entry); folder = dirname(folder)) {
+    const title = packageIn(folder);
+    if (title !== undefined) return { kind: 'package', name: `${title}/${nameFrom(folder, path)}`, path };
+    // On Windows the two files may be on different drives.
+    if (folder === dirname(folder)) return { kind: 'source', name: basename(path), path };
+  }
+  return { kind: 'source', name: nameFrom(dirname(entry), path), path };
+}
+
+function contains(folder: string, path: string): boolean {
+  return path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+}
+
+/** Some file systems split an accented letter into two characters. */
+function nameFrom(folder: string, path: string): string {
+  return relative(folder, path).replaceAll(sep, '/').normalize('NFC');
+}
+
+/** Returns the name and version of the package whose root this is. The bundler itself reports a damaged package.json. */
+function packageIn(folder: string): string | undefined {
+  try {
+    const { name, version } = JSON.parse(readModule(join(folder, 'package.json')));
+    if (typeof name !== 'string') return undefined;
+    return typeof version === 'string' ? `${name}@${version}` : name;
+  } catch {
+    return undefined;
+  }
+}
