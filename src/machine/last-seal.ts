@@ -12,9 +12,8 @@ import type { Path } from '../proof/trie/nodes.ts';
 import { checkPiece } from '../proof/trie/piece.ts';
 import type { StateReader } from '../proof/trie/store.ts';
 import type { Located } from '../proof/trie/trie.ts';
-import type { Replica } from './replica.ts';
 import { rootOf } from './seal-store.ts';
-import { type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
+import { type SealHolder, type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
 
 /** If the pieces are larger than this, as under heavy load, no file is written, so that closing stays fast. */
 const PIECES_BYTES_MAX = 4_194_304;
@@ -29,7 +28,7 @@ export interface LastSeal {
  * Writes NAME.seal.json. Call it after the replica's last commit.
  * @throws QuorumcastError
  */
-export async function noteLastSeal(replica: Replica): Promise<void> {
+export async function noteLastSeal(replica: SealHolder): Promise<void> {
   const { storage, platform } = replica.node.ports;
   if (storage.files === undefined || replica.node.current.definition.record === undefined) return;
   const sealStore = replica.sources?.sealStore;

@@ -4,20 +4,27 @@ import { toHex } from '../base/bytes.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import type { EpochDefinition } from '../node/engine/assemble.ts';
+import type { Node } from '../node/node.ts';
 import { fromByteString } from '../proof/trie/byte-string.ts';
 import type { Path } from '../proof/trie/nodes.ts';
 import { makePiece } from '../proof/trie/piece.ts';
 import type { StateReader } from '../proof/trie/store.ts';
-import { aborter } from './abort.ts';
+import type { Sources } from './divergence.ts';
+import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
-import type { Replica } from './replica.ts';
 import { decodeSaved, encodeSaved, type Saved } from './saved.ts';
 import { rootOf } from './seal-store.ts';
 
 /** The peer name under which a backup leases a state. No member can have this name. */
 const BACKUP = '/';
-/** A machine without commands makes no seals. A backup asks for one if it would otherwise have to replay more messages. */
-const REPLAYED_MAX = 1_024;
+
+/** The parts of a replica that hold its seals. `log` and `sources` are undefined until its files are open. */
+export interface SealHolder {
+  readonly node: Node;
+  readonly name: string;
+  readonly log: OutcomeLog | undefined;
+  readonly sources: Sources | undefined;
+}
 
 /** The state of a machine after one index of the order. It is plain JSON. */
 export interface Snapshot {
@@ -32,30 +39,8 @@ export interface Snapshot {
   readonly receipt?: string | undefined;
 }
 
-/**
- * Returns a seal that a quorum has signed, and that contains all that is applied here. If there is none within `patienceMs`, it
- * returns an earlier one, or else the last commit without a receipt. @throws QuorumcastError
- */
-export async function takeSnapshot(replica: Replica, patienceMs: number, signal: Signal): Promise<Snapshot> {
-  const ending = aborter(signal);
-  const cancel = replica.node.ports.clock.after(patienceMs, () => ending.abort());
-  try {
-    return await freshSeal(replica, ending.signal);
-  } catch (error) {
-    if (signal.aborted || !ending.signal.aborted) throw error;
-  } finally {
-    cancel();
-    ending.abort();
-  }
-  const { node, name, sources } = replica;
-  const offer = signedOffer(replica);
-  if (offer !== undefined) return snapshotOf(replica, offer, signal);
-  if (sources === undefined) throw unusable(name, 'is being opened');
-  return lastCommit(sources.sealStore.store, name, node.current.definition);
-}
-
 /** The newest seal here that a quorum has signed, and whose later messages the log still has. */
-export function signedOffer(replica: Replica): SealOffer | undefined {
+export function signedOffer(replica: SealHolder): SealOffer | undefined {
   const { log, sources } = replica;
   return sources?.sealStore.offers.find(
     ({ size, index }) => size < (log?.certified ?? 0) && index >= dropped(replica),
@@ -63,31 +48,13 @@ export function signedOffer(replica: Replica): SealOffer | undefined {
 }
 
 /** The index of the last message that retention has deleted. */
-function dropped({ node }: Replica): number {
+export function dropped({ node }: SealHolder): number {
   return (node.readers.order?.store.firstNumber ?? 1) - 1;
-}
-
-async function freshSeal(replica: Replica, signal: Signal): Promise<Snapshot> {
-  while (!replica.isCurrent) await replica.nextChange(signal, 'the seal');
-  if (replica.refusal !== undefined) throw replica.refusal;
-  const { base = 0, outcomes = 0, index = 0 } = replica.served ?? {};
-  const indexMin = Math.max(dropped(replica), index - REPLAYED_MAX);
-  const recent = (): SealOffer | undefined =>
-    replica.sources?.sealStore.offers.find(
-      (offer) => offer.index >= indexMin && (offer.base > base || offer.size + 1 >= outcomes),
-    );
-  const offer =
-    recent() ??
-    (await replica.sealing(async () => {
-      while (recent() === undefined) await replica.nextChange(signal, 'the seal');
-      return recent() as SealOffer;
-    }));
-  return snapshotOf(replica, offer, signal);
 }
 
 /** Waits for the receipt of a seal. @throws QuorumcastError */
 export async function snapshotOf(
-  replica: Replica,
+  replica: SealHolder,
   offer: SealOffer,
   signal: Signal | undefined,
 ): Promise<Snapshot> {
@@ -113,7 +80,7 @@ export function lastCommit(state: StateReader, machine: string, definition: Epoc
 }
 
 /** Returns a piece of a snapshot, and keeps that state for further ones; undefined if this member has dropped it. */
-export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path): Uint8Array | undefined {
+export function snapshotPiece({ sources }: SealHolder, root: Uint8Array, path: Path): Uint8Array | undefined {
   if (sources === undefined) return undefined;
   const { store, transfer } = sources.sealStore;
   const state = transfer.lend(BACKUP, root) ?? (toHex(store.root) === toHex(root) ? store : undefined);
@@ -126,7 +93,7 @@ export function noteOf({ index, log, seal }: Snapshot, definition: EpochDefiniti
   return encodeSaved({ index, log, seal, isUsed: true, began, mayHaveVoted: true }, definition);
 }
 
-function unusable(machine: string, why: string): QuorumcastError {
+export function unusable(machine: string, why: string): QuorumcastError {
   return new QuorumcastError('ERR_NOT_READY', `the state "${machine}" of this member ${why}`, {
     hint: 'back up another member, or this one when `quorumcast state` shows the machine as running',
     retryable: true,
