@@ -91,7 +91,7 @@ const MUTANTS = [
   {
     name: 'the revision is not stored',
     file: 'machine/executor/machine.js',
-    find: 'this.#head.format = LATEST_REVISION.number;',
+    find: 'this.#head.format = revision.number;',
     replace: '',
     plan: FETCHING,
     checker: /^(divergence|outcomes|errors):/,
