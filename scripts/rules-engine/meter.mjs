@@ -160,7 +160,7 @@ function meterFunction(body, { params, results }) {
 
   // A function that calls no other adds at most one frame, and its caller has paid for the call.
   const calls = instructions.some(({ op }) => op === OP.call || op === OP.callIndirect);
-  const frame = constant(64 + 8 * locals);
+  const frame = constant(192 + 8 * locals);
   const enter = calls ? [spend(FUEL, constant(1)), spend(DEPTH, frame)] : [];
   const leave = calls ? [getGlobal(DEPTH), frame, OP.add, setGlobal(DEPTH)] : [];
 

@@ -75,6 +75,8 @@ export interface Execution {
   readonly stack: string;
   /** Keys and values in the order in which they were written, each after its length. Empty unless the call returned. */
   readonly writes: string;
+  /** The SHA-256 of long `writes`, with one character per byte, if a thread has spared its caller that work. */
+  readonly writesDigest?: string;
   readonly work: number;
   readonly readWork: number;
   /** Whether a limit on reads or writes has ended the call. */

@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers/promises';
 import { loadRulesBeside, type RulesThreads } from '../../machine/sandbox/load.ts';
 import type { Program } from '../../machine/sandbox/program.ts';
 import type { Execution, Loading } from '../../node/loaded-rules.ts';
@@ -8,6 +10,8 @@ import { RulesThread } from './thread.ts';
 const [FOR_COMMANDS, FOR_QUERIES, FOR_LOADING] = [new RulesThread(), new RulesThread(), new RulesThread()];
 
 const THREADS: RulesThreads = {
+  pause: () => setImmediate(),
+  nowMs: () => performance.now(),
   prepare: (engine, source) => FOR_LOADING.run({ engine, source }) as Promise<Program | string>,
   execute: (job, state, signal) =>
     (job.call.isQuery ? FOR_QUERIES : FOR_COMMANDS).run(job, state, signal) as Promise<Execution>,

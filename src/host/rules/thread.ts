@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers';
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { WORKER_SOURCE } from '#rules-worker';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
@@ -11,6 +11,8 @@ import { type Job, type Line, MAIN, type Report, TURN, WORKER } from './jobs.ts'
 const SERVE_NS = 4_000_000n;
 /** It waits this long for the next read. A turn of a busy event loop for each read would take far longer. */
 const PATIENCE_MS = 0.5;
+/** A worker without a job ends after this time, and gives back the memory that the rules have used. */
+const IDLE_MS = 20_000;
 
 interface Task {
   readonly job: Job;
@@ -33,6 +35,7 @@ export class RulesThread {
   /** The first is running. */
   readonly #tasks: Task[] = [];
   #running: Running | undefined;
+  #idle: NodeJS.Timeout | undefined;
 
   /** Rejects with what the state throws, with the reason of the signal, or with ERR_INTERNAL if the worker fails. */
   run(job: Job, state?: RulesState, signal?: Signal): Promise<unknown> {
@@ -47,7 +50,12 @@ export class RulesThread {
 
   #next(): void {
     const [task] = this.#tasks;
-    if (task === undefined) return void this.#running?.port.unref();
+    clearTimeout(this.#idle);
+    if (task === undefined) {
+      this.#running?.port.unref();
+      this.#idle = setTimeout(() => this.#stop(), IDLE_MS).unref();
+      return;
+    }
     try {
       this.#running ??= this.#start();
       this.#running.port.ref();

@@ -11,6 +11,8 @@ import { type Job, type Line, MAIN, type Read, type Report, TURN } from './jobs.
 
 /** The most values that one call keeps, so that it need not ask for them again. */
 const KEPT_MAX = 256;
+/** Writes of this length are hashed here, and not by the main thread. */
+const LONG_WRITES = 65_536;
 
 const { port, turn } = workerData as Line;
 const hexDigest = (text: string): string => hash('sha256', text, 'hex');
@@ -31,7 +33,7 @@ function ask<Answer>(read: Read): Answer {
 }
 
 function executeCall({ engine, digest, image, allowsFractions, call }: ThreadCall): Execution {
-  if (last?.digest !== digest) last = { digest, instance: new Instance(engine, image) };
+  if (last?.digest !== digest) last = { digest, instance: Instance.of(engine, image) };
   const kept = new Map<string, string | undefined>();
   const state: RulesState = {
     get: (key) => {
@@ -41,7 +43,11 @@ function executeCall({ engine, digest, image, allowsFractions, call }: ThreadCal
     },
     range: (range) => inPages(range, ask),
   };
-  return execute({ instance: last.instance, allowsFractions, hexDigest }, call, state);
+  const execution = execute({ instance: last.instance, allowsFractions, hexDigest }, call, state);
+  const { writes } = execution;
+  return writes.length < LONG_WRITES
+    ? execution
+    : { ...execution, writesDigest: hash('sha256', writes, 'binary') };
 }
 
 port.on('message', (job: Job) => {

@@ -11,6 +11,8 @@ export interface Verdict {
   readonly output: string;
   /** Keys and values in the order in which they were written, each after its length. */
   readonly writes: string;
+  /** The digest of `writes`, if it is known already. */
+  readonly writesDigest?: string | undefined;
   readonly repeated?: boolean;
   /**
    * True if the guard or a stack overflow contributed to this refusal, so that other members may have another result.
@@ -62,7 +64,11 @@ export class LeafWriter {
       (verdict.accepted ? OUTCOME_STATUS.accepted : 0) | (verdict.repeated ? OUTCOME_STATUS.repeated : 0),
       1,
     );
-    const texts = [this.#digest(input), this.#digest(verdict.output), this.#digest(verdict.writes)];
+    const texts = [
+      this.#digest(input),
+      this.#digest(verdict.output),
+      this.#digest(verdict.writes, verdict.writesDigest),
+    ];
     this.#number(from.length, 1);
     this.#bytes(from);
     if (signed !== undefined) {
@@ -78,12 +84,12 @@ export class LeafWriter {
   }
 
   /** Writes the digest of a text, or leaves room for it and returns the text. */
-  #digest(text: string): string | undefined {
+  #digest(text: string, known?: string): string | undefined {
     if (text !== '' && text.length <= DRAFT_TEXT_LENGTH_MAX) {
       this.#at += DIGEST_BYTES;
       return text;
     }
-    this.#bytes(text === '' ? this.#ofNothing : this.#platform.digest(text));
+    this.#bytes(text === '' ? this.#ofNothing : (known ?? this.#platform.digest(text)));
     return undefined;
   }
 

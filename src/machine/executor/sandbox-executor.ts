@@ -149,7 +149,7 @@ export class SandboxExecutor implements Executor {
   /** Carries out what a call has done, and prices it. */
   #settle(execution: Execution): Transacted {
     const { state, log, revision } = this.#parts;
-    const { ending, output, writes, logged, fuel } = execution;
+    const { ending, output, writes, writesDigest, logged, fuel } = execution;
     for (const [key, value] of writesIn(writes)) state.set(key, value);
     if (logged !== undefined) {
       for (const line of logged.lines) log(line);
@@ -160,7 +160,7 @@ export class SandboxExecutor implements Executor {
     const readWork = cost.readWork + Math.floor(Math.max(0, fuel - FREE_FUEL) / FUEL_PER_WORK);
     const accepted = ending === 'returned';
     const thrown = accepted ? undefined : this.#refusalOf(execution);
-    return { accepted, output, writes, work: cost.work, readWork, thrown };
+    return { accepted, output, writes, writesDigest, work: cost.work, readWork, thrown };
   }
 
   #refusalOf(execution: Execution): Refusal {

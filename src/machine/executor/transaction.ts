@@ -32,6 +32,7 @@ export class Session {
   readonly #guard: Guard;
   readonly #limits: ReadLimits;
   readonly #allowsFractions: boolean;
+  readonly #writtenLengthMax: number;
   readonly #undo: { readonly key: ByteString; readonly before: Before }[] = [];
   #isOpen = true;
   #failure: { readonly error: unknown } | undefined;
@@ -54,11 +55,18 @@ export class Session {
    */
   readWork = 0;
 
-  constructor(state: PendingState, guard: Guard, limits: ReadLimits, allowsFractions: boolean) {
+  constructor(
+    state: PendingState,
+    guard: Guard,
+    limits: ReadLimits,
+    allowsFractions: boolean,
+    writtenLengthMax = WRITTEN_LENGTH_MAX,
+  ) {
     this.#state = state;
     this.#guard = guard;
     this.#limits = limits;
     this.#allowsFractions = allowsFractions;
+    this.#writtenLengthMax = writtenLengthMax;
   }
 
   /** Writes that were rolled back count too, because their keys stay in memory until the next seal. */
@@ -195,10 +203,10 @@ export class Session {
     this.#checkOpen();
     const encoded = encodeKey(key);
     const entry = `${encoded.length}:${encoded}${text === undefined ? '-' : `${text.length}:${text}`}`;
-    if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > WRITTEN_LENGTH_MAX) {
+    if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > this.#writtenLengthMax) {
       this.isFull = true;
       throw usage(
-        `a transaction writes at most ${WRITES_MAX} times and 16 MiB`,
+        `a transaction writes at most ${WRITES_MAX} times and ${this.#writtenLengthMax / MIB} MiB`,
         'spread the work over several commands, ticks or steps of a migration',
       );
     }

@@ -11,16 +11,20 @@ import type { ReadLimits } from '../executor/revision.ts';
 import type { RangeOptions, Transaction } from '../executor/rules.ts';
 import { Session } from '../executor/transaction.ts';
 import { type Halt, type Host, halt, type Instance, type Thrown } from './instance.ts';
+import type { HostFunction } from './prelude.ts';
 
 const MIB = 1_048_576;
+/** As with functions, except that a range is limited to what the engine's memory might hold. */
 const READ_LIMITS: ReadLimits = {
   reads: 200_000,
   length: 64 * MIB,
-  rangeLength: 64 * MIB,
-  rangeParts: 4_000_000,
+  rangeLength: 16 * MIB,
+  rangeParts: 1_000_000,
 };
+/** Less than with functions: the main thread applies and hashes the writes of a call in one go. */
+const WRITTEN_LENGTH_MAX = 4 * MIB;
 const ID_DIGITS = 32;
-const MESSAGE_LENGTH_MAX = 4_096;
+export const MESSAGE_LENGTH_MAX = 4_096;
 /** Nothing that a guard would forbid exists in the engine. */
 const NO_GUARD: Guard = { during: (run) => run(), lifted: false, objections: 0 };
 
@@ -40,7 +44,13 @@ type Ending = Pick<Execution, 'ending' | 'output' | 'message' | 'stack'>;
  * @throws what the state throws, and a RangeError if the host's own stack is exhausted
  */
 export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState): Execution {
-  const session = new Session(new PendingState(state), NO_GUARD, READ_LIMITS, sandbox.allowsFractions);
+  const session = new Session(
+    new PendingState(state),
+    NO_GUARD,
+    READ_LIMITS,
+    sandbox.allowsFractions,
+    WRITTEN_LENGTH_MAX,
+  );
   const host = new CallHost(session.tx(), call, sandbox.hexDigest);
   const ran = sandbox.instance.run(call.text, call.fuel, host.answer);
   session.close(true);
@@ -110,12 +120,14 @@ class CallHost {
     }
   };
 
-  #answer(...[name, self, args]: Parameters<Host>): string | undefined {
+  #answer(name: HostFunction, self: unknown, args: unknown[]): string | number | undefined {
     const tx = this.#tx;
     const key = args as unknown as Key;
     switch (name) {
-      case 'get':
-        return JSON.stringify(tx.get(key));
+      case 'get': {
+        const value = tx.get(key);
+        return typeof value === 'number' ? value : JSON.stringify(value);
+      }
       case 'range':
         return JSON.stringify(tx.range(rangeOptions(args)));
       case 'put':

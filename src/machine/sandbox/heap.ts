@@ -23,7 +23,7 @@ const STEP = 4 * PAGE;
  * present. The marks end with the memory, so a store to any other place traps when it sets its mark. Not even a bug in
  * the engine can therefore leave something behind that `reset` does not remove.
  *
- * Create a heap, instantiate the engine on `memory`, and call `attach`.
+ * Create a heap, instantiate the engine on `memory`, call `attach`, and with an image run `fill` to its end.
  */
 export class Heap {
   readonly memory: Memory;
@@ -50,8 +50,15 @@ export class Heap {
 
   attach(exports: Exports): void {
     this.#exports = exports;
-    if (this.#image.length > 0) for (const at of [0, this.#imageAt]) copyImage(this.#image, this.bytes, at);
     this.#resize(this.#firstSize);
+  }
+
+  /** Copies the image into the memory, and yields after each few milliseconds. */
+  *fill(): Generator<void> {
+    for (const [from, to] of piecesOf(this.#image.length)) {
+      for (const at of [0, this.#imageAt]) this.bytes.set(this.#image.subarray(from, to), at + from);
+      yield;
+    }
   }
 
   get #firstSize(): number {
@@ -99,7 +106,7 @@ export class Heap {
   /** Copies the engine's part of the memory, without its stack. `allocate` returns zeros. */
   takeImage(allocate: (length: number) => Uint8Array): Uint8Array {
     const image = allocate(this.#size);
-    copyImage(this.bytes.subarray(0, this.#size), image, 0);
+    for (const [from, to] of piecesOf(this.#size)) image.set(this.bytes.subarray(from, to), from);
     return image;
   }
 
@@ -118,10 +125,10 @@ export class Heap {
   }
 }
 
-/** Leaves out the stack, whose pages then need no physical memory. */
-function copyImage(from: Uint8Array, to: Uint8Array, at: number): void {
-  to.set(from.subarray(0, STACK_LOW), at);
-  to.set(from.subarray(STACK_TOP), at + STACK_TOP);
+/** Cuts an image into pieces. They leave out the stack, whose pages then need no physical memory. */
+function* piecesOf(length: number): Generator<[from: number, to: number]> {
+  yield [0, STACK_LOW];
+  for (let at = STACK_TOP; at < length; at += MIB) yield [at, Math.min(length, at + MIB)];
 }
 
 function roundUp(n: number, step: number): number {

@@ -21,9 +21,11 @@ declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 export const SCRIPT_NAME = 'agreed-rules.js';
 
 /** The meter's estimate of the host's stack that a call may use, in bytes. Node has 984 KiB. */
-const DEPTH = 524_288;
+const DEPTH = 393_216;
 /** The fuel for each call of the host, besides one for each character in either direction. */
 const HOST_CALL_FUEL = 400;
+/** The host takes its fuel from the engine in amounts of this size, because reaching the counter is slow. */
+const OWED_MAX = 8_192;
 /** Longer texts are cut when they leave the engine. No text of this length is a valid key, value or result. */
 const TEXT_MAX = QUERY_RESULT_MAX + 1;
 /** QuickJS balances a rope before it is this deep. */
@@ -49,7 +51,11 @@ export interface Thrown {
 }
 
 /** Answers the prelude's calls. An exception passes through the engine to the caller of `run`. */
-export type Host = (name: HostFunction, self: unknown, args: unknown[]) => string | Thrown | undefined;
+export type Host = (
+  name: HostFunction,
+  self: unknown,
+  args: unknown[],
+) => string | number | Thrown | undefined;
 
 /** The memory of an engine that has loaded rules, and the addresses that are needed to call it. */
 export interface Image {
@@ -72,8 +78,8 @@ const float = new DataView(new ArrayBuffer(8));
 /**
  * One QuickJS in WebAssembly, with its memory.
  *
- * To load rules, create an instance without an image, and call `boot`, `call` as often as needed, and `takeImage`. To
- * execute them, create an instance from that image and call `run`. Every `run` starts from the same bytes, so its
+ * To load rules, create a `blank` instance, and call `boot`, `call` as often as needed, and `takeImage`. To
+ * execute them, create an instance `of` that image and call `run`. Every `run` starts from the same bytes, so its
  * outcome and its fuel depend only on the image, the text and the answers of the host.
  */
 export class Instance {
@@ -87,8 +93,28 @@ export class Instance {
   /** Room for the arguments of a call. */
   #args: Pointer;
   #host: Host | undefined;
+  /** Fuel that the host has used and not yet taken from the engine's counter. */
+  #owed = 0;
 
-  constructor(engine: CompiledEngine, from: Image | { readonly memoryMiB: number }) {
+  /** An instance without rules. */
+  static blank(engine: CompiledEngine, memoryMiB: number): Instance {
+    return new Instance(engine, { memoryMiB });
+  }
+
+  static of(engine: CompiledEngine, image: Image): Instance {
+    const instance = new Instance(engine, image);
+    Array.from(instance.#heap.fill());
+    return instance;
+  }
+
+  /** The same, but it awaits `pause` again and again while it copies the image. */
+  static async slowlyOf(engine: CompiledEngine, image: Image, pause: () => Promise<void>): Promise<Instance> {
+    const instance = new Instance(engine, image);
+    for (const _ of instance.#heap.fill()) await pause();
+    return instance;
+  }
+
+  private constructor(engine: CompiledEngine, from: Image | { readonly memoryMiB: number }) {
     const image = 'bytes' in from ? from : undefined;
     const heap = new Heap(from.memoryMiB, image?.bytes);
     this.#memoryMiB = from.memoryMiB;
@@ -162,17 +188,18 @@ export class Instance {
     fuel.value = given;
     depth.value = DEPTH;
     stack.value = STACK_TOP;
+    this.#owed = 0;
+    let why: Halt | undefined;
     try {
       run();
-      return { halt: undefined, fuel: given - fuel.value };
     } catch (thrown) {
       if (!(thrown instanceof Halted || isTrap(thrown))) throw thrown;
-      if (fuel.value < 0) return { halt: 'fuel', fuel: given };
-      const trap = depth.value < 0 ? 'stack' : 'fault';
-      return { halt: thrown instanceof Halted ? thrown.halt : trap, fuel: given - fuel.value };
+      why = thrown instanceof Halted ? thrown.halt : depth.value < 0 ? 'stack' : 'fault';
     } finally {
       this.#host = undefined;
     }
+    const used = given - fuel.value + this.#owed;
+    return used > given ? { halt: 'fuel', fuel: given } : { halt: why, fuel: used };
   }
 
   #answer(id: number, self: Pointer, count: number, at: Pointer): Pointer {
@@ -184,13 +211,20 @@ export class Instance {
     for (let i = 0; i < count; i += 1) args.push(this.#read(at + i * VALUE_BYTES));
     const answer = (this.#host as Host)(name, this.#read(self), args);
     if (answer === undefined) return 0;
+    if (typeof answer === 'number') return this.#engine.newNumber(this.#context, answer);
     if (typeof answer === 'string') return this.#string(answer);
     return this.#engine.throw(this.#context, this.#invoke(this.#entry, [this.#string(answer.call)]));
   }
 
   #spend(amount: number): void {
+    this.#owed += amount;
+    if (this.#owed > OWED_MAX) this.#pay();
+  }
+
+  #pay(): void {
     const { fuel } = this.#engine;
-    const left = fuel.value - amount;
+    const left = fuel.value - this.#owed;
+    this.#owed = 0;
     fuel.value = Math.max(left, -1);
     if (left < 0) halt('fuel');
   }

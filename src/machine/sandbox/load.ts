@@ -15,10 +15,11 @@ import { decodeRulesFile, LaterRulesError, type RulesFile, rulesDigest } from '.
 import { executeSlice } from './slice.ts';
 import { withPlace } from './source-map.ts';
 
-const MESSAGE_LENGTH_MAX = 4_096;
-
 /** Does the long work of the engine beside the main thread. */
 export interface RulesThreads {
+  /** Resolves after a turn of the event loop. */
+  readonly pause: () => Promise<void>;
+  readonly nowMs: () => number;
   prepare(engine: CompiledEngine, source: Source): Promise<Program | string>;
   execute(job: ThreadCall, state: RulesState, signal: Signal): Promise<Execution>;
 }
@@ -47,7 +48,9 @@ export function loadRulesNow(bytes: Uint8Array, sha256: Sha256 = portableSha256)
   if (file instanceof QuorumcastError) return { failure: file };
   const allocate = (length: number): Uint8Array => new Uint8Array(length);
   const program = prepare(file, { engine: engine(), hexDigest: hexDigestWith(sha256), allocate });
-  return loadingOf(program, file, rulesDigest(bytes, sha256), sha256, undefined);
+  if (typeof program === 'string') return failed(program);
+  const instance = Instance.of(engine(), program.image);
+  return { rules: rulesOf(program, instance, file, rulesDigest(bytes, sha256), sha256, undefined) };
 }
 
 /** The same without stalling this thread, neither now nor in a call. */
@@ -58,8 +61,11 @@ export async function loadRulesBeside(
 ): Promise<Loading> {
   const file = fileOf(bytes, sha256);
   if (file instanceof QuorumcastError) return { failure: file };
+  await threads.pause();
   const program = await threads.prepare(engine(), file);
-  return loadingOf(program, file, rulesDigest(bytes, sha256), sha256, threads);
+  if (typeof program === 'string') return failed(program);
+  const instance = await Instance.slowlyOf(engine(), program.image, threads.pause);
+  return { rules: rulesOf(program, instance, file, rulesDigest(bytes, sha256), sha256, threads) };
 }
 
 function fileOf(bytes: Uint8Array, sha256: Sha256): RulesFile | QuorumcastError {
@@ -75,34 +81,37 @@ function hexDigestWith(sha256: Sha256): Sandbox['hexDigest'] {
   return (text) => toHex(sha256(encodeUtf8(text)));
 }
 
-function loadingOf(
-  program: Program | string,
+function failed(why: string): Loading {
+  const hint = 'fix them, and build them again';
+  return { failure: new QuorumcastError('ERR_USAGE', `the rules do not load: ${why}`, { hint }) };
+}
+
+function rulesOf(
+  program: Program,
+  instance: Instance,
   file: RulesFile,
   digest: string,
   sha256: Sha256,
   threads: RulesThreads | undefined,
-): Loading {
-  if (typeof program === 'string') {
-    const message = `the rules do not load: ${program.slice(0, MESSAGE_LENGTH_MAX)}`;
-    return { failure: new QuorumcastError('ERR_USAGE', message, { hint: 'fix them, and build them again' }) };
-  }
+): LoadedRules {
   const { image, settings, initial, places } = program;
   const allowsFractions = settings.fractions;
-  const instance = new Instance(engine(), image);
   const sandbox: Sandbox = { instance, allowsFractions, hexDigest: hexDigestWith(sha256) };
-  const rules: LoadedRules = {
+  return {
     ...settings,
     digest,
     engine: file.engine,
     limits: file.limits,
     initial,
     execute: (call, state) => execute(sandbox, call, state),
-    attempt: (call, state) => (threads === undefined ? execute : executeSlice)(sandbox, call, state),
+    attempt: (call, state) =>
+      threads === undefined
+        ? execute(sandbox, call, state)
+        : executeSlice(sandbox, call, state, threads.nowMs),
     executeInThread: (call, state, signal) => {
       assert(threads !== undefined, 'without threads no attempt is given up');
       return threads.execute({ engine: engine(), digest, image, allowsFractions, call }, state, signal);
     },
     explain: ({ message, stack }) => withPlace(message, stack, places),
   };
-  return { rules };
 }

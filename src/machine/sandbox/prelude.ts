@@ -94,8 +94,8 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
   const view = {
     get(key) {
       if (!isArray(key)) throw notKey(key);
-      const text = apply(get, undefined, key);
-      return text === undefined ? undefined : parse(text);
+      const found = apply(get, undefined, key);
+      return typeof found === 'string' ? parse(found) : found;
     },
     range(options = {}) {
       const { prefix = [], after, limit } = options;

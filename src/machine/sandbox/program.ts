@@ -1,12 +1,13 @@
 import type { Execution, RulesLimits, RulesSettings, RulesState } from '../../node/loaded-rules.ts';
-import { execute, haltText, type Sandbox } from './execution.ts';
+import { execute, haltText, MESSAGE_LENGTH_MAX, type Sandbox } from './execution.ts';
 import { type Host, type Image, Instance, type Ran } from './instance.ts';
 import type { CompiledEngine } from './quickjs.ts';
 import { type Places, placesOf, withPlace } from './source-map.ts';
 
 /** The fuel for each stage of loading. Zod takes 25 million. */
 const LOAD_FUEL = 500_000_000;
-const QUERIES_MAX = 1_000;
+/** The most characters in the names of all queries together. */
+const QUERY_NAMES_MAX = 65_536;
 const EMPTY: RulesState = { get: () => undefined, range: () => [] };
 
 /** What is needed to load rules. */
@@ -42,9 +43,10 @@ export function prepare(source: Source, { engine, hexDigest, allocate }: Worksho
   loader.instance.collectSoon();
   if (!loader.call('collect')) return loader.failure as string;
   const { settings } = loader;
-  if (settings.queries.length > QUERIES_MAX) return `rules have at most ${QUERIES_MAX} queries`;
+  if (settings.queries.reduce((sum, name) => sum + name.length, 0) > QUERY_NAMES_MAX)
+    return `the names of the queries have more than ${QUERY_NAMES_MAX} characters`;
   const image = loader.instance.takeImage(allocate);
-  const sandbox = { instance: new Instance(engine, image), allowsFractions: settings.fractions, hexDigest };
+  const sandbox = { instance: Instance.of(engine, image), allowsFractions: settings.fractions, hexDigest };
   const call = { isQuery: false, text: '["initial"]', fuel: source.limits.migrationFuel, idPrefix: '' };
   const initial = execute(sandbox, call, EMPTY);
   if (initial.ending !== 'returned')
@@ -63,7 +65,7 @@ class Loader {
 
   constructor(engine: CompiledEngine, { code, limits }: Source, places: Places) {
     this.#places = places;
-    this.instance = new Instance(engine, { memoryMiB: limits.memoryMiB });
+    this.instance = Instance.blank(engine, limits.memoryMiB);
     if (this.#check(this.instance.boot(code, LOAD_FUEL, this.#answer))) this.call('settings');
     const [name, tickMs, ...rest] = this.#results;
     const [clients, resetTime, fractions, hasInitial, hasTick, hasMigrate] = rest.splice(0, 6);
@@ -83,7 +85,8 @@ class Loader {
 
   readonly #answer: Host = (name, _self, args) => {
     if (name === 'done') this.#results = args;
-    if (name === 'fail') this.failure = withPlace(String(args[1]), String(args[2]), this.#places);
+    if (name === 'fail')
+      this.failure = withPlace(String(args[1]).slice(0, MESSAGE_LENGTH_MAX), String(args[2]), this.#places);
     return undefined;
   };
 }

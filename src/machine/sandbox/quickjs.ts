@@ -39,6 +39,7 @@ export interface Exports {
   readonly setMaxStackSize: (runtime: Pointer, bytes: number) => void;
   readonly newContext: (runtime: Pointer, intrinsics: number) => Pointer;
   readonly newString: (context: Pointer, utf8: Pointer) => Pointer;
+  readonly newNumber: (context: Pointer, value: number) => Pointer;
   readonly newFunction: (context: Pointer, name: Pointer, length: number, isClass: 0, id: number) => Pointer;
   readonly getUndefined: () => Pointer;
   readonly call: (context: Pointer, callee: Pointer, self: Pointer, count: number, args: Pointer) => Pointer;
@@ -68,6 +69,7 @@ const EXPORTED: Readonly<Record<keyof Exports, string>> = {
   setMaxStackSize: 'D',
   newContext: 'N',
   newString: '_',
+  newNumber: 'Y',
   newFunction: 'Da',
   getUndefined: 'E',
   call: 'ma',

@@ -3,11 +3,13 @@ import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.t
 import { isStackOverflow } from '../executor/transaction.ts';
 import { execute, type Sandbox } from './execution.ts';
 
-/** A few milliseconds, or about fifty transfers. */
-const SLICE_FUEL = 400_000;
+/** A few milliseconds, or about forty transfers. */
+const SLICE_FUEL = 300_000;
 /** What the ranges of a slice may read. A single `get` is bounded by the fuel that it costs. */
 const SLICE_ENTRIES = 2_048;
 const SLICE_LENGTH = 1_048_576;
+/** A range that finds little may still pass many deleted keys. */
+const SLICE_MS = 10;
 /** The main thread reads at most this many entries of a range at once. They have at most 4 MiB. */
 export const PAGE_ENTRIES = 64;
 
@@ -18,14 +20,21 @@ type Entries = ReturnType<RulesState['range']>;
 const SLICE_IS_OVER = Symbol('the slice is over');
 
 /** Executes a call if that takes little time. Otherwise returns undefined. */
-export function executeSlice(sandbox: Sandbox, call: RulesCall, state: RulesState): Execution | undefined {
+export function executeSlice(
+  sandbox: Sandbox,
+  call: RulesCall,
+  state: RulesState,
+  nowMs: () => number,
+): Execution | undefined {
   let entries = 0;
   let length = 0;
+  let endMs: number | undefined;
   const readPage = (page: Range): Entries => {
+    endMs ??= nowMs() + SLICE_MS;
     const found = state.range(page);
     entries += found.length;
     for (const [key, value] of found) length += key.length + value.length;
-    if (entries > SLICE_ENTRIES || length > SLICE_LENGTH) throw SLICE_IS_OVER;
+    if (entries > SLICE_ENTRIES || length > SLICE_LENGTH || nowMs() > endMs) throw SLICE_IS_OVER;
     return found;
   };
   const limited: RulesState = { get: (key) => state.get(key), range: (range) => inPages(range, readPage) };

@@ -4,6 +4,7 @@ const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/
 /** A row is a line and a column of the code, the number of a source, and a line and a column of that, all from 0. */
 const ROW = 5;
 const FRAME = new RegExp(`${SCRIPT_NAME}:(\\d+):(\\d+)`, 'g');
+const SOURCES_MAX = 10_000;
 const SOURCE_LENGTH_MAX = 200;
 
 /** A source map, decoded. It only decorates messages, so one that is not valid counts as empty. */
@@ -17,7 +18,10 @@ export interface Places {
 export function placesOf(sourceMap: string): Places {
   try {
     const { sources, mappings } = JSON.parse(sourceMap);
-    return { sources: sources.map(String), rows: Int32Array.from(rowsOf(mappings)) };
+    const names = sources
+      .slice(0, SOURCES_MAX)
+      .map((name: unknown) => String(name).slice(-SOURCE_LENGTH_MAX));
+    return { sources: names, rows: Int32Array.from(rowsOf(mappings)) };
   } catch {
     return { sources: [], rows: new Int32Array(0) };
   }
@@ -74,5 +78,5 @@ function placeAt({ sources, rows }: Places, line: number, column: number): strin
   // A line may begin with indentation, which has no row.
   const row = cell(after - 1, 0) === line ? after - 1 : after;
   const source = cell(row, 0) === line ? sources[cell(row, 2)] : undefined;
-  return source && `${source.slice(-SOURCE_LENGTH_MAX)}:${cell(row, 3) + 1}:${cell(row, 4) + 1}`;
+  return source && `${source}:${cell(row, 3) + 1}:${cell(row, 4) + 1}`;
 }

@@ -184,15 +184,3 @@ test('a migration takes the same steps', async () => {
   expect(order.submit(null).result).toBe(25);
   await expectEqual(order);
 });
-
-test('too many writes are an error that rules may catch', async () => {
-  const order = pair(`{
-    transact(tx, catches) {
-      const text = 'x'.repeat(60000);
-      try { for (;;) tx.put(['k'], text); } catch (error) { if (!catches) throw error; return error.message; }
-    },
-  }`).revise();
-  expect(order.submit(false, undefined, 'p0').code).toBe('exception');
-  // Fuel is charged too, so the debts differ. A seal on request forgives them.
-  await expectEqual(order);
-});

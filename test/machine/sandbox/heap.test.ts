@@ -1,0 +1,24 @@
+import { expect, test, vi } from 'vitest';
+import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
+import { Heap } from '../../../src/machine/sandbox/heap.ts';
+import { callOf, EVALUATING, loaded, NO_STATE } from './kit.ts';
+import { TOO_DEEP } from './nesting.ts';
+import { PROGRAMS } from './programs.ts';
+
+test('after any call every byte of the memory is as before', () => {
+  const reset = vi.spyOn(Heap.prototype, 'reset');
+  const rules = loaded(EVALUATING, { limits: { memoryMiB: 8 } });
+  rules.execute(callOf('1'), NO_STATE);
+  const { bytes } = reset.mock.contexts.at(-1);
+  const before = Buffer.from(bytes);
+  const hungry = 'for (const all = []; ; ) all.push(new Float64Array(1001).fill(1.5))';
+  const sources = [...Object.values(PROGRAMS), TOO_DEEP.call, TOO_DEEP['calls with many variables'], hungry];
+  const changing = sources.filter((source) => {
+    rules.execute(callOf(source, 2_000_000), NO_STATE);
+    // A call may also be stopped at any point.
+    rules.execute(callOf(source, 10_000 + 10 * nativeSha256(Buffer.from(source))[0]), NO_STATE);
+    return !before.equals(bytes);
+  });
+  expect(changing).toEqual([]);
+  reset.mockRestore();
+});

@@ -1,0 +1,144 @@
+import { describe, expect, test } from 'vitest';
+import { alone, Member, Order, thrownBy } from '../executor/kit.ts';
+import { callOf, EVALUATING, loaded, NO_STATE } from './kit.ts';
+import { DEEP, TOO_DEEP } from './nesting.ts';
+
+const limits = { commandFuel: 1_000_000, tickFuel: 100_000, queryFuel: 200_000, memoryMiB: 8 };
+const rules = loaded(EVALUATING, { limits });
+const run = (source: string, fuel?: number) => rules.execute(callOf(source, fuel), NO_STATE);
+
+/** Calls a function with this much of the host's stack already in use. */
+const belowKiB = (kib: number, call: () => unknown) =>
+  Reflect.apply(call, undefined, Array(kib * 128).fill(0));
+
+test.each([
+  ['an endless loop', 'for (;;);', 'fuel'],
+  ['a loop that catches', 'for (;;) try { for (;;); } catch {} finally { continue; }', 'fuel'],
+  ['a regular expression that backtracks', "/(a+)+$/.test('a'.repeat(50) + '!')", 'fuel'],
+  ['a long number', '(3n ** 300000n).toString()', 'fuel'],
+  ['endless reads', "for (;;) tx.get(['a'])", 'fuel'],
+  ['endless logging', "for (;;) context.log('a')", 'fuel'],
+  [
+    'a thrown value that never gives its text',
+    'throw Object.defineProperty(Error(), "message", { get() { for (;;); } })',
+    'fuel',
+  ],
+  ['one large allocation', 'try { new ArrayBuffer(9e6); } catch {}', 'memory'],
+  ['many allocations', 'for (const all = []; ; ) all.push(new ArrayBuffer(1e5))', 'memory'],
+  ['a recursion', '(function f() { try { f(); } catch {} })()', 'stack'],
+])('%s is refused, and leaves no trace', (_, source, resource) => {
+  const { member, order } = alone(rules);
+  const outcome = order.submit(`tx.put(['a'], 1); ${source}`);
+  expect(outcome).toMatchObject({ code: 'over-limit', error: { definite: true } });
+  expect(outcome.error.message).toContain(`used up their ${resource}`);
+  expect(member.of('leaf')).toMatchObject([{ mayBeLocal: false }]);
+  expect(member.entries).toEqual([]);
+  expect(order.submit('6 * 7').result).toBe(42);
+});
+
+test('a call has exactly its fuel', () => {
+  const source = 'for (let i = 0; i < 100; i++) tx.put([i], { i }); tx.range().length';
+  const { fuel } = run(source);
+  expect(run(source, fuel)).toMatchObject({ output: '100', fuel });
+  expect(run(source, fuel - 1)).toMatchObject({ output: 'over-limit', fuel: fuel - 1, writes: '' });
+});
+
+test('ticks and queries have fuel of their own', () => {
+  const spin = 'for (let i = 0; i < 60000; i++);';
+  const { member, order } = alone(
+    loaded(
+      `{ transact() { ${spin} }, onTick(tx) { tx.put(['a'], 1); ${spin} }, queries: { spin() { ${spin} } } }`,
+      { limits },
+    ),
+  );
+  order.tick(1000, 'p1', 'p2');
+  expect(member.machine.tickFailure.text).toContain('fuel of 100000;');
+  expect(member.entries).toEqual([]);
+  expect(thrownBy(() => member.machine.query('spin', [])).message).toContain('fuel of 200000;');
+  expect(order.submit(null).accepted).toBe(true);
+});
+
+test('reads and writes are limited too', () => {
+  const writes = "for (const text = 'x'.repeat(60000); ; ) tx.put(['a'], text)";
+  expect(run(writes, 5e7)).toMatchObject({ output: 'exception', isCut: true, writes: '' });
+  expect(run(writes, 5e7).message).toContain('writes at most 20000 times and 4 MiB');
+  const state = { get: () => JSON.stringify('x'.repeat(60_000)), range: () => [] };
+  const entries = Array.from({ length: 300 }, (_, i) => [`\x01\x30${1000 + i}\0`, state.get()]);
+  const caught = rules.execute(callOf('try { tx.range({ limit: 300 }); } catch {}'), {
+    ...state,
+    range: () => entries,
+  });
+  expect(caught).toMatchObject({
+    output: 'exception',
+    isCut: true,
+    message: expect.stringContaining('16 MiB'),
+  });
+});
+
+test('a member that burns fuel is paused, and the others go on', () => {
+  const { member, order } = alone(loaded(EVALUATING, { limits: { commandFuel: 30_000_000 } }));
+  // Clearing memory costs much fuel and little time.
+  const burn = 'for (;;) new ArrayBuffer(4e6)';
+  for (let i = 0; i < 5; i += 1) order.submit(burn, undefined, 'p1');
+  expect(member.of('leaf')).toHaveLength(3);
+  expect(order.submit('1').accepted).toBe(true);
+});
+
+test('nothing is left of an earlier call, of a query, or of a call that was stopped', () => {
+  const { member, order } = alone(loaded(EVALUATING, { before: 'let calls = 0;', limits }));
+  const probe = '[++calls, [].mine, new Uint8Array(2e4).some((byte) => byte > 0)].join()';
+  const dirty =
+    'calls = 9; Array.prototype.mine = 1; globalThis.kept = new Uint8Array(1e6).fill(255); JSON.parse = 0';
+  expect(order.submit(probe).result).toBe('1,,false');
+  order.submit(dirty);
+  order.submit(`${dirty}; for (;;);`);
+  member.machine.query('evaluate', [dirty]);
+  expect(order.submit(probe).result).toBe('1,,false');
+});
+
+test('a failure of the store is thrown, even if the rules try to catch it', () => {
+  const broken = new Error('the disk is gone');
+  const state = {
+    ...NO_STATE,
+    get: () => {
+      throw broken;
+    },
+  };
+  expect(thrownBy(() => rules.execute(callOf("try { tx.get(['a']); } catch {}"), state))).toBe(broken);
+  expect(run('1').output).toBe('1');
+});
+
+describe('deep nesting', () => {
+  const roomy = loaded(EVALUATING);
+  const execute = (source: string) => roomy.execute(callOf(source, 5e7), NO_STATE);
+
+  // Node has 984 KiB, and the engine must not come near the end of the half that is left.
+  test.each(Object.entries(TOO_DEEP))("%s meets the engine's limit long before the host's", (_, source) => {
+    expect(belowKiB(490, () => execute(source))).toMatchObject({
+      output: 'over-limit',
+      message: expect.stringContaining('their stack'),
+    });
+  });
+
+  test.each(Object.entries(DEEP))('%s needs no stack', (_, source) => {
+    expect(belowKiB(490, () => execute(source))).toMatchObject({ ending: 'returned' });
+  });
+
+  test("an overflow of the host's stack is thrown, and is no refusal", () => {
+    const before = execute(TOO_DEEP.call);
+    expect(thrownBy(() => belowKiB(860, () => execute(TOO_DEEP.call)))).toBeInstanceOf(RangeError);
+    expect(execute(TOO_DEEP.call)).toEqual(before);
+  });
+});
+
+test('members that have executed different queries and were opened at different times stay equal', async () => {
+  const [busy, fresh] = [new Member(rules), new Member(loaded(EVALUATING, { limits }))];
+  const order = new Order(busy, fresh);
+  for (let i = 0; i < 20; i += 1) {
+    order.submit(`tx.put([${i}], [...new Set([{}, [], ${i}])].length + Array(${i}).fill('ab').join())`);
+    busy.machine.query('evaluate', [`Array(${i * 20}).fill(0).map(String).length`]);
+    if (i % 7 === 0) await fresh.restart(loaded(EVALUATING, { limits }));
+  }
+  const [first, second] = await order.seal();
+  expect(first).toEqual(second);
+});

@@ -1,0 +1,145 @@
+// A member in real time repeats long calls in a thread. That must not show in any outcome.
+import { setImmediate } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
+import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
+import { alone, ID, Member, Order } from '../executor/kit.ts';
+import { callOf, EVALUATING, fileOf, NO_STATE, rulesIn } from './kit.ts';
+import { TOO_DEEP } from './nesting.ts';
+import { PROGRAMS } from './programs.ts';
+
+/** More fuel than the main thread spends on a call, in little time. */
+const LONG = 'new ArrayBuffer(6e6);';
+const ENDLESS = 'for (;;);';
+const SOURCE = `{
+  transact: (tx, source, context) => eval(source),
+  onTick(tx, now) { ${LONG} tx.put(['ticks'], (tx.get(['ticks']) ?? 0) + 1); },
+  migrate(tx, step = 0) { ${LONG} tx.put(['step', step], true); return step < 2 ? step + 1 : undefined; },
+  queries: { evaluate: (tx, source) => eval(source) },
+}`;
+const file = fileOf(SOURCE, { limits: { commandFuel: 6_000_000, queryFuel: 2_000_000_000 } });
+const threaded = rulesIn(await NODE_PLATFORM.loadRules(file));
+const timeless = rulesIn(await NODE_PLATFORM.loadRules(fileOf(EVALUATING)));
+const direct = rulesIn(loadRulesNow(file));
+
+/** Applies the order's messages as the applier does, and returns how often the machine had to wait. */
+async function follow(member: Member, { messages }: Order): Promise<number> {
+  const { machine } = member;
+  let waits = 0;
+  for (const message of messages.slice(member.index)) {
+    member.index = message.index;
+    member.note(machine.take(message));
+    while (machine.isMidway || machine.condition.kind === 'migrating') {
+      if (machine.waiting !== undefined) waits += 1;
+      await machine.waiting;
+      member.note(machine.isMidway ? machine.take(message) : machine.migrate(message.index));
+    }
+  }
+  await member.commit();
+  return waits;
+}
+
+test('every program gives the same execution in a thread', async () => {
+  const { signal } = new AbortController();
+  for (const source of [...Object.values(PROGRAMS), TOO_DEEP.flat]) {
+    const call = callOf(source, 1_000_000);
+    const expected = direct.execute(call, NO_STATE);
+    expect(await threaded.executeInThread(call, NO_STATE, signal)).toEqual(expected);
+    expect(threaded.attempt(call, NO_STATE) ?? expected).toEqual(expected);
+  }
+});
+
+test('commands, ticks and steps of a migration give the same entries and roots with a thread and without', async () => {
+  const order = new Order(new Member([direct, direct]));
+  order.tick(1000, 'p1', 'p2');
+  const sources = [
+    "for (let i = 0; i < 3000; i++) tx.put(['n', i], '€' + i)",
+    "tx.put(['short'], context.id())",
+    `context.log('once'); tx.delete(['n', 1]); tx.put(['id'], context.id()); ${LONG} tx.get(['short'])`,
+    "tx.range({ prefix: ['n'] }).length",
+    `tx.put(['lost'], 1); ${ENDLESS}`,
+    "tx.get(['lost']) ?? 'no trace'",
+  ];
+  const prepared = sources.map((source, i) => order.machine.prepare(source, `key-${i}`));
+  for (let twice = 0; twice < 2; twice += 1)
+    order.send('p0', order.machine.pack(prepared, ID, 1 << 20).payload);
+  const functions = new Member({ versions: { 1: { transact() {} }, 2: { transact() {} } } });
+  for (const name of order.epoch.names) order.send(name, functions.machine.readyMessage(order.epoch));
+  const [log] = await order.seal();
+
+  const member = new Member([threaded, threaded]);
+  expect(await follow(member, order)).toBe(1 + 4 + 3);
+  expect(member.log).toEqual(log);
+  expect(member.of('log')).toEqual([{ kind: 'log', lines: ['once'], dropped: 0 }]);
+  expect(
+    member
+      .of('outcome')
+      .slice(3, 6)
+      .map(({ outcome }) => outcome.result ?? outcome.code),
+  ).toEqual([2999, 'over-limit', 'no trace']);
+});
+
+test('while a command runs in the thread, the loop turns and readers see none of its writes', async () => {
+  const { member, order } = alone(timeless);
+  order.submit(`tx.put(['a'], 1); ${LONG} tx.get(['b'])`);
+  const { machine } = member;
+  expect(machine.isMidway).toBe(true);
+  await setImmediate();
+  expect(await machine.queryAsync('evaluate', ["tx.get(['a'])"])).toBeUndefined();
+  await machine.waiting;
+  machine.take(order.messages[0]);
+  expect(machine.query('evaluate', ["tx.get(['a'])"])).toBe(1);
+});
+
+test('a long query sees the state as it was when it was asked', async () => {
+  const { member, order } = alone(timeless);
+  order.submit("tx.put(['a'], 1); tx.put(['b'], 2)");
+  await order.seal();
+  const answer = member.machine.queryAsync('evaluate', [`${LONG} [tx.get(['a']), tx.range()]`]);
+  order.submit("tx.put(['a'], 3); tx.put(['a'], 4); tx.delete(['b']); tx.put(['c'], 5)");
+  await order.seal();
+  expect(await answer).toEqual([
+    1,
+    [
+      { key: ['a'], value: 1 },
+      { key: ['b'], value: 2 },
+    ],
+  ]);
+});
+
+test('long queries are limited in number, hold up no command, and end with their machine', async () => {
+  const { machine } = new Member(threaded);
+  const codes = Array.from({ length: 17 }, () =>
+    machine.queryAsync('evaluate', [ENDLESS]).catch(({ code }) => code),
+  );
+  expect(await codes[16]).toBe('ERR_BACKLOG_FULL');
+  const { signal } = new AbortController();
+  expect((await threaded.executeInThread(callOf('1'), NO_STATE, signal)).output).toBe('1');
+  machine.abandon();
+  expect(new Set(await Promise.all(codes.slice(0, 16)))).toEqual(new Set(['ERR_NOT_READY']));
+  expect(await new Member(threaded).machine.queryAsync('evaluate', [`${LONG} 1`])).toBe(1);
+});
+
+test('a failure of the store during a call in the thread stops the machine, and refuses nothing', async () => {
+  const broken = new Error('the disk is gone');
+  const get = (key: string) => {
+    if (key.includes('damaged')) throw broken;
+  };
+  const member = new Member(threaded, { store: { get, range: () => [] } });
+  const { order } = alone(direct);
+  order.tick(1000, 'p1', 'p2');
+  order.submit(`${LONG} try { tx.get(['damaged']); } catch {}`);
+  await expect(follow(member, order)).rejects.toBe(broken);
+  expect(member.of('outcome')).toEqual([]);
+});
+
+test('a main thread without enough stack leaves the call to the thread', () => {
+  const attempt = () => threaded.attempt(callOf(TOO_DEEP.call), NO_STATE);
+  expect(attempt()?.output).toBe('over-limit');
+  expect(Reflect.apply(attempt, undefined, Array(860 * 128).fill(0))).toBeUndefined();
+});
+
+test('rules that do not load get the same verdict from the thread', async () => {
+  const broken = fileOf('null.a');
+  expect((await NODE_PLATFORM.loadRules(broken)).failure.message).toBe(loadRulesNow(broken).failure.message);
+});
