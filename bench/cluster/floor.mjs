@@ -13,7 +13,7 @@ import { GROUP_MAX } from '../../dist/base/codec/batch.js';
 import { SIGNATURE_BYTES } from '../../dist/base/crypto/digest.js';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
 import { loadIdentity } from '../../dist/host/membership/identity/identity.js';
-import { NODE_LIMITS_DEFAULT } from '../../dist/host/options/options.js';
+import { NODE_LIMITS_DEFAULT } from '../../dist/host/options/defaults.js';
 import { LOG_DISK } from '../../dist/host/storage/disk.js';
 import { readSocket } from '../../dist/host/transport/connection.js';
 import { tlsOptions } from '../../dist/host/transport/tls.js';

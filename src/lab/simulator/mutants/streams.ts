@@ -172,8 +172,8 @@ export const STREAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'skip-at-f',
     file: 'protocol/member/skip-ahead.js',
-    find: 'equal(one) >= adopt',
-    replace: 'equal(one) >= adopt - 1',
+    find: 'agreedAnswers(this.#committee,',
+    replace: 'agreedAnswers({ quorums: { adopt: this.#committee.quorums.adopt - 1 } },',
     wrong: 'f equal answers say where a stream goes on: liars alone can make them',
   },
   {
