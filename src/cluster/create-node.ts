@@ -200,7 +200,7 @@ function buildNode(resources: Resources, cluster: ClusterDefinition, { onEpoch }
 
   const mayRead = (name: string): boolean =>
     historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
-  const chain = chainIn(directory, logger);
+  const chain = chainIn(directory, host, logger);
   const archive = folder === undefined ? undefined : new Archive(pathOf(folder), host.disk, logger);
   const recordServer = new RecordServer(node, chain, mayRead, archive);
   const history = new HistoryServer({

@@ -18,7 +18,7 @@ import { filesIn, readIfThere, readNowIfThere } from '../../host/storage/files.t
 import { checksumField, checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
 import { newLogIdentity } from '../../host/storage/open-log.ts';
 import { follows } from '../../proof/definition.ts';
-import { HOST, type Host } from './internals.ts';
+import type { Host } from './internals.ts';
 
 /** One epoch in a data directory. */
 export interface EpochRecord {
@@ -115,7 +115,7 @@ export class EpochDirectory {
    */
   static async open(
     dir: string,
-    host: Host = HOST,
+    host: Host,
     member?: string,
     which: 'all' | 'recent' = 'all',
   ): Promise<EpochDirectory> {

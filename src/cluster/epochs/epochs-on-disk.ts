@@ -37,7 +37,7 @@ export interface EpochOnDisk {
 
 /** Reads a data directory without changing it. @throws QuorumcastError ERR_DATA_DIR for a damaged file */
 export async function readEpochsOnDisk(dataDir: string): Promise<EpochsOnDisk> {
-  const directory = await EpochDirectory.open(dataDir);
+  const directory = await EpochDirectory.open(dataDir, HOST);
   const { records } = directory;
   const begun = await Promise.all(records.map((record) => directory.hasBegun(record)));
   const at = begun.lastIndexOf(true);
@@ -48,7 +48,7 @@ export async function readEpochsOnDisk(dataDir: string): Promise<EpochsOnDisk> {
     const { epoch, shortDigest: digest } = record.cluster;
     return { epoch, digest, since: record.since };
   });
-  const downloaded = await EpochDirectory.open(historyFolder(dataDir));
+  const downloaded = await EpochDirectory.open(historyFolder(dataDir), HOST);
   let earlierBytes = 0;
   for (const { dir } of [...downloaded.records, ...records.slice(0, Math.max(at, 0))])
     earlierBytes += await logBytes(dir);
@@ -125,7 +125,7 @@ export async function checkLogs(
   const index = await readPastIndex(filesIn(dataDir, HOST.disk));
   // A crash may have left a part of these logs, which the next start deletes.
   const deleting = typeof index === 'object' ? index.deleting : [];
-  for (const log of await findPastLogs(dataDir, place, name))
+  for (const log of await findPastLogs(dataDir, place, name, HOST))
     if (!deleting.includes(log.cluster.epoch)) await checkPast(log, onProgress);
   return checkLog(dir, { cluster: cluster.digest, committee: cluster.committee, self }, onProgress);
 }

@@ -7,7 +7,7 @@ import { deliveredBefore } from '../../host/storage/recovery.ts';
 import { follows } from '../../proof/definition.ts';
 import { historyFolder, ownerOf } from '../sync/history-download.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
-import { HOST, type Host } from './internals.ts';
+import type { Host } from './internals.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 
 /** The log of an epoch that is over: only readers need it. */
@@ -38,7 +38,7 @@ export async function findPastLogs(
     readonly joins: boolean;
   },
   name: string,
-  host: Host = HOST,
+  host: Host,
 ): Promise<readonly PastLog[]> {
   const history = await EpochDirectory.open(historyFolder(dataDir), host);
   const downloaded = joins ? [] : history.records;

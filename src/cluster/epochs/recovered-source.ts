@@ -73,7 +73,7 @@ function isNamed({ machine, index, root, log, seal }: BackupState, { machines }:
  * passes on an invalid one. A handover needs f+1 of them, as it does when it comes from peers.
  */
 async function takeChain(links: Backup['links'], directory: EpochDirectory): Promise<void> {
-  const chain = chainIn(directory, undefined);
+  const chain = chainIn(directory, directory.host, undefined);
   for (const [at, link] of links.entries()) {
     const definition = parseClusterDefinition(link.definition, '');
     chain.addDefinition(definition);

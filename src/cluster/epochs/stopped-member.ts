@@ -100,6 +100,7 @@ async function openOrder(
     self: member.id,
     disk,
     isOver: true,
+    nowMs: host.clock.wallMs,
   });
   closers.push(() => store.close());
   const pastLogs = new PastLogStore(directory, member.name, undefined);
@@ -156,7 +157,7 @@ async function openRecordFiles(
 }
 
 function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
-  const chain = chainIn(directory, undefined);
+  const chain = chainIn(directory, directory.host, undefined);
   chain.beginEpoch(cluster);
   const links = linksIn(chain, cluster.epoch);
   const texts = new Map([[CONTENTS_PATH, formatContents(links[0]?.definition.epoch ?? cluster.epoch)]]);

@@ -17,7 +17,7 @@ import { PAYLOAD_BYTES_MAX } from '../../proof/layout.ts';
 import { TreeEdge } from '../../proof/tree.ts';
 import { Alarm } from '../epochs/alarm.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
-import { type ClusterNode, HOST } from '../epochs/internals.ts';
+import type { ClusterNode, Host } from '../epochs/internals.ts';
 import { ChainDownload, isComplete } from './chain-download.ts';
 import { ChainStore } from './chain-store.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from './history-messages.ts';
@@ -44,9 +44,12 @@ export interface RecordSyncOptions {
 }
 
 /** Creates the `ChainStore` of this data directory. */
-export function chainIn(directory: EpochDirectory | undefined, logger: Logger | undefined): ChainStore {
+export function chainIn(
+  directory: EpochDirectory | undefined,
+  { disk, clock }: Host,
+  logger: Logger | undefined,
+): ChainStore {
   const dir = join(directory?.dir ?? '', 'chain');
-  const { disk, clock } = directory?.host ?? HOST;
   return new ChainStore({
     files: directory && {
       ...filesIn(dir, disk),

@@ -71,6 +71,7 @@ export function diskStorage<Definition extends EpochDefinition>(
         ...(options.disk && { disk }),
         ...(sizes ?? storeRetention(retention)),
         nowMs: clock.wallMs,
+        stopwatchMs: clock.nowMs,
         onNotice: (notice) => passNotice(notice, notices, logger),
       });
       // Epoch files of earlier releases have no checksum. The first epoch's log does not take its identity from the file.

@@ -1,5 +1,4 @@
 import { resolve } from 'node:path';
-import { performance } from 'node:perf_hooks';
 import { assert } from '../../base/assert.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
@@ -8,6 +7,7 @@ import { closedError, IndexedStore } from '../../node/log/indexed-store.ts';
 import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
 import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
+import { CLOCK } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { CommitGroup } from './commit-group.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
@@ -53,6 +53,8 @@ export interface FileStoreOptions {
   readonly isLocked?: boolean;
   /** The wall clock, milliseconds: for retention by age. */
   readonly nowMs?: () => number;
+  /** A monotonic clock, milliseconds: for the duration of syncs. */
+  readonly stopwatchMs?: () => number;
 }
 
 const SEGMENT_BYTES = 67_108_864;
@@ -70,6 +72,7 @@ interface Parts {
   readonly logIndex: LogIndex;
   readonly retention: Retention;
   readonly nowMs: () => number;
+  readonly stopwatchMs: () => number;
   readonly onNotice: (notice: StoreNotice) => void;
   readonly hasher: PayloadHasher | undefined;
 }
@@ -102,6 +105,7 @@ export class FileStore extends IndexedStore implements Store {
   /** Nothing is dropped before: payloads are being read, and nobody has said yet what others still need. */
   #isOpen = false;
   readonly #nowMs: () => number;
+  readonly #stopwatchMs: () => number;
   #chain: Uint8Array;
   #sealed: boolean;
   #group: CommitGroup;
@@ -132,6 +136,7 @@ export class FileStore extends IndexedStore implements Store {
     this.#onNotice = parts.onNotice;
     this.#logIndex = logIndex;
     this.#nowMs = parts.nowMs;
+    this.#stopwatchMs = parts.stopwatchMs;
     this.#reader = new PayloadReader(
       recovered.segments.map(({ path }) => path),
       this.#format,
@@ -184,13 +189,25 @@ export class FileStore extends IndexedStore implements Store {
         newSalt(),
         Math.floor(segmentBytes / KEYS_SHARE),
       );
-      const { onNotice = () => undefined, retention = KEEP_ALL, nowMs = Date.now } = options;
+      const { onNotice = () => undefined, retention = KEEP_ALL } = options;
+      const { nowMs = CLOCK.wallMs, stopwatchMs = CLOCK.nowMs } = options;
       const { cluster, committee, self, hasher, identity, seed, isOver = false } = options;
       const { recovered, segment } = await openLog(
         { cluster, committee, self, dir, disk, segmentBytes, onNotice, identity, seed, isOver },
         logIndex,
       );
-      const parts = { dir, disk, segmentBytes, onNotice, hasher, lock, logIndex, retention, nowMs };
+      const parts = {
+        dir,
+        disk,
+        segmentBytes,
+        onNotice,
+        hasher,
+        lock,
+        logIndex,
+        retention,
+        nowMs,
+        stopwatchMs,
+      };
       store = new FileStore(parts, recovered, segment);
       await store.#settle();
       store.#isOpen = true;
@@ -362,7 +379,7 @@ export class FileStore extends IndexedStore implements Store {
     const isDue = group.count > 0 && (isFull || this.#trimmer.lastIsOld);
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
     const watermark = this.#logIndex.watermark;
-    const startedAt = performance.now();
+    const startedAt = this.#stopwatchMs();
     try {
       await this.#write(group);
       if (summary) await this.#rotate(group.nextSequence, summary, watermark);
@@ -373,7 +390,7 @@ export class FileStore extends IndexedStore implements Store {
     this.#position = group.nextSequence - 1;
     this.#deliveredCount = deliveredCount;
     this.#stats.syncs += 1;
-    this.#stats.syncSecondsLast = (performance.now() - startedAt) / 1_000;
+    this.#stats.syncSecondsLast = (this.#stopwatchMs() - startedAt) / 1_000;
     this.#stats.syncSecondsTotal += this.#stats.syncSecondsLast;
   }
 
