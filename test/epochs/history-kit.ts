@@ -94,8 +94,18 @@ export class Archive {
   download(check: () => void = () => undefined, disk?: Disk): HistoryDownload {
     const joiner = this.epochs[2].committee.member(this.epochs[2].committee.n - 1);
     const asked = new Map<string, string>();
-    const client: HistoryClient = new HistoryClient(
-      (peer, frame) => {
+    const quiet = (): void => undefined;
+    const warn = (event: string, fields: Record<string, unknown>): void => {
+      this.warnings.push({ event, ...fields });
+    };
+    const logger = { debug: quiet, info: quiet, warn, error: quiet };
+    const client: HistoryClient = new HistoryClient({
+      clock: HOST.clock,
+      logger,
+      nameOf: (peer) => this.epochs[2].member(peer).name,
+      distrustMs: Number.POSITIVE_INFINITY,
+      patienceMs: 200,
+      send: (peer, frame) => {
         const body = frame.subarray(FRAME_HEADER_BYTES);
         const question = JSON.parse(new TextDecoder().decode(body.subarray(1)));
         asked.set(`${peer} ${question.id}`, question.request.ask);
@@ -117,15 +127,10 @@ export class Archive {
           queuedBytes: () => 0,
         });
       },
-      { patienceMs: 200 },
-    );
+    });
     this.#client = client;
     for (const id of this.#servers.keys()) client.linkUp(id, WIRE_VERSION_MAX);
     onTestFinished(() => client.close());
-    const quiet = (): void => undefined;
-    const warn = (event: string, fields: Record<string, unknown>): void => {
-      this.warnings.push({ event, ...fields });
-    };
     return new HistoryDownload({
       owner: { cluster: this.epochs[2], member: 'joiner', logId: new Uint8Array(16) },
       cluster: this.epochs[2],
@@ -133,7 +138,7 @@ export class Archive {
       client,
       host: { ...HOST, ...(disk && { disk }) },
       check,
-      logger: { debug: quiet, info: quiet, warn, error: quiet },
+      logger,
     });
   }
 }

@@ -4,6 +4,7 @@ import { encodeFrame } from '../../base/codec/message-codec.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { Logger } from '../../host/options/api.ts';
 import type { LinkState } from '../../node/calls/status.ts';
 import type { Channels } from '../../node/channels.ts';
 import type { LinkRefusal, NodeLinks, Ports } from '../../node/ports.ts';
@@ -14,6 +15,7 @@ export interface BootstrapSessionOptions {
   readonly cluster: ClusterDefinition;
   readonly ports: Pick<Ports<ClusterDefinition>, 'clock' | 'links'>;
   readonly logId: Uint8Array;
+  readonly logger: Logger | undefined;
   /** The node's channels, if they are to use these links. */
   readonly channels?: Channels | undefined;
   readonly onRefused: (refusal: LinkRefusal) => void;
@@ -52,8 +54,13 @@ export class BootstrapSession {
 
   private constructor(options: BootstrapSessionOptions) {
     this.#options = options;
-    this.history = new HistoryClient((peer, frame) => this.#links?.send(peer, frame), {
+    this.history = new HistoryClient({
       clock: options.ports.clock,
+      logger: options.logger,
+      send: (peer, frame) => this.#links?.send(peer, frame),
+      nameOf: (peer) => options.cluster.member(peer).name,
+      // An epoch counts as lost once too few members remain that could supply it, so a liar must stay excluded.
+      distrustMs: Number.POSITIVE_INFINITY,
     });
     this.#counts = options.cluster.members.map(() => new Map());
   }

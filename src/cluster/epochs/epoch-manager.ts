@@ -596,6 +596,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       cluster,
       ports: this.#node.ports,
       logId,
+      logger: this.#logger,
       // A running member's channels belong to its present epoch.
       channels: this.#node.hasBegun ? undefined : this.#node.channels,
       onRefused: ({ peer, reason, byPeer, detail }) => {

@@ -1,6 +1,5 @@
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { decodeUtf8 } from '../../base/utf8.ts';
 import { verifyApprovals } from '../../host/membership/definition/approvals.ts';
 import {
   type ClusterDefinition,
@@ -13,6 +12,7 @@ import { CLUSTER_BYTES_MAX } from '../../proof/definition.ts';
 import { type Handover, handoverSigners, parseHandover, sameEnd } from '../../proof/handover.ts';
 import { Backoff } from './backoff.ts';
 import type { ChainStore } from './chain-store.ts';
+import { definitionIn } from './history-messages.ts';
 import type { HistoryPeers } from './history-peers.ts';
 
 /** More than a handover with the signatures of 256 members. */
@@ -152,12 +152,17 @@ export class ChainDownload {
   /** Returns whether the answer was of use. */
   async #askDefinition(peer: string, digest: Uint8Array): Promise<boolean> {
     const { peers, store, onProgress } = this.#options;
-    const answered = await peers.ask(peer, toHex(digest), { ask: 'definition' }, CLUSTER_BYTES_MAX);
+    const answered = await peers.ask(
+      peer,
+      toHex(digest),
+      { ask: 'definition' },
+      { bytesMax: CLUSTER_BYTES_MAX },
+    );
     if (typeof answered === 'string') return false;
     // Another peer was quicker.
     if (!this.#lackingDefinitions().some((lacking) => bytesEqual(lacking, digest))) return true;
-    const definition = parsed(() => parseClusterDefinition(decodeUtf8(answered), peer));
-    if (definition === undefined || !bytesEqual(definition.digest, digest)) {
+    const definition = definitionIn(answered, digest);
+    if (definition === undefined) {
       peers.blame(peer, 'a wrong definition');
       return false;
     }
@@ -173,10 +178,10 @@ export class ChainDownload {
   async #askHandover(peer: string, next: ClusterDefinition): Promise<void> {
     const { peers, store, onProgress } = this.#options;
     const digest = toHex(next.digest);
-    const answered = await peers.ask(peer, digest, { ask: 'handover' }, HANDOVER_BYTES_MAX);
+    const answered = await peers.ask(peer, digest, { ask: 'handover' }, { bytesMax: HANDOVER_BYTES_MAX });
     if (answered === 'refused' && next.epoch === store.definitions[0]?.epoch) this.unaware.add(peer);
     if (typeof answered === 'string') return;
-    const handover = parsed(() => parseHandover(answered));
+    const handover = handoverIn(answered);
     const known = store.handoverTo(digest);
     if (handover === undefined || !isSignedFor(next, handover, known)) {
       peers.blame(peer, 'a wrong handover');
@@ -213,9 +218,9 @@ function isSignedFor(next: ClusterDefinition, handover: Handover, known: Handove
   return handoverSigners(verifyBytes, { ...handover, signatures }, next.members).length === signatures.size;
 }
 
-function parsed<Value>(parse: () => Value): Value | undefined {
+function handoverIn(answer: Uint8Array): Handover | undefined {
   try {
-    return parse();
+    return parseHandover(answer);
   } catch (error) {
     if (error instanceof QuorumcastError) return undefined;
     throw error;

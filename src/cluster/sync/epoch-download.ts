@@ -6,12 +6,9 @@ import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeProduct } from '../../host/platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
 import type { Disk } from '../../host/storage/disk.ts';
-import { pause } from '../../node/clock.ts';
 import type { Store } from '../../node/log/store.ts';
 import { CODED_MEMBERS_MIN, storedOf } from '../../protocol/member/coding.ts';
-import type { Host } from '../epochs/internals.ts';
-import type { EpochHolders } from './epoch-holders.ts';
-import type { HistoryClient } from './history-client.ts';
+import type { EpochHolders, HoldersContext } from './epoch-holders.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from './history-messages.ts';
 import {
   ENTRY_BYTES,
@@ -25,18 +22,11 @@ import {
 const PIECE_BYTES = 524_288;
 /** Most requests in progress, over all members. */
 const PIECES_MAX = 8;
-/** Interval of checks for an available member. */
-const POLL_MS = 50;
 const MANIFEST_ENTRIES = Math.floor(ANSWER_BYTES_MAX / ENTRY_BYTES);
 
 /** Shared by all epochs of a download. */
-export interface DownloadContext extends Pick<Host, 'clock' | 'disk'> {
-  readonly client: HistoryClient;
-  /** Members that sent wrong data: they get no further requests. */
-  readonly liars: Set<NodeId>;
-  readonly blame: (peer: NodeId, what: string) => void;
-  /** Throws if this member is closing. */
-  readonly check: () => void;
+export interface DownloadContext extends HoldersContext {
+  readonly disk: Disk;
 }
 
 /** An epoch to be downloaded. */
@@ -80,7 +70,7 @@ export async function downloadManifest(
   const { disk } = context;
   if (isRight(await summaryOfFile(path, cluster, disk))) return;
   for (;;) {
-    const peer = await freeHolder(holders, context);
+    const peer = await holders.next();
     const hasher = new ManifestHasher(cluster.committee, cluster.digest);
     const fd = await disk
       .remove(path)
@@ -100,7 +90,7 @@ export async function downloadManifest(
             .catch((cause: unknown) => unwritable(path, cause));
         } else {
           isWhole = false;
-          if (answered !== 'silent') context.blame(peer, 'a manifest that ends early');
+          if (answered !== 'silent') context.client.blame(peer, 'a manifest that ends early');
         }
       }
     } finally {
@@ -108,7 +98,7 @@ export async function downloadManifest(
     }
     if (!isWhole) continue;
     if (isRight(hasher.summary())) return;
-    context.blame(peer, 'a wrong manifest');
+    context.client.blame(peer, 'a wrong manifest');
   }
 }
 
@@ -167,7 +157,7 @@ async function fetchPiece(
   const needed = wanted.filter(({ count }) => count > 0);
   const of = needed.map(({ sender, instance }): [number, number] => [sender, instance]);
   while (needed.length > 0) {
-    const from = await freeHolder(holders, context);
+    const from = await holders.next();
     const answered = await context.client.ask(from, holders.epoch, { ask: 'payloads', of }, { bytesMax });
     context.check();
     if (answered === 'silent') continue;
@@ -177,7 +167,7 @@ async function fetchPiece(
       return payload !== undefined && check(sender, instance, digest, payload);
     });
     if (payloads !== undefined && isRight) return { payloads, from };
-    context.blame(from, answered === 'refused' ? 'nothing of what it holds' : 'a wrong payload');
+    context.client.blame(from, answered === 'refused' ? 'nothing of what it holds' : 'a wrong payload');
   }
   return { payloads: [], from: undefined };
 }
@@ -228,20 +218,6 @@ async function* piecesOf(
     total += bytes;
   }
   if (wanted.length > 0) yield { wanted, bytes: total };
-}
-
-/** The connected member that holds the epoch and has the fewest open requests. */
-async function freeHolder(holders: EpochHolders, { client, check, clock }: DownloadContext): Promise<NodeId> {
-  for (;;) {
-    check();
-    const [free] = holders
-      .list()
-      .filter((id) => client.isFree(id))
-      .sort((a, b) => client.load(a) - client.load(b));
-    if (free !== undefined) return free;
-    holders.ask();
-    await pause(clock, POLL_MS);
-  }
 }
 
 /** Splits an answer into payloads; undefined if it is too short. */

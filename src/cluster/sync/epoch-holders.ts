@@ -3,7 +3,7 @@ import { toHex } from '../../base/bytes.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { monotonicMs } from '../../host/platform/clock.ts';
+import { type NodeClock, pause } from '../../node/clock.ts';
 import type { HistoryClient } from './history-client.ts';
 import { type EpochSummary, epochSummary, type WholeSummary } from './history-messages.ts';
 import type { ManifestSummary } from './manifest.ts';
@@ -12,6 +12,16 @@ import type { ManifestSummary } from './manifest.ts';
 const SUMMARY_PATIENCE_MS = 60_000;
 /** A member that lacked data is asked again after this time, because its operator may have restored the log. */
 const AGAIN_MS = 30_000;
+/** The pause between two attempts to find members that can be asked. */
+const PAUSE_MS = 50;
+
+/** What the holders of all epochs of one download share. */
+export interface HoldersContext {
+  readonly client: HistoryClient;
+  readonly clock: NodeClock;
+  /** Throws if this member is closing. */
+  readonly check: () => void;
+}
 
 interface ReceivedSummary {
   readonly summary: EpochSummary;
@@ -19,8 +29,8 @@ interface ReceivedSummary {
 }
 
 /**
- * Finds out which members hold the log of one past epoch. Call `ask` repeatedly until `summary` is defined, then
- * download from the members in `list`. A summary is trusted only if f+1 members report it, because one of them is then
+ * Finds out which members hold the log of one past epoch. Wait with `until` for `summary` to be defined, then
+ * download from the members that `next` chooses. A summary is trusted only if f+1 members report it, because one of them is then
  * correct.
  */
 export class EpochHolders {
@@ -28,21 +38,35 @@ export class EpochHolders {
   readonly epoch: string;
   readonly #cluster: ClusterDefinition;
   readonly #client: HistoryClient;
-  readonly #liars: Set<NodeId>;
+  readonly #context: HoldersContext;
   readonly #said = new Map<NodeId, ReceivedSummary>();
   readonly #asked = new Set<NodeId>();
 
-  /** `cluster`: the present epoch. `liars`: members that sent wrong data, shared by all epochs. */
-  constructor(cluster: ClusterDefinition, client: HistoryClient, liars: Set<NodeId>, epoch: Uint8Array) {
+  /** `cluster` is the present epoch. */
+  constructor(cluster: ClusterDefinition, context: HoldersContext, epoch: Uint8Array) {
     this.#cluster = cluster;
-    this.#client = client;
-    this.#liars = liars;
+    this.#context = context;
+    this.#client = context.client;
     this.epoch = toHex(epoch);
   }
 
-  /** Asks all connected members that have not answered. */
-  ask(): void {
-    for (const id of this.#cluster.committee.ids) if (this.#isDue(id)) void this.#ask(id);
+  /** Keeps asking the members that have not answered, until `isDone` holds. @throws the errors of `check` */
+  async until(isDone: () => boolean): Promise<void> {
+    const { check, clock } = this.#context;
+    for (check(); !isDone(); check()) {
+      for (const id of this.#due) void this.#ask(id);
+      await pause(clock, PAUSE_MS);
+    }
+  }
+
+  /** Resolves to the holder to ask next, as soon as one is free. @throws the errors of `check` */
+  async next(): Promise<NodeId> {
+    const free = (): NodeId | undefined => this.#client.choose(this.list())[0];
+    for (;;) {
+      await this.until(() => free() !== undefined);
+      const holder = free();
+      if (holder !== undefined) return holder;
+    }
   }
 
   /** The summary of the epoch; undefined while too few members agree. */
@@ -64,7 +88,7 @@ export class EpochHolders {
 
   /** Whether all connected members have answered. */
   get allAnswered(): boolean {
-    return !this.#cluster.committee.ids.some((id) => this.#asked.has(id) || this.#isDue(id));
+    return this.#asked.size === 0 && this.#due.length === 0;
   }
 
   /**
@@ -73,9 +97,9 @@ export class EpochHolders {
   get isLost(): boolean {
     const { n, quorums } = this.#cluster.committee;
     const lacking = [...this.#said].filter(
-      ([id, { summary }]) => 'lacking' in summary && !this.#liars.has(id),
+      ([id, { summary }]) => 'lacking' in summary && !this.#client.isDistrusted(id),
     );
-    return n - 1 - lacking.length - this.#liars.size < quorums.adopt;
+    return n - 1 - lacking.length - this.#liars.length < quorums.adopt;
   }
 
   /** The members that refuse access to earlier epochs; empty as long as f+1 others remain. */
@@ -88,7 +112,7 @@ export class EpochHolders {
   /** The members that know the epoch's definition, though not necessarily its messages. */
   get knowing(): readonly NodeId[] {
     return [...this.#said].flatMap(([id, { summary }]) =>
-      ('lacking' in summary && summary.lacking === 'unknown') || this.#liars.has(id) ? [] : id,
+      ('lacking' in summary && summary.lacking === 'unknown') || this.#client.isDistrusted(id) ? [] : id,
     );
   }
 
@@ -119,7 +143,7 @@ export class EpochHolders {
     tell(this.#lacking('withheld'), 'refused: `historyFor` in their settings does not name this member');
     const earlier = committee.ids.filter((id) => this.#client.isEarlier(id));
     tell(earlier, 'cannot send history before an upgrade');
-    tell([...this.#liars], 'sent wrong data, and will not be asked again');
+    tell(this.#liars, 'sent wrong data, and will not be asked again');
     return reasons;
   }
 
@@ -130,10 +154,18 @@ export class EpochHolders {
     });
   }
 
-  #isDue(id: NodeId): boolean {
-    if (this.#asked.has(id) || this.#liars.has(id) || !this.#client.isFree(id)) return false;
-    const said = this.#said.get(id);
-    return said === undefined || ('lacking' in said.summary && monotonicMs() - said.atMs > AGAIN_MS);
+  get #liars(): readonly NodeId[] {
+    return this.#cluster.committee.ids.filter((id) => this.#client.isDistrusted(id));
+  }
+
+  /** The members to ask for their summary now. */
+  get #due(): readonly NodeId[] {
+    const nowMs = this.#context.clock.nowMs();
+    return this.#client.choose(this.#cluster.committee.ids).filter((id) => {
+      const said = this.#said.get(id);
+      const isWanted = said === undefined || ('lacking' in said.summary && nowMs - said.atMs > AGAIN_MS);
+      return isWanted && !this.#asked.has(id);
+    });
   }
 
   async #ask(id: NodeId): Promise<void> {
@@ -143,13 +175,13 @@ export class EpochHolders {
     this.#asked.delete(id);
     if (answered === 'silent') return;
     const summary = typeof answered === 'string' ? undefined : summaryIn(answered);
-    if (summary === undefined) this.#liars.add(id);
-    else this.#said.set(id, { summary, atMs: monotonicMs() });
+    if (summary === undefined) this.#client.blame(id, 'a malformed summary');
+    else this.#said.set(id, { summary, atMs: this.#context.clock.nowMs() });
   }
 
   #whole(): (readonly [NodeId, WholeSummary])[] {
     return [...this.#said].flatMap(([id, { summary }]) =>
-      'lacking' in summary || this.#liars.has(id) ? [] : [[id, summary] as const],
+      'lacking' in summary || this.#client.isDistrusted(id) ? [] : [[id, summary] as const],
     );
   }
 

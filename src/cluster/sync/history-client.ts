@@ -1,6 +1,6 @@
 import { WIRE_VERSION_HISTORY } from '../../base/codec/frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
-import { CLOCK } from '../../host/platform/clock.ts';
+import type { Logger } from '../../host/options/api.ts';
 import type { Cancel, NodeClock } from '../../node/clock.ts';
 import {
   ANSWER_BYTES_MAX,
@@ -15,8 +15,8 @@ import {
 /** The timeout of a request. After a timeout the peer gets no requests for the same time again. */
 export const PATIENCE_MS = 10_000;
 
-/** The result of a request. `wrong`: the peer sent invalid data. */
-export type Answered = Uint8Array | 'refused' | 'silent' | 'wrong';
+/** The result of a request. A peer whose parts do not fit together is blamed, and counts as `silent`. */
+export type Answered = Uint8Array | 'refused' | 'silent';
 
 interface Open<Peer> {
   readonly peer: Peer;
@@ -28,27 +28,36 @@ interface Open<Peer> {
   filled: number;
 }
 
+/** Options of `HistoryClient`. */
+export interface HistoryClientOptions<Peer> {
+  readonly clock: NodeClock;
+  readonly logger: Logger | undefined;
+  readonly send: (peer: Peer, frame: Uint8Array) => void;
+  readonly nameOf: (peer: Peer) => string;
+  /** How long a peer that has sent wrong data is not asked. */
+  readonly distrustMs: number;
+  readonly patienceMs?: number;
+}
+
 /**
- * Sends requests about past epochs and the record, and reassembles the answers from their parts. Its owner reports
- * links with `linkUp` and `linkDown`, and passes received frames to `take`. Only the framing is checked here: callers
- * verify the contents.
+ * Chooses, awaits and blames the peers that are asked for past epochs and the record.
+ *
+ * Its owner reports links with `linkUp` and `linkDown`, and passes received frames to `take`. Callers `choose` a peer,
+ * `ask` it, verify the answer, and `blame` the peer if it is wrong; only the framing is checked here. A peer that is
+ * silent costs one timeout, and then rests for as long.
  */
 export class HistoryClient<Peer = NodeId> {
-  readonly #send: (peer: Peer, frame: Uint8Array) => void;
+  readonly #options: HistoryClientOptions<Peer>;
   readonly #clock: NodeClock;
-  readonly #patienceMs: number;
   readonly #open = new Map<number, Open<Peer>>();
   readonly #up = new Map<Peer, number>();
   readonly #restingUntilMs = new Map<Peer, number>();
+  readonly #distrustedUntilMs = new Map<Peer, number>();
   #lastId = 0;
 
-  constructor(
-    send: (peer: Peer, frame: Uint8Array) => void,
-    { patienceMs = PATIENCE_MS, clock = CLOCK } = {},
-  ) {
-    this.#clock = clock;
-    this.#send = send;
-    this.#patienceMs = patienceMs;
+  constructor(options: HistoryClientOptions<Peer>) {
+    this.#options = options;
+    this.#clock = options.clock;
   }
 
   /** Whether this peer is connected and supports such requests. */
@@ -61,17 +70,31 @@ export class HistoryClient<Peer = NodeId> {
     return this.#up.has(peer) && !this.answers(peer);
   }
 
-  /** Whether this peer can be sent another request now. */
-  isFree(peer: Peer): boolean {
-    return (
+  /** Returns those of these peers that can be asked now: the least busy first, and otherwise in the given order. */
+  choose(peers: readonly Peer[]): readonly Peer[] {
+    const nowMs = this.#clock.nowMs();
+    const isFree = (peer: Peer): boolean =>
       this.answers(peer) &&
-      this.load(peer) < QUESTIONS_MAX / 2 &&
-      this.#clock.nowMs() >= (this.#restingUntilMs.get(peer) ?? 0)
-    );
+      this.#load(peer) < QUESTIONS_MAX / 2 &&
+      nowMs >= (this.#restingUntilMs.get(peer) ?? 0) &&
+      !this.isDistrusted(peer);
+    return peers.filter(isFree).sort((a, b) => this.#load(a) - this.#load(b));
+  }
+
+  /** Logs that a peer has sent wrong data, and stops choosing it. */
+  blame(peer: Peer, sent: string): void {
+    const { distrustMs, logger, nameOf } = this.#options;
+    if (this.isDistrusted(peer)) return;
+    this.#distrustedUntilMs.set(peer, this.#clock.nowMs() + distrustMs);
+    logger?.warn('history.wrong', { peer: nameOf(peer), sent });
+  }
+
+  isDistrusted(peer: Peer): boolean {
+    return this.#clock.nowMs() < (this.#distrustedUntilMs.get(peer) ?? 0);
   }
 
   /** Number of open requests to this peer. */
-  load(peer: Peer): number {
+  #load(peer: Peer): number {
     let load = 0;
     for (const open of this.#open.values()) if (open.peer === peer) load += 1;
     return load;
@@ -96,7 +119,7 @@ export class HistoryClient<Peer = NodeId> {
     peer: Peer,
     epoch: string,
     request: HistoryRequest,
-    { bytesMax = ANSWER_BYTES_MAX, patienceMs = this.#patienceMs } = {},
+    { bytesMax = ANSWER_BYTES_MAX, patienceMs = this.#options.patienceMs ?? PATIENCE_MS } = {},
   ): Promise<Answered> {
     this.#lastId += 1;
     const id = this.#lastId;
@@ -112,7 +135,7 @@ export class HistoryClient<Peer = NodeId> {
       };
       this.#open.set(id, open);
       this.#wait(id, open);
-      this.#send(peer, questionFrame({ id, epoch, request }));
+      this.#options.send(peer, questionFrame({ id, epoch, request }));
     });
   }
 
@@ -125,8 +148,10 @@ export class HistoryClient<Peer = NodeId> {
     const isNext = at === open.filled && total <= open.bytesMax && (bytes.length > 0 || total === 0);
     const whole = open.bytes ?? new Uint8Array(isNext ? total : 0);
     if (total === REFUSED) this.#end(id, 'refused');
-    else if (!isNext || whole.length !== total) this.#end(id, 'wrong');
-    else {
+    else if (!isNext || whole.length !== total) {
+      this.blame(peer, 'a malformed answer');
+      this.#end(id, 'silent');
+    } else {
       whole.set(bytes, at);
       open.bytes = whole;
       open.filled += bytes.length;

@@ -3,17 +3,13 @@ import * as v from 'valibot';
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { codeOf } from '../../base/realm.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
 import type { Disk } from '../../host/storage/disk.ts';
 import { FileStore } from '../../host/storage/file-store.ts';
 import { filesIn } from '../../host/storage/files.ts';
 import { checksumField, checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
 import { type OrderOwner, openOrderLog } from '../../host/storage/order-file.ts';
-import { pause } from '../../node/clock.ts';
 import type { OrderedInstance } from '../../node/engine/ordering/order-log.ts';
 import { follows } from '../../proof/definition.ts';
 import { EpochDirectory } from '../epochs/epoch-directory.ts';
@@ -29,12 +25,12 @@ import {
 } from './epoch-download.ts';
 import { EpochHolders } from './epoch-holders.ts';
 import type { HistoryClient } from './history-client.ts';
+import { definitionIn } from './history-messages.ts';
 import { entriesOfFile } from './manifest.ts';
 
-const POLL_MS = 50;
 const REPORT_MS = 10_000;
-/** The number of polls without enough holders before a warning is logged; they take one minute. */
-const POLLS_TO_WARN = 1_200;
+/** How often a warning is logged while there are too few holders. */
+const WARN_MS = 60_000;
 const DEFINITION_BYTES_MAX = 16_777_216;
 /**
  * The number of instances that are added to the order in one batch. Each position is looked up by a search within its
@@ -71,7 +67,6 @@ export class HistoryDownload {
   readonly #options: HistoryDownloadOptions;
   readonly #folder: string;
   readonly #context: DownloadContext;
-  readonly #liars = new Set<NodeId>();
   #waitsFor: { readonly holders: EpochHolders; readonly epoch: string } | undefined;
   #progress = '';
   #wanted: WantedEpoch | undefined;
@@ -83,14 +78,7 @@ export class HistoryDownload {
     this.#options = options;
     this.#folder = historyFolder(options.dir);
     const { client, check, host } = options;
-    this.#context = {
-      clock: host.clock,
-      disk: host.disk,
-      client,
-      check,
-      liars: this.#liars,
-      blame: (peer, what) => this.#blame(peer, what),
-    };
+    this.#context = { clock: host.clock, disk: host.disk, client, check };
   }
 
   /** The progress, or what is missing, in sentences. */
@@ -179,7 +167,7 @@ export class HistoryDownload {
       next.previous !== undefined && next.recovered === undefined;
     ) {
       const { previous, epoch: after } = next;
-      const holders = new EpochHolders(cluster, this.#options.client, this.#liars, previous);
+      const holders = new EpochHolders(cluster, this.#context, previous);
       const name = `epoch ${after - 1}`;
       const isHere = begun.includes(after - 1);
       // An earlier start has skipped this epoch as lost.
@@ -229,47 +217,44 @@ export class HistoryDownload {
   }
 
   async #until(holders: EpochHolders, epoch: string, isKnown: () => boolean): Promise<void> {
-    const { check, cluster, logger } = this.#options;
+    const { cluster, logger, host } = this.#options;
     this.#waitsFor = { holders, epoch };
     let isLost = false;
-    for (let polls = 1; !isKnown(); polls += 1) {
-      check();
+    let warnedMs = host.clock.nowMs();
+    await holders.until(() => {
+      if (isKnown()) return true;
       if (holders.refusers.length > 0) throw refusedError(cluster, holders.refusers, this.#folder);
-      holders.ask();
       // Warns immediately if waiting cannot help.
-      if (polls % POLLS_TO_WARN === 0 || (holders.isLost && !isLost))
+      if (host.clock.nowMs() - warnedMs >= WARN_MS || (holders.isLost && !isLost)) {
         logger?.warn('history.missing', { reasons: holders.reasons(epoch), hint: this.#hint(holders) });
+        warnedMs = host.clock.nowMs();
+      }
       isLost = holders.isLost;
-      await pause(this.#context.clock, POLL_MS);
-    }
+      return false;
+    });
     this.#waitsFor = undefined;
   }
 
   /** Undefined if the epoch is lost and no member knows its definition. */
   async #definition(holders: EpochHolders, digest: Uint8Array): Promise<ClusterDefinition | undefined> {
-    const { client, check } = this.#options;
+    const { client } = this.#options;
+    const isUnknown = (): boolean => holders.isLost && holders.allAnswered && holders.knowing.length === 0;
     for (;;) {
-      for (const peer of holders.knowing.filter((id) => client.isFree(id))) {
-        const limits = { bytesMax: DEFINITION_BYTES_MAX };
-        const answered = await client.ask(peer, holders.epoch, { ask: 'definition' }, limits);
-        check();
-        if (answered === 'silent') continue;
-        const definition = typeof answered === 'string' ? undefined : definitionIn(answered);
-        if (definition !== undefined && bytesEqual(definition.digest, digest)) return definition;
-        this.#blame(peer, 'a wrong definition');
-      }
-      check();
-      if (holders.isLost && holders.allAnswered && holders.knowing.length === 0) return undefined;
-      holders.ask();
-      await pause(this.#context.clock, POLL_MS);
+      await holders.until(() => isUnknown() || client.choose(holders.knowing).length > 0);
+      if (isUnknown()) return undefined;
+      const [peer] = client.choose(holders.knowing);
+      if (peer === undefined) continue;
+      const answered = await client.ask(
+        peer,
+        holders.epoch,
+        { ask: 'definition' },
+        { bytesMax: DEFINITION_BYTES_MAX },
+      );
+      if (answered === 'silent') continue;
+      const definition = answered === 'refused' ? undefined : definitionIn(answered, digest);
+      if (definition !== undefined) return definition;
+      client.blame(peer, 'a wrong definition');
     }
-  }
-
-  #blame(peer: NodeId, sent: string): void {
-    if (this.#liars.has(peer)) return;
-    this.#liars.add(peer);
-    const { cluster, logger } = this.#options;
-    logger?.warn('history.wrong', { peer: cluster.member(peer).name, sent });
   }
 
   #note(wanted: WantedEpoch, bytes: number, from: NodeId | undefined): void {
@@ -374,14 +359,6 @@ async function placeAll(
     await log.save({ epoch: last.epoch, over: true, ordered: log.length, checkpoint });
   } finally {
     await log.close();
-  }
-}
-
-function definitionIn(bytes: Uint8Array): ClusterDefinition | undefined {
-  try {
-    return parseClusterDefinition(new TextDecoder().decode(bytes), 'the definition of a past epoch');
-  } catch {
-    return undefined;
   }
 }
 

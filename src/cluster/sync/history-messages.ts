@@ -1,8 +1,13 @@
 import * as v from 'valibot';
+import { bytesEqual } from '../../base/bytes.ts';
 import { ByteReader } from '../../base/codec/byte-reader.ts';
 import { CHANNEL_BODY_BYTES_MAX } from '../../base/codec/channel-frame.ts';
 import { FRAME_KIND } from '../../base/codec/frame.ts';
 import { beginFrame } from '../../base/codec/message-codec.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Hexadecimal. */
@@ -137,3 +142,13 @@ const QUESTION_BYTES_MAX = 40 * PAYLOADS_MAX;
 export const PART_BYTES = CHANNEL_BODY_BYTES_MAX - ANSWER_HEADER_BYTES;
 /** Number of open requests per peer. */
 export const QUESTIONS_MAX = 8;
+
+/** Reads the answer to a request for a definition; undefined unless it is the definition with this digest. */
+export function definitionIn(answer: Uint8Array, digest: Uint8Array): ClusterDefinition | undefined {
+  try {
+    const definition = parseClusterDefinition(new TextDecoder().decode(answer), 'the answer of a peer');
+    return bytesEqual(definition.digest, digest) ? definition : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -19,21 +19,18 @@ export interface HistoryPeersOptions {
   readonly onLinked: (peer: string) => void;
 }
 
-/**
- * Carries history requests and answers over a channel, so that a running member can send requests too. Callers choose a
- * peer from `free`, `ask` it, verify the answer, and `blame` the peer if it is wrong.
- */
-export class HistoryPeers {
+/** The `HistoryClient` of a running member. It carries requests and answers in both directions over a channel. */
+export class HistoryPeers extends HistoryClient<string> {
   readonly #options: HistoryPeersOptions;
-  #channel: Channel | undefined;
-  readonly #client: HistoryClient<string>;
-  readonly #distrustedUntilMs = new Map<string, number>();
   /** By peer: the time that its last answer took. */
   readonly #tookMs = new Map<string, number>();
+  #channel: Channel | undefined;
 
   constructor(options: HistoryPeersOptions) {
+    const { clock, logger } = options;
+    const send = (peer: string, frame: Uint8Array): boolean => this.#send(peer, frame);
+    super({ clock, logger, send, nameOf: (name) => name, distrustMs: DISTRUST_MS });
     this.#options = options;
-    this.#client = new HistoryClient((peer, frame) => this.#send(peer, frame), { clock: options.clock });
   }
 
   /** Opens the channel, unless it is open. No peer is asked or answered before. */
@@ -41,12 +38,12 @@ export class HistoryPeers {
     const { channels, server, onLinked } = this.#options;
     this.#channel ??= channels.open('history', {
       linked: (peer) => {
-        this.#client.linkUp(peer, WIRE_VERSION_CHANNELS);
+        this.linkUp(peer, WIRE_VERSION_CHANNELS);
         onLinked(peer);
       },
       receive: (name, body) => {
         if (isAnswer(body)) {
-          if (this.#client.take(name, body)) this.#channel?.expect(name, body.length);
+          if (this.take(name, body)) this.#channel?.expect(name, body.length);
           return;
         }
         const queuedBytes = (): number => this.#channel?.queuedBytes(name) ?? 0;
@@ -67,41 +64,22 @@ export class HistoryPeers {
    * The peers that can be asked now. The fastest come first, so that a slow peer delays one answer and not all of them.
    */
   get free(): readonly string[] {
-    const nowMs = this.#options.clock.nowMs();
-    return this.#connected
-      .filter((peer) => this.#client.isFree(peer) && nowMs >= (this.#distrustedUntilMs.get(peer) ?? 0))
-      .sort((a, b) => (this.#tookMs.get(a) ?? 0) - (this.#tookMs.get(b) ?? 0));
+    const tookMs = (peer: string): number => this.#tookMs.get(peer) ?? 0;
+    return this.choose(this.#connected.toSorted((a, b) => tookMs(a) - tookMs(b)));
   }
 
-  /** Asks about the epoch with this digest, in hexadecimal. Never rejects. */
-  async ask(
-    peer: string,
-    epoch: string,
-    request: HistoryRequest,
-    bytesMax: number,
-  ): Promise<Exclude<Answered, 'wrong'>> {
+  override async ask(peer: string, epoch: string, request: HistoryRequest, limits = {}): Promise<Answered> {
     const { clock } = this.#options;
+    // A channel does not report that a link is down.
     if (!this.#connected.includes(peer)) return 'silent';
     const askedMs = clock.nowMs();
-    // Until it has answered, the peer counts as slow.
-    this.#tookMs.set(peer, PATIENCE_MS);
-    const answered = await this.#client.ask(peer, epoch, request, { bytesMax });
-    if (answered !== 'silent') this.#tookMs.set(peer, clock.nowMs() - askedMs);
-    if (answered !== 'wrong') return answered;
-    this.blame(peer, 'a malformed answer');
-    return 'silent';
+    const answered = await super.ask(peer, epoch, request, limits);
+    this.#tookMs.set(peer, answered === 'silent' ? PATIENCE_MS : clock.nowMs() - askedMs);
+    return answered;
   }
 
-  /** Logs that a peer has sent wrong data, and stops asking it for `DISTRUST_MS`. */
-  blame(peer: string, sent: string): void {
-    const { clock, logger } = this.#options;
-    this.#distrustedUntilMs.set(peer, clock.nowMs() + DISTRUST_MS);
-    logger?.warn('history.wrong', { peer, sent });
-  }
-
-  /** Ends all open questions. */
-  close(): void {
+  override close(): void {
     this.#channel?.close();
-    this.#client.close();
+    super.close();
   }
 }

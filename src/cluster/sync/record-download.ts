@@ -161,7 +161,7 @@ export class RecordDownload {
   }
 
   async #ask(peer: string, request: HistoryRequest, bytesMax: number): Promise<Uint8Array | undefined> {
-    const answered = await this.#options.peers.ask(peer, this.#options.epoch(), request, bytesMax);
+    const answered = await this.#options.peers.ask(peer, this.#options.epoch(), request, { bytesMax });
     return typeof answered === 'string' ? undefined : answered;
   }
 
