@@ -119,8 +119,32 @@ describe('language', () => {
     const text = `const x = ${expression};`;
     expect(language('src/protocol/a.ts', text)).toHaveLength(1);
     expect(language('src/protocols.ts', text)).toHaveLength(1);
-    expect(language('src/host/a.ts', text)).toEqual([]);
+    expect(language('src/host/transport/a.ts', text)).toEqual([]);
     expect(language('test/a.test.ts', text)).toEqual([]);
+  });
+
+  test.each([
+    ['monotonicMs()'],
+    ['Date.now'],
+    ['new Date()'],
+    ['performance.now()'],
+    ['process.hrtime.bigint()'],
+    ['setTimeout(f, 1)'],
+    ['AbortSignal.timeout(1)'],
+    ['Math.random()'],
+    ['CLOCK.nowMs()'],
+    ['directory?.host ?? HOST'],
+  ])('refuses %s in what runs in virtual time', (expression) => {
+    const text = `const x = ${expression};`;
+    for (const path of ['src/cluster/sync/a.ts', 'src/host/storage/a.ts', 'src/lab/campaigns/a.ts'])
+      expect(language(path, text)).toHaveLength(1);
+    for (const path of ['src/host/transport/a.ts', 'src/cli/a.ts']) expect(language(path, text)).toEqual([]);
+  });
+
+  test('lets `createNode` choose the real clock, but not read the time past it', () => {
+    const path = 'src/cluster/create-node.ts';
+    expect(language(path, 'const { clock = HOST.clock } = x; new Date(clock.wallMs());')).toEqual([]);
+    expect(language(path, 'const x = Date.now();')).toHaveLength(1);
   });
 
   test('allows the node and test clusters to be asynchronous', () => {

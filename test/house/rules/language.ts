@@ -56,6 +56,43 @@ const EMBEDDING: readonly Ban[] = [
   { pattern: /(?<![.\w$])queueMicrotask\b/g, what: 'fake timers hold back queueMicrotask' },
 ];
 
+/** The laboratory runs these folders in virtual time, beside the core. */
+const RUNS_IN_VIRTUAL_TIME = /^src\/(?:host|cluster|lab\/(?:virtual|campaigns))\//;
+
+/** The real ports, which the laboratory replaces or does not use. */
+const KNOWS_REAL_TIME = [
+  'src/host/logging/repeats.ts',
+  'src/host/platform/clock.ts',
+  'src/host/platform/guard.ts',
+  'src/host/ports/platform.ts',
+  'src/host/rules/thread.ts',
+  'src/host/storage/lock.ts',
+  'src/host/transport/',
+];
+
+const REAL_TIME: Ban = {
+  pattern:
+    /(?<![.\w$])(?:Date\s*\.\s*now\b|Date\s*\(\s*\)|performance\s*\.|process\s*\.\s*(?:hrtime|uptime)\b|set(?:Timeout|Interval)\b|AbortSignal\s*\.\s*timeout\b|Math\s*\.\s*random\b|monotonicMs\b)/g,
+  what: 'this runs in virtual time: use the clock that is passed in',
+};
+
+/** These files give the real clock to callers who pass none. No other file may name it. */
+const CHOOSES_REAL_CLOCK = [
+  'src/cluster/create-node.ts',
+  'src/cluster/epochs/epochs-on-disk.ts',
+  'src/cluster/epochs/internals.ts',
+  'src/cluster/epochs/stopped-member.ts',
+  'src/cluster/votes/admission.ts',
+  'src/host/storage/file-store.ts',
+];
+
+const REAL_CLOCK: Ban = { pattern: /(?<![.\w$])(?:CLOCK|HOST)\b/g, what: REAL_TIME.what };
+
+function virtualTimeBans(path: string): readonly Ban[] {
+  if (!RUNS_IN_VIRTUAL_TIME.test(path) || KNOWS_REAL_TIME.some((real) => path.startsWith(real))) return [];
+  return CHOOSES_REAL_CLOCK.includes(path) ? [REAL_TIME] : [REAL_TIME, REAL_CLOCK];
+}
+
 const SUPPRESSION: Ban = {
   pattern: /(?:@ts-(?:ignore|expect-error|nocheck)|biome-ignore(?:-\w+)?)(?![^\n]*:[ \t]*\S)/g,
   what: 'a silenced check without its reason after a colon',
@@ -68,6 +105,7 @@ export function languageFindings(source: Source): Finding[] {
     ...EVERYWHERE,
     ...(core ? DETERMINISM : []),
     ...(core && !MAY_WAIT.test(source.path) && !FETCHES.test(source.path) ? [SYNCHRONY] : []),
+    ...virtualTimeBans(source.path),
     ...(RUNS_IN_TESTS.test(source.path) ? EMBEDDING : []),
   ];
   return [
