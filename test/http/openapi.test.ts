@@ -173,6 +173,8 @@ describe('the OpenAPI document', () => {
         if (operation === 'castBallot') continue;
         // The same of a member that was away for long: test/node/beyond.long.test.ts.
         if (operation === 'skip') continue;
+        // It needs a vote: test/cli/rules.test.ts.
+        if (operation === 'getRules') continue;
         // These need rules and a second member: test/http/machines.test.ts.
         if (path.startsWith('/v1/machines/')) continue;
         const real = path.replace(

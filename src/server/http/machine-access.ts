@@ -27,7 +27,7 @@ export function statusOf({ node }: Api, name: string): MachineStatus {
     code: 'ERR_NOT_FOUND',
     hint:
       machines.length === 0
-        ? 'start one with `quorumcast run --machine FILE`, or with `replicate`'
+        ? 'start one with `quorumcast rules propose FILE`, `quorumcast run --machine FILE`, or `replicate`'
         : `it runs ${machines.map((machine) => machine.name).join(', ')}`,
   });
 }

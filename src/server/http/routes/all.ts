@@ -14,6 +14,7 @@ import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
 import { castBallot, presentEpoch, proposals } from './proposals.ts';
 import { checkpoint, contents, epochFile, payloads, policy, receipt, tile } from './record.ts';
+import { rulesFile } from './rules.ts';
 import { skip } from './skip.ts';
 import { cluster, evidence, peers, samples, status, trace } from './state.ts';
 
@@ -59,6 +60,7 @@ export const ROUTES: readonly Route[] = [
   presentEpoch,
   proposals,
   castBallot,
+  rulesFile,
   trace,
   events,
   skip,
