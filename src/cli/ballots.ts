@@ -2,14 +2,17 @@ import { fromHex } from '../base/bytes.ts';
 import { pause } from '../client/requests/pause.ts';
 import type { ProposalsView, ProposalView } from '../cluster/epochs/changing-node.ts';
 import type { KnownMachines } from '../cluster/votes/machine-list.ts';
+import { nextVersionOf } from '../cluster/votes/proposed-rules.ts';
 import { type Ballot, signBallot } from '../host/membership/definition/ballot.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   shortDigest,
 } from '../host/membership/definition/definition.ts';
+import { newRulesIn } from '../host/membership/definition/machines.ts';
 import { notAMember } from '../host/membership/definition/signatures.ts';
 import { type Identity, loadIdentity } from '../host/membership/identity/identity.ts';
+import type { RulesFiles } from '../machine/deployment/rules-option.ts';
 import type { SignedRecordKey } from '../node/calls/epochs.ts';
 import type { Cli } from './cli.ts';
 import { CommandError } from './command-error.ts';
@@ -18,7 +21,11 @@ import { exists, pathFrom } from './files.ts';
 import { interrupted, NodeClient } from './http-client.ts';
 import { interruptSignal } from './interrupt.ts';
 import { describeProposal } from './proposal-text.ts';
+import { type Arrival, awaitRules } from './rules/arrival.ts';
+import { type RulesInput, rulesOption } from './rules/input.ts';
+import { listMachines } from './state/client.ts';
 import type { ReachOptions } from './surface/client.ts';
+import type { Terminal } from './terminal.ts';
 
 /** The options of `cluster propose` and `cluster vote`. */
 export interface BallotOptions extends ReachOptions {
@@ -29,6 +36,8 @@ export interface BallotOptions extends ReachOptions {
 }
 
 export const POLL_MS = 100;
+/** Before a node votes for rules, it downloads and loads them. */
+const BALLOT_MS = 60_000;
 
 /** What a node knows that goes into the next definition. A node of an earlier release gives no `machines`. */
 interface NextParts {
@@ -111,6 +120,12 @@ export class Voter {
     return this.#client.json<ProposalsView>('/v1/proposals', { signal: this.signal });
   }
 
+  /** Gives each of the rules the version after the one in force at this node. */
+  async nextVersions(rules: readonly RulesInput[]): Promise<RulesFiles> {
+    const machines = rules.length === 0 ? [] : await listMachines(this.#client);
+    return rulesOption(rules, (machine) => nextVersionOf(machines.find(({ name }) => name === machine)));
+  }
+
   async cast(ballot: Omit<Ballot, 'serial' | 'signature'>): Promise<ProposalsView> {
     const { serial } = await this.view();
     return this.#client.json<ProposalsView>('/v1/proposals', {
@@ -118,10 +133,11 @@ export class Voter {
       body: Buffer.from(JSON.stringify(signBallot({ ...ballot, serial }, this.#identity))),
       headers: { 'content-type': 'application/json' },
       signal: this.signal,
+      timeoutMs: BALLOT_MS,
     });
   }
 
-  /** Prints the proposal that was just voted for. With `--wait` it first follows it until it is in force. */
+  /** Prints the proposal that was just voted for. With `--wait` it first follows it until it is in force, and its rules too. */
   async report(
     { terminal }: Cli,
     options: BallotOptions,
@@ -168,10 +184,21 @@ export class Voter {
     const text = hasLeft
       ? `this member left the cluster with epoch ${epoch}: stop this node`
       : `${short} is in force: epoch ${epoch}`;
+    const arrivals = options.wait === true && !hasLeft ? await this.#awaitRules(terminal, untilMs) : [];
+    const troubles = arrivals.filter(({ code }) => code !== EXIT.ok);
+    const reasons = troubles.map((one) => one.text);
     terminal.emit(
-      { event, ...voted, digest, shortDigest: short, epoch, state, reasons: [], votesNeeded },
-      text,
+      { event, ...voted, digest, shortDigest: short, epoch, state, reasons, votesNeeded },
+      [text, ...arrivals.map((one) => one.text)].join('\n'),
     );
-    return EXIT.ok;
+    return troubles[0]?.code ?? EXIT.ok;
+  }
+
+  /** Follows the rules that the epoch in force has brought. */
+  async #awaitRules(terminal: Terminal, untilMs: number): Promise<readonly Arrival[]> {
+    const { present } = await presentAt(this.#client);
+    return Promise.all(
+      newRulesIn(present).map((rules) => awaitRules(terminal, this.#client, rules, untilMs)),
+    );
   }
 }

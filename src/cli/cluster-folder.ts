@@ -12,6 +12,7 @@ import { signCluster } from '../host/membership/definition/signatures.ts';
 import { makeCard } from '../host/membership/identity/card.ts';
 import { generateIdentity, type Identity, writeIdentity } from '../host/membership/identity/identity.ts';
 import { makeFolder } from '../host/platform/durable-file.ts';
+import type { RulesFiles } from '../machine/deployment/rules-option.ts';
 import { loadConfig } from '../server/config/load.ts';
 import { CommandError } from './command-error.ts';
 import { exists, replaceFile } from './files.ts';
@@ -51,6 +52,8 @@ export interface ClusterFolderOptions {
   readonly limits?: Partial<ClusterDefinition['limits']>;
   /** Whether all messages have a total order. Default: false. */
   readonly ordered?: boolean;
+  /** The state machines that an ordered cluster begins with. */
+  readonly rules?: RulesFiles;
   /** Whether an ordered cluster has a record. Default: true. */
   readonly record?: boolean;
   /** Whether to deal a common coin. Default: false. */
@@ -80,6 +83,7 @@ export async function makeClusterFolder(dir: string, options: ClusterFolderOptio
     ...(options.broadcast === undefined ? {} : { broadcast: options.broadcast }),
     ...(options.limits === undefined ? {} : { limits: options.limits }),
     ordered: options.ordered === true,
+    rules: options.rules ?? {},
   });
   const deal = options.coin === true ? await dealCoin(definition) : undefined;
   definition = deal?.definition ?? definition;

@@ -29,6 +29,9 @@ export function describeCluster(definition: ClusterDefinition): string {
     ...(definition.ordered ? ['one order of all messages', recordLine(definition)] : []),
     ...recoveryLines(definition),
     ...(definition.machines?.length ? [`state machines: ${definition.machines.join(', ')}`] : []),
+    ...definition.agreedRules.map(
+      ({ machine, version, digest }) => `rules of ${machine}: version ${version}, digest ${digest}`,
+    ),
     ...(definition.givenUp.length === 0
       ? []
       : [
@@ -145,6 +148,7 @@ export function clusterObject(
     coin: definition.coinKeys !== undefined,
     ...(record && { record: { origin: record.origin, since: record.since } }),
     ...(definition.machines && { machines: definition.machines }),
+    ...(definition.agreedRules.length > 0 && { agreedRules: definition.agreedRules }),
     quorums,
     members: definition.members.map(({ id, name, publicKey, addresses }) => ({
       id,

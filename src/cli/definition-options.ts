@@ -21,6 +21,8 @@ export interface ChangeOptions extends LimitOptions {
   readonly faulty?: number;
   readonly ordered?: boolean;
   readonly record?: boolean;
+  /** Paths. `readChange` leaves them to the caller, who may know which versions are in force. */
+  readonly rules?: readonly string[];
 }
 
 /** Translates the options for `initCluster` and `nextCluster`. Those that were not given are left out. */

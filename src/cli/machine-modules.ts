@@ -10,6 +10,7 @@ import { QuorumcastError } from '../host/platform/errors.ts';
 import type { CheckedRules } from '../machine/executor/check-rules.ts';
 import { Refusal } from '../machine/executor/refusal.ts';
 import { defineRules } from '../machine/executor/rules.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
 import { CommandError } from './command-error.ts';
 import { noteForeignCode } from './foreign-code.ts';
 
@@ -41,11 +42,26 @@ export function requireOrder(cluster: ClusterDefinition, paths: readonly string[
   );
 }
 
+/** @throws CommandError ERR_CONFIG for functions of a machine that has had agreed rules from its start */
+export function refuseAgreed(cluster: ClusterDefinition, machines: readonly CheckedRules[]): void {
+  const agreed = machines.find(({ name }) => agreedRulesOf(cluster, name)?.since !== undefined);
+  if (agreed === undefined) return;
+  throw wrong(
+    `the members have agreed on the rules of "${agreed.name}", and every node runs those by itself`,
+    'remove its module from --machine and from `machines` in the settings; `quorumcast rules propose` changes the rules',
+  );
+}
+
 async function importFile(path: string): Promise<{ readonly default?: unknown }> {
   const found = await stat(path).catch((cause: unknown) => {
     throw wrong(`the rules ${path} cannot be read: ${reasonOf(cause)}`, 'check the path', cause);
   });
   if (!found.isFile()) throw wrong(`the rules ${path} are no file`, 'name a module, such as rules.mjs');
+  if (path.endsWith('.rules'))
+    throw wrong(
+      `${path} has built rules, which no member installs for itself`,
+      'agree on them with `quorumcast rules propose`, or with --rules of `cluster init` or `dev`',
+    );
   lendPackage();
   noteForeignCode();
   const url = pathToFileURL(path).href;

@@ -72,6 +72,7 @@ const CASES: readonly Case[] = [
     ['QuorumcastWrongClock', 'clock'],
     ['QuorumcastTimeStands', 'standstill'],
     ['QuorumcastTickFails', 'tick'],
+    ['QuorumcastRulesNotInForce', 'rules'],
   ].map(([alert, reason]) => ({
     alert,
     what: `the reason ${reason} if it lasts, but no other`,

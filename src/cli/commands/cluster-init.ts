@@ -13,6 +13,7 @@ import { CommandError, usage } from '../command-error.ts';
 import { type LimitOptions, readLimits } from '../definition-options.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
+import { type RulesInput, readAllRules, rulesOption } from '../rules/input.ts';
 
 /** Options of `cluster init`. */
 export interface ClusterInitOptions extends LimitOptions {
@@ -20,6 +21,7 @@ export interface ClusterInitOptions extends LimitOptions {
   readonly faulty?: number;
   readonly epoch?: number;
   readonly ordered?: boolean;
+  readonly rules?: readonly string[];
   readonly beginAnew?: boolean;
   readonly out?: string;
 }
@@ -28,7 +30,7 @@ export interface ClusterInitOptions extends LimitOptions {
 export async function run(cli: Cli, args: readonly string[], options: ClusterInitOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const cards = await loadCards(args.map((path) => pathFrom(cwd, path)));
-  const definition = init(cards, options);
+  const definition = init(cards, await readAllRules(cli, options.rules), options);
   await requireConsentToBeginAnew(cli, definition, options.beginAnew === true);
   if (options.out === undefined) {
     terminal.raw(terminal.json ? `${JSON.stringify(definition)}\n` : serializeClusterDefinition(definition));
@@ -50,13 +52,18 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
   return EXIT.ok;
 }
 
-function init(cards: readonly Card[], options: ClusterInitOptions): ClusterDefinition {
+function init(
+  cards: readonly Card[],
+  rules: readonly RulesInput[],
+  options: ClusterInitOptions,
+): ClusterDefinition {
   try {
     return initCluster(cards, {
       name: options.name,
       ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
       ...(options.epoch === undefined ? {} : { epoch: options.epoch }),
-      ordered: options.ordered === true,
+      ordered: options.ordered === true || rules.length > 0,
+      rules: rulesOption(rules),
       ...readLimits(options),
     });
   } catch (error) {

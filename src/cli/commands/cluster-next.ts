@@ -19,22 +19,27 @@ import { type ChangeOptions, readChange } from '../definition-options.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 import { memberHere } from '../member-here.ts';
+import { readAllRules, rulesOption } from '../rules/input.ts';
 
 /** Options of `cluster next`. */
 export interface ClusterNextOptions extends ChangeOptions {
   readonly cluster: string;
   readonly dataDir?: string;
+  readonly rulesVersion?: number;
   readonly out?: string;
 }
 
 /** Creates the definition of the next epoch. */
 export async function run(cli: Cli, args: readonly string[], options: ClusterNextOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
+  if (options.rulesVersion !== undefined && options.rules?.length !== 1)
+    throw usage('--rules-version is the version of one file', 'give --rules once');
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
   const node = await memberHere(cli, current, options.dataDir);
   refuseStale(current, node?.present, options);
   const wanted: NextClusterOptions = {
     ...(await readChange(cwd, args, options)),
+    rules: rulesOption(await readAllRules(cli, options.rules), () => options.rulesVersion),
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
   };
   const next = nextCluster(current, wanted);

@@ -14,7 +14,9 @@ export async function run(cli: Cli, _args: readonly string[], options: ReachOpti
     const text = describeProposal(proposal, view.votesNeeded);
     // A proposer can make two proposals with one short digest, and exchange them before the vote.
     const command = `quorumcast cluster vote ${visible(proposal.digest)} --key NAME.key`;
-    return proposal.state === 'open' ? `${text}\n  to agree: ${command}` : text;
+    const reading =
+      proposal.rules === undefined ? '' : `\n  to read:  quorumcast rules show ${visible(proposal.digest)}`;
+    return proposal.state === 'open' ? `${text}${reading}\n  to agree: ${command}` : text;
   });
   cli.terminal.talk(`in force: epoch ${view.epoch}, digest ${visible(view.digest)}`);
   cli.terminal.emit(view, texts.join('\n\n') || `no proposal is open in epoch ${view.epoch}`);

@@ -8,6 +8,7 @@ import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { type ChangeOptions, readChange } from '../definition-options.ts';
 import type { ExitCode } from '../exit.ts';
+import { readAllRules } from '../rules/input.ts';
 
 interface ProposeOptions extends BallotOptions, ChangeOptions {
   readonly withoutMachine?: readonly string[];
@@ -18,10 +19,12 @@ interface ProposeOptions extends BallotOptions, ChangeOptions {
 export async function run(cli: Cli, args: readonly string[], options: ProposeOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const change = await readChange(cwd, args, options);
+  const given = await readAllRules(cli, options.rules);
   const voter = await Voter.of(cli, options);
+  const rules = await voter.nextVersions(given);
   const { present, recordKeys } = voter;
   const machines = voter.machines && machinesOf(voter.machines, options);
-  const next = nextCluster(present, { ...change, recordKeys, ...(machines && { machines }) });
+  const next = nextCluster(present, { ...change, recordKeys, rules, ...(machines && { machines }) });
   await noteVote(voter.keyPath, present, next, options.instead === true);
   const digest = toHex(next.digest);
   const answer = await voter.cast({ action: 'propose', digest, definition: JSON.stringify(next) });
@@ -39,7 +42,11 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
     terminal.warn(
       `epoch ${next.epoch} does not name the machines ${voter.machines.names.join(', ')}, since ${voter.machines.unheard.join(', ')} may run an earlier release. If that is not so, add --name-machines`,
     );
-  const advice = `next: other members run \`quorumcast cluster vote ${digest} --key NAME.key\``;
+  const vote = `\`quorumcast cluster vote ${digest} --key NAME.key\``;
+  const advice =
+    given.length === 0
+      ? `next: other members run ${vote}`
+      : `next: other members read the rules with \`quorumcast rules show ${digest}\`,\n      and run ${vote}`;
   if (options.wait === true) terminal.talk(advice);
   const code = await voter.report(cli, options, 'proposed', digest, answer);
   if (options.wait !== true && answer.votesNeeded > 1) terminal.talk(advice);

@@ -7,6 +7,7 @@ import {
   loadClusterDefinition,
   serializeClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { requireMember, signCluster, verifySignatures } from '../../host/membership/definition/signatures.ts';
 import { loadCard } from '../../host/membership/identity/card.ts';
 import { type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
@@ -49,6 +50,10 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
   await requireConsentToBeginAnew(cli, definition, options.beginAnew === true);
   terminal.talk(`${describeCluster(definition)}\n`);
   terminal.talk(`whole digest ${toHex(definition.digest)}\n`);
+  if (newRulesIn(definition).length > 0)
+    terminal.talk(
+      `You also sign for its rules: \`quorumcast rules show ${args[0] ?? 'cluster.json'}\` prints them.\n`,
+    );
   tellReaders(terminal, name, definition, before);
   if (signs && before === undefined)
     await compareCard(terminal, join(dirname(keyPath), `${name}.card.json`), definition);

@@ -7,6 +7,7 @@ import { namesDigest, plainDigest } from '../../host/membership/definition/ballo
 import { shortDigest } from '../../host/membership/definition/definition.ts';
 import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 
 /** Options of `cluster vote`. */
@@ -27,6 +28,13 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
   const untilMs = performance.now() + ARRIVAL_MS;
   let view = await voter.view();
   while (![view, ...view.proposals].some(isMeant) && performance.now() < untilMs) {
+    const bringing = view.proposals.find(({ rules }) => rules?.some(isMeant));
+    // Several proposals may bring the same rules, each with other changes.
+    if (bringing !== undefined)
+      throw usage(
+        'this is the digest of rules, and a vote needs that of a proposal',
+        `\`quorumcast cluster proposals\` shows all that ${bringing.shortDigest} changes, and its digest`,
+      );
     await pause(POLL_MS, voter.signal);
     view = await voter.view();
   }

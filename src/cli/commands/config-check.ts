@@ -18,7 +18,7 @@ import type { Cli } from '../cli.ts';
 import { CommandError, describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
-import { loadMachines, requireOrder } from '../machine-modules.ts';
+import { loadMachines, refuseAgreed, requireOrder } from '../machine-modules.ts';
 import { listenError, requireTwoPorts } from '../ports.ts';
 
 /** Reads the settings and all files that they name; reports all errors together. */
@@ -68,6 +68,7 @@ async function checkFiles(config: Config, attempt: Attempt, warn: (text: string)
   await attempt(() => requireToken(config));
   if (cluster !== undefined) await attempt(() => requireOrder(cluster, config.machines));
   const machines = (await attempt(() => loadMachines(config.machines))) ?? [];
+  if (cluster !== undefined) await attempt(() => refuseAgreed(cluster, machines));
   for (const { message, hint } of machines.flatMap(({ warnings }) => warnings)) warn(`${message}: ${hint}`);
   if (config.listen !== undefined) await requireOwnAddress('listen', config.listen, attempt);
   if (config.http.listen !== false) await requireOwnAddress('http.listen', config.http.listen, attempt);

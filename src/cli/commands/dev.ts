@@ -17,6 +17,8 @@ import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { machineText, reasonLines } from '../machine-text.ts';
 import { holderOf } from '../port-holder.ts';
 import { freeRow, isPortFree } from '../ports.ts';
+import { voteForChanged } from '../rules/dev-vote.ts';
+import { type RulesInput, readAllRules, rulesOption } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
@@ -29,6 +31,7 @@ export interface DevOptions {
   readonly http?: number;
   readonly public?: number | true;
   readonly ordered?: boolean;
+  readonly rules?: readonly string[];
   readonly machine?: readonly string[];
   readonly dir?: string;
   readonly keep?: boolean;
@@ -48,19 +51,21 @@ export async function run(cli: Cli, _args: readonly string[], options: DevOption
   const began = performance.now();
   const { dir, keep } = options;
   const machines = (options.machine ?? []).map((file) => pathFrom(cli.cwd, file));
-  if (options.public !== undefined && machines.length === 0)
+  const isReused = dir !== undefined && (await exists(join(pathFrom(cli.cwd, dir), 'cluster.json')));
+  if (options.public !== undefined && machines.length === 0 && options.rules === undefined && !isReused)
     throw usage(
       '--public serves the clients of a state machine',
-      'add --machine FILE, with rules that have `clients: true`',
+      'add --rules FILE or --machine FILE, with rules that have `clients: true`',
     );
   // A mistake in the rules is reported once, and before there is a cluster.
   if ((await unlessAborted(loadMachines(machines), signal)) === undefined) return EXIT.ok;
+  const rules = await unlessAborted(readAllRules(cli, options.rules), signal);
+  if (rules === undefined) return EXIT.ok;
+  const life = { began, signal, machines, rules };
   if (dir === undefined && keep !== true)
-    return inTemporaryFolder('dev', (path) =>
-      live(cli, options, { dir: path, began, signal, machines, temporary: true }),
-    );
+    return inTemporaryFolder('dev', (path) => live(cli, options, { ...life, dir: path, temporary: true }));
   const path = dir === undefined ? await mkdtemp(join(tmpdir(), 'quorumcast-dev-')) : pathFrom(cli.cwd, dir);
-  return live(cli, options, { dir: path, began, signal, machines, temporary: false });
+  return live(cli, options, { ...life, dir: path, temporary: false });
 }
 
 interface Life {
@@ -68,13 +73,15 @@ interface Life {
   readonly began: number;
   readonly signal: AbortSignal;
   readonly machines: readonly string[];
+  readonly rules: readonly RulesInput[];
   readonly temporary: boolean;
 }
 
-async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise<ExitCode> {
-  const { signal, machines } = life;
-  const folder = await prepare(life.dir, options);
-  requireOrder(folder.definition, machines);
+async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode> {
+  const { terminal } = cli;
+  const { signal, machines, rules } = life;
+  const folder = await prepare(life, options);
+  requireOrder(folder.definition, [...machines, ...(options.rules ?? [])]);
   const byzantine = await liars(options.byzantine ?? [], folder);
   await requirePorts(folder);
   const processes = await ClusterProcesses.start(folder, {
@@ -91,9 +98,10 @@ async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise
     const watching = new ClusterWatch(terminal, honest, signal).run();
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
+    if (!signal.aborted) await unlessAborted(voteForChanged(cli, honest, rules), signal);
     if (!signal.aborted) {
-      if (machines.length > 0) await tellMachines(terminal, honest);
-      tellReady(terminal, processes, life);
+      const running = await tellMachines(terminal, honest);
+      tellReady(terminal, processes, life, running > 0);
       if (options.open === true) openBrowser(pageOf(processes.members));
     }
     await Promise.race([aborted(signal), ended]);
@@ -105,7 +113,7 @@ async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise
 }
 
 /** Opens an existing folder, or creates a new one. */
-async function prepare(dir: string, options: DevOptions): Promise<ClusterFolder> {
+async function prepare({ dir, rules }: Life, options: DevOptions): Promise<ClusterFolder> {
   if (await exists(join(dir, 'cluster.json'))) {
     const folder = await openClusterFolder(dir);
     refuseOther(folder, options);
@@ -121,8 +129,8 @@ async function prepare(dir: string, options: DevOptions): Promise<ClusterFolder>
     throw usage(`port ${both} would serve members and HTTP`, 'move --port and --http apart');
   await requireFree(ports, '--port');
   await requireFree(httpPorts, '--http');
-  const ordered = options.ordered === true || options.machine !== undefined;
-  return makeClusterFolder(dir, { members, faulty, ordered, ports, httpPorts });
+  const ordered = options.ordered === true || options.machine !== undefined || rules.length > 0;
+  return makeClusterFolder(dir, { members, faulty, ordered, rules: rulesOption(rules), ports, httpPorts });
 }
 
 /** @throws CommandError ERR_USAGE with the arithmetic */
@@ -258,10 +266,11 @@ function introduce(
     terminal.warn(`${count(byzantine.size, 'member')} lie, but f=${f}: the guarantees no longer hold`);
 }
 
-/** A machine may have stopped before its events were watched. */
-async function tellMachines(terminal: Terminal, [first]: readonly MemberProcess[]): Promise<void> {
-  if (first === undefined) return;
-  for (const machine of await listMachines(new NodeClient(first.http))) {
+/** A machine may have stopped before its events were watched. Returns how many there are. */
+async function tellMachines(terminal: Terminal, members: readonly MemberProcess[]): Promise<number> {
+  const first = members.find(({ running }) => running);
+  const machines = first === undefined ? [] : await listMachines(new NodeClient(first.http));
+  for (const machine of machines) {
     const text = [
       `state machine ${machine.name}: ${machineText(machine)}`,
       ...reasonLines(machine, '  '),
@@ -269,12 +278,14 @@ async function tellMachines(terminal: Terminal, [first]: readonly MemberProcess[
     if (machine.ready) terminal.talk(text);
     else terminal.warn(text);
   }
+  return machines.length;
 }
 
 function tellReady(
   terminal: Terminal,
   { folder: { definition, dir }, members }: ClusterProcesses,
-  { began, machines }: Life,
+  { began }: Life,
+  hasMachines: boolean,
 ): void {
   if (terminal.json) {
     const { n, f, quorums: quorum } = definition.committee;
@@ -303,7 +314,7 @@ function tellReady(
   terminal.talk('in a browser:');
   terminal.talk(`  ${pageOf(members)}`);
   terminal.talk('in another terminal:');
-  terminal.talk(`  quorumcast ${machines.length === 0 ? 'send hello' : 'state'}${where}`);
+  terminal.talk(`  quorumcast ${hasMachines ? 'state' : 'send hello'}${where}`);
 }
 
 /** The page of the first member with the addresses of the others, which a node does not know. */

@@ -39,7 +39,7 @@ import { examineOrderAndRecord } from '../doctor/record.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
-import { loadMachines, requireOrder } from '../machine-modules.ts';
+import { loadMachines, refuseAgreed, requireOrder } from '../machine-modules.ts';
 import { flagsOf, type SettingOptions } from '../setting-options.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
 
@@ -69,9 +69,11 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   const coin =
     cluster && self && (await report.attempt('coin', () => openCoin(cluster, self.id, config.coin)));
   if (coin !== undefined) report.add(ok('coin', `${config.coin} holds this member's share`));
-  const rules = await report.attempt('rules', () => {
+  const rules = await report.attempt('rules', async () => {
     if (cluster !== undefined) requireOrder(cluster, config.machines);
-    return loadMachines(config.machines);
+    const machines = await loadMachines(config.machines);
+    if (cluster !== undefined) refuseAgreed(cluster, machines);
+    return machines;
   });
   for (const [i, { name, warnings }] of (rules ?? []).entries()) {
     report.add(ok('rules', `${config.machines[i]} is the state machine "${name}"`));

@@ -1,6 +1,6 @@
 import { startNode } from '../../cluster/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
-import { hostMachine } from '../../cluster/replicate.ts';
+import { hostMachine, openMachine } from '../../cluster/replicate.ts';
 import type { ClosableLogger } from '../../host/logging/logger.ts';
 import {
   type ClusterDefinition,
@@ -22,7 +22,7 @@ import { EXIT, type ExitCode, exitCodeOf } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
 import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
-import { loadMachines, requireOrder } from '../machine-modules.ts';
+import { loadMachines, refuseAgreed, requireOrder } from '../machine-modules.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../ports.ts';
 import { flagsOf, type SettingOptions } from '../setting-options.ts';
 import { count, formatDuration } from '../terminal.ts';
@@ -115,8 +115,13 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       return blameBusyPort(error, 'listen', loaded);
     });
   try {
-    // A machine may wait for hours, and meanwhile HTTP says for whom.
-    const machines = Promise.all(rules.map((one) => hostMachine(node, one)));
+    const { definition } = node.current;
+    refuseAgreed(definition, rules);
+    // A machine may wait for hours, and meanwhile HTTP says for whom. The node logs why one has not started.
+    const machines = Promise.allSettled([
+      ...rules.map((one) => hostMachine(node, one)),
+      ...definition.agreedRules.map(({ machine }) => openMachine(node, machine)),
+    ]);
     early.http ??= await openHttp(loaded, node, parts);
     const { http } = early;
     const forClients = await openPublic(loaded, node, parts);

@@ -15,7 +15,8 @@ export async function run(cli: Cli, _args: readonly string[], options: MachineOp
     throw new CommandError('ERR_NOT_FOUND', `no state machine "${options.machine}" runs at this node`, {
       hint: '`quorumcast state` shows all',
     });
-  if (machines.length === 0) terminal.talk('none: `quorumcast run --machine FILE` starts one');
+  if (machines.length === 0)
+    terminal.talk('none: `quorumcast rules propose FILE` or `quorumcast run --machine FILE` starts one');
   for (const machine of machines) {
     const head = `${machine.name}  ${terminal.style(machine.ready ? 'green' : 'yellow', machineText(machine))}`;
     terminal.emit(machine, [head, ...reasonLines(machine, '  '), ...details(machine)].join('\n'));
@@ -23,8 +24,9 @@ export async function run(cli: Cli, _args: readonly string[], options: MachineOp
   return machines.every(({ ready }) => ready) ? EXIT.ok : EXIT.unknown;
 }
 
-function details({ form, queries, seal, outcomes, members, divergence }: ListedMachine): string[] {
+function details({ form, rules, queries, seal, outcomes, members, divergence }: ListedMachine): string[] {
   const rows = {
+    rules: rules && `${rules.digest}, after index ${rules.index}`,
     queries:
       form === 'object'
         ? 'none: it is a plain object'

@@ -2,6 +2,7 @@ import { visible } from '../../base/visible.ts';
 import type { MachineStatus } from '../../host/options/api.ts';
 import { CLOCK_HINT } from '../../node/calls/machines.ts';
 import { machineText } from '../machine-text.ts';
+import { isRulesFailure } from '../rules/arrival.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 
 /** Judges a state machine of a running node. */
@@ -29,8 +30,17 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
     return warn('machine', message, CLOCK_HINT, name);
   if (urgent?.code === 'tick')
     return warn('machine', message, 'mend the data by a command, or the rules by a new version', name);
-  if (urgent?.code === 'rules')
-    return warn('machine', message, 'if that lasts, vote on rules again: `quorumcast rules propose`', name);
+  if (urgent?.code === 'rules') {
+    const remedy = isRulesFailure(urgent)
+      ? 'mend the rules'
+      : 'if that lasts, start a member that has voted for the rules, or take the same file';
+    return warn(
+      'machine',
+      message,
+      `${remedy}, and run \`quorumcast rules propose FILE --key NAME.key\``,
+      name,
+    );
+  }
   if (members.length > 0) return warn('machine', message, `look at ${members.join(', ')}`, name);
   if (!ready || waitsFor.length > 0)
     return warn('machine', message, '`quorumcast state` shows whether it gets on', name);

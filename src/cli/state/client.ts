@@ -74,6 +74,6 @@ async function onlyMachine(node: NodeClient): Promise<string> {
 
 function noMachine({ url }: NodeClient): CommandError {
   return new CommandError('ERR_NOT_FOUND', `no state machine runs at ${url}`, {
-    hint: 'start the node with --machine FILE',
+    hint: 'agree on one with `quorumcast rules propose FILE`, or start the node with --machine FILE',
   });
 }

@@ -130,7 +130,8 @@ function clusterInit(group: Command, lazily: LoadCommand): void {
     )
     .option('--epoch <number>', 'default 1', integer(1, 0xffff_ffff))
     .option('--begin-anew', BEGIN_ANEW)
-    .option('--ordered', 'one order of all messages');
+    .option('--ordered', 'one order of all messages')
+    .option('--rules <file>', 'a state machine, built or as source; implies --ordered; repeatable', collect);
   limitOptions(command, true)
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
@@ -168,6 +169,11 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
       'of your node, which knows the definition in force and the record keys; default: as for `run`',
     );
   changeOptions(command)
+    .option(
+      '--rules-version <number>',
+      'the one after that in force, if the rules before have failed or were functions',
+      integer(1, 65_535),
+    )
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',

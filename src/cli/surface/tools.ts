@@ -101,7 +101,12 @@ function dev(program: Command, lazily: LoadCommand): void {
       integer(0, 10),
     )
     .option('--ordered', 'give the cluster one order of all messages')
-    .option('--machine <file>', 'run these rules at every member; implies --ordered; repeatable', collect)
+    .option(
+      '--rules <file>',
+      'agree on these rules, built or as source; implies --ordered; repeatable',
+      collect,
+    )
+    .option('--machine <file>', 'run these functions at every member; implies --ordered; repeatable', collect)
     .option('-p, --port <port>', 'first port for members; default 7400', localPort)
     .option('--http <port>', 'first port for HTTP; default 7480', localPort)
     .option('--public [port]', 'serve clients, and show them all; first port 7580', localPort)

@@ -51,10 +51,11 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
     .action(lazily(() => import('../commands/cluster-fetch.ts')));
 }
 
-function ballotOptions(command: Command): Command {
+/** Adds the options of `BallotOptions`. */
+export function ballotOptions(command: Command): Command {
   needed(command, new Option('-k, --key <file>', 'the key of your member'))
     .option('--instead', 'vote although this key has approved a file, which no node has received')
-    .option('--wait', 'wait until it is in force; exit code 2 at the timeout')
+    .option('--wait', 'wait until it is in force; exit code 1 if its rules fail, 2 at the timeout')
     .option('-t, --timeout <duration>', 'how long to wait; default 1m', duration);
   return reach(command);
 }

@@ -61,7 +61,10 @@ async function machinesOf({ member }: Bridge, wanted: readonly string[] | 'all')
     'ERR_NOT_FOUND',
     `the member runs no ${running.length > 0 ? 'such ' : ''}state machine`,
     {
-      hint: running.length > 0 ? `it runs ${running.join(', ')}` : 'start it with --machine FILE',
+      hint:
+        running.length > 0
+          ? `it runs ${running.join(', ')}`
+          : 'agree on rules, or start it with --machine FILE',
     },
   );
 }

@@ -19,11 +19,15 @@ import { knownMachines } from './machine-list.ts';
  */
 export function withVersions(node: Node, rules: RulesFiles): RulesFiles {
   const versioned = givenRules(rules, nativeSha256).map(({ machine, bytes: file, version: given }) => {
-    const status = node.machines.get(machine)?.status();
-    const version = given ?? (status && knowsVersion(status) ? status.version + 1 : undefined);
+    const version = given ?? nextVersionOf(node.machines.get(machine)?.status());
     return [machine, version === undefined ? file : { file, version }] as const;
   });
   return Object.fromEntries(versioned);
+}
+
+/** Returns the version after the one in force; undefined if this member does not run the machine, or cannot tell. */
+export function nextVersionOf(status: MachineStatus | undefined): number | undefined {
+  return status && knowsVersion(status) ? status.version + 1 : undefined;
 }
 
 /**

@@ -77,6 +77,12 @@ export const MACHINES: readonly MetricDefinition[] = [
     ({ now }) => (now === undefined ? [] : [{ value: now / 1_000 }]),
   ),
   gauge('quorumcast_machine_rules_version', 'The version of the rules in force', ({ version }) => version),
+  perMachine(
+    'quorumcast_machine_rules_info',
+    'Always 1, with the digest of the agreed rules in force',
+    ['digest'],
+    ({ rules }) => (rules === undefined ? [] : [{ labels: { digest: rules.digest }, value: 1 }]),
+  ),
   gauge(
     'quorumcast_machine_repairs',
     'How often it has lately replaced its state by that of the majority',

@@ -1,0 +1,50 @@
+import { visible } from '../../base/visible.ts';
+import { pause } from '../../client/requests/pause.ts';
+import type { MachineStatus } from '../../node/calls/machines.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { interrupted, type NodeClient } from '../http-client.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { listMachines } from '../state/client.ts';
+import type { Terminal } from '../terminal.ts';
+
+/** What has become of agreed rules. The code is `unknown` while they may still take effect. */
+export interface Arrival {
+  readonly code: ExitCode;
+  readonly text: string;
+}
+
+const POLL_MS = 100;
+
+/** Follows rules whose epoch has begun, until they are in force at this node, have failed, or the time is over. */
+export async function awaitRules(
+  terminal: Terminal,
+  node: NodeClient,
+  rules: AgreedRules,
+  untilMs: number,
+): Promise<Arrival> {
+  const signal = interruptSignal();
+  for (let wasMigrating = false; ; ) {
+    const status = (await listMachines(node)).find(({ name }) => name === rules.machine);
+    const arrival = arrivalOf(rules, status);
+    if (arrival.code !== EXIT.unknown || performance.now() >= untilMs) return arrival;
+    const isMigrating = status?.waitsFor.some(({ code }) => code === 'migration') === true;
+    if (isMigrating && !wasMigrating) terminal.talk(`${rules.machine} migrates to version ${rules.version}`);
+    wasMigrating ||= isMigrating;
+    await pause(POLL_MS, signal);
+    if (signal.aborted) throw interrupted();
+  }
+}
+
+function arrivalOf({ machine, version, digest }: AgreedRules, status: MachineStatus | undefined): Arrival {
+  if (status?.rules?.digest === digest && status.version === version && status.ready)
+    return { code: EXIT.ok, text: `${machine} runs version ${version} of its rules` };
+  const hasFailed = status?.error !== undefined || status?.waitsFor.some(isRulesFailure) === true;
+  const why = visible(status?.reasons.join('; ') || `it does not run version ${version} yet`);
+  return { code: hasFailed ? EXIT.failed : EXIT.unknown, text: `${machine}: ${why}` };
+}
+
+/** Rules that may still arrive wait for members, and those that have failed wait for nobody. */
+export function isRulesFailure({ code, members }: MachineStatus['waitsFor'][number]): boolean {
+  return code === 'rules' && members.length === 0;
+}

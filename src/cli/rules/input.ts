@@ -1,0 +1,95 @@
+// Reads the rules that a command line names: a built file, or a source that is built first.
+import { readFile } from 'node:fs/promises';
+import { reasonOf } from '../../base/reason.ts';
+import { loaderOf } from '../../host/bundler/modules.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
+import { isRulesFile } from '../../machine/sandbox/rules-file.ts';
+import type { LoadedRules } from '../../node/loaded-rules.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { pathFrom } from '../files.ts';
+
+/** A rules file that is known to load. */
+export interface RulesInput {
+  readonly machine: string;
+  readonly digest: string;
+  readonly file: Uint8Array;
+}
+
+/** Reads the rules of several machines. @throws CommandError, QuorumcastError */
+export async function readAllRules(cli: Cli, words: readonly string[] = []): Promise<readonly RulesInput[]> {
+  const all: RulesInput[] = [];
+  for (const word of words) {
+    const rules = await readRules(cli, word);
+    const earlier = words[all.findIndex(({ machine }) => machine === rules.machine)];
+    if (earlier !== undefined)
+      throw usage(
+        `${earlier} and ${word} are both rules of the machine "${rules.machine}"`,
+        'name each file once, and give each machine a `name` of its own',
+      );
+    all.push(rules);
+  }
+  return all;
+}
+
+/** Reads or builds rules, and loads them as a member would. @throws CommandError, QuorumcastError */
+export async function readRules(cli: Cli, word: string): Promise<RulesInput> {
+  const path = pathFrom(cli.cwd, word);
+  const bytes = await readBytes(path);
+  const isSource = !isRulesFile(bytes) && loaderOf(path) !== undefined;
+  const { file, rules } = isSource ? await build(cli, path) : await load(path, bytes);
+  return { machine: rules.name ?? 'state', digest: rules.digest, file };
+}
+
+/** Returns the library's option `rules`. Where `versionOf` gives no version, the definition decides. */
+export function rulesOption(
+  all: readonly RulesInput[],
+  versionOf: (machine: string) => number | undefined = () => undefined,
+): RulesFiles {
+  return Object.fromEntries(
+    all.map(({ machine, file }) => {
+      const version = versionOf(machine);
+      return [machine, version === undefined ? file : { file, version }];
+    }),
+  );
+}
+
+/** @throws CommandError ERR_USAGE */
+export function readBytes(path: string): Promise<Uint8Array> {
+  return readFile(path).catch((cause: unknown) => {
+    const message = `${path} cannot be read: ${reasonOf(cause)}`;
+    throw new CommandError('ERR_USAGE', message, { hint: 'name built rules, or their source', cause });
+  });
+}
+
+/** Adds the path to an error about the contents of a rules file. */
+export function inFile(path: string, cause: unknown): unknown {
+  if (!(cause instanceof QuorumcastError)) return cause;
+  return new CommandError('ERR_CONFIG', `${path}: ${cause.message}`, { hint: cause.hint, cause });
+}
+
+interface Loaded {
+  readonly file: Uint8Array;
+  readonly rules: LoadedRules;
+}
+
+// Bundler and engine are large, so only commands that were given rules import them.
+async function build({ cwd, terminal }: Cli, path: string): Promise<Loaded> {
+  const { buildRulesFile } = await import('../../host/bundler/build.ts');
+  const built = await buildRulesFile(path, { cwd });
+  for (const { message, hint } of built.warnings) terminal.warn(`${message}\n  -> ${hint}`);
+  return built;
+}
+
+async function load(path: string, file: Uint8Array): Promise<Loaded> {
+  const { loadRulesNow } = await import('../../machine/sandbox/load.ts');
+  try {
+    const { rules, failure } = loadRulesNow(file, nativeSha256);
+    if (failure !== undefined) throw failure;
+    return { file, rules };
+  } catch (error) {
+    throw inFile(path, error);
+  }
+}

@@ -1,0 +1,135 @@
+// Finds the rules file that the argument of `rules show` means.
+import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
+import { proposalNamed } from '../../cluster/votes/short-digests.ts';
+import { namesDigest } from '../../host/membership/definition/ballot.ts';
+import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { decodeRulesFile, rulesDigest } from '../../machine/sandbox/rules-file.ts';
+import { presentAt } from '../ballots.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { pathFrom } from '../files.ts';
+import { NodeClient } from '../http-client.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { listMachines } from '../state/client.ts';
+import type { ReachOptions } from '../surface/options.ts';
+import { inFile, readBytes } from './input.ts';
+
+export interface LookupOptions extends ReachOptions {
+  readonly machine?: string;
+}
+
+/** A rules file. It was not run, so it may not load. A file alone does not tell its machine and version. */
+export interface FoundRules {
+  readonly file: Uint8Array;
+  readonly machine?: string;
+  readonly version?: number;
+}
+
+interface NamedRules {
+  readonly machine: string;
+  readonly version: number;
+  readonly digest: string;
+}
+
+const WHOLE_DIGEST = /^[0-9a-f]{64}$/i;
+const SHORT_DIGEST = /^\w{4}-\w{4}-\w{4}$/;
+/** The node may have to download the file from a peer. */
+const DOWNLOAD_MS = 60_000;
+
+/**
+ * `what` is the digest of a proposal or of rules, a rules file or a cluster file. Without it, the rules in force are meant.
+ * @throws CommandError, QuorumcastError
+ */
+export async function findRules(
+  cli: Cli,
+  what: string | undefined,
+  options: LookupOptions,
+): Promise<FoundRules> {
+  if (what !== undefined && !WHOLE_DIGEST.test(what) && !SHORT_DIGEST.test(what))
+    return onDisk(pathFrom(cli.cwd, what), options);
+  const node = await NodeClient.of(cli, options);
+  if (what === undefined) return withFile(node, await inForce(node, options));
+  const named = await proposed(node, what, options);
+  if (named !== undefined) return withFile(node, named);
+  const file = WHOLE_DIGEST.test(what) ? await download(node, what.toLowerCase()) : undefined;
+  if (file !== undefined) return { file };
+  // A proposal that was just made may have arrived meanwhile.
+  const late = await proposed(node, what, options);
+  if (late !== undefined) return withFile(node, late);
+  throw new CommandError('ERR_NOT_FOUND', `${what} is no open proposal, and no member gives such rules`, {
+    hint: '`quorumcast cluster proposals` shows the open proposals, and `quorumcast state` the rules in force',
+  });
+}
+
+async function onDisk(path: string, options: LookupOptions): Promise<FoundRules> {
+  const file = await readBytes(path);
+  if (!/\.jsonc?$/i.test(path)) {
+    try {
+      decodeRulesFile(file, nativeSha256);
+    } catch (error) {
+      throw inFile(path, error);
+    }
+    return { file };
+  }
+  const { agreedRules, rulesFiles } = await loadClusterDefinition(path);
+  const { machine, version, digest } = only(agreedRules, options, path);
+  const carried = rulesFiles.get(digest);
+  if (carried !== undefined) return { machine, version, file: carried };
+  throw new CommandError('ERR_NOT_FOUND', `${path} names the rules ${digest}, and does not carry them`, {
+    hint: `a running member gives them: \`quorumcast rules show ${digest}\``,
+  });
+}
+
+async function inForce(node: NodeClient, options: LookupOptions): Promise<NamedRules> {
+  const all = (await listMachines(node)).flatMap(({ name, version, rules }) =>
+    rules === undefined ? [] : [{ machine: name, version, digest: rules.digest }],
+  );
+  return only(all, options, `the node at ${node.url}`);
+}
+
+async function proposed(
+  node: NodeClient,
+  given: string,
+  options: LookupOptions,
+): Promise<NamedRules | undefined> {
+  const { proposals } = await node.json<ProposalsView>('/v1/proposals');
+  const proposal = proposalNamed(given, proposals, 'vote');
+  if (proposal !== undefined) return only(proposal.rules ?? [], options, `proposal ${proposal.shortDigest}`);
+  const { present } = await presentAt(node);
+  const hasWon = namesDigest(given, present.digest);
+  return hasWon ? only(newRulesIn(present), options, `epoch ${present.epoch}`) : undefined;
+}
+
+async function withFile(node: NodeClient, { machine, version, digest }: NamedRules): Promise<FoundRules> {
+  const file = await download(node, digest);
+  if (file !== undefined) return { machine, version, file };
+  throw new CommandError('ERR_NOT_FOUND', `no member gives the rules ${digest}`, {
+    hint: 'their proposer is away or withholds them; whoever has the file can make the same proposal',
+    retryable: true,
+  });
+}
+
+async function download(node: NodeClient, digest: string): Promise<Uint8Array | undefined> {
+  const patience = { signal: interruptSignal(), timeoutMs: 2 * DOWNLOAD_MS };
+  const file = await node.bytesIfFound(`/v1/rules/${digest}?timeout=${DOWNLOAD_MS}ms`, patience);
+  if (file === undefined || rulesDigest(file, nativeSha256) === digest) return file;
+  throw new CommandError('ERR_UNREACHABLE', `what answers at ${node.url} gives other rules than ${digest}`, {
+    hint: 'a proxy may change the answer: name the node itself with --http URL',
+  });
+}
+
+function only(all: readonly NamedRules[], { machine }: LookupOptions, owner: string): NamedRules {
+  const [first, second] = all.filter((one) => one.machine === (machine ?? one.machine));
+  const names = all.map((one) => one.machine).join(', ');
+  if (second !== undefined) throw usage(`${owner} has rules for ${names}`, 'choose one with --machine NAME');
+  if (first !== undefined) return first;
+  throw new CommandError(
+    'ERR_NOT_FOUND',
+    `${owner} has no agreed rules${machine ? ` for "${machine}"` : ''}`,
+    {
+      hint: names === '' ? '`quorumcast rules propose FILE` proposes some' : `it has some for ${names}`,
+    },
+  );
+}
