@@ -5,7 +5,7 @@ import type { Knowledge } from './watch.ts';
 
 type Machine = NonNullable<Knowledge['status']['machines']>[number];
 
-/** Lists the state machines of this node, and what each waits for. */
+/** Lists the state machines of this node, their rules, and what each waits for. */
 export function Machines({
   machines,
   isLive,
@@ -26,8 +26,8 @@ export function Machines({
             <span class="quiet number">
               at index {machine.index.toLocaleString('en')}
               {machine.lag > 0 && `, ${count(machine.lag, 'message')} behind`}
-              {machine.version > 1 && `, rules ${machine.version}`}
             </span>
+            <Rules machine={machine} />
             {machine.progress && (
               <progress
                 aria-label={`Download of ${machine.name}`}
@@ -44,6 +44,18 @@ export function Machines({
         ))}
       </ul>
     </section>
+  );
+}
+
+/** Says which rules are in force. The whole digest is there, to be compared with that of a build. */
+function Rules({ machine: { version, rules } }: { readonly machine: Machine }) {
+  if (version === 0) return <span class="reason">no rules yet</span>;
+  if (rules === undefined) return <span class="reason">version {version} of this member's functions</span>;
+  return (
+    <span class="reason">
+      version {version} of the agreed rules, after index {rules.index.toLocaleString('en')}
+      <code class="digest">{rules.digest}</code>
+    </span>
   );
 }
 
