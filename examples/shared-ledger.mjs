@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { fourMembers } from './four-members.mjs';
 
 const NAMES = ['acme', 'globex', 'initech', 'umbrella'];
-const nodes = await fourMembers(Number(process.argv[2] ?? 7450), NAMES);
+const nodes = await fourMembers(Number(process.argv[2] ?? 7450), { names: NAMES });
 
 /** @type {(view: import('quorumcast').StateView, name: string) => number} */
 const balance = (view, name) => view.get(['balance', name]) ?? 0;

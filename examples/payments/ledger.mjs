@@ -1,4 +1,4 @@
-// The rules that all four members run. Users sign their commands, so no member can pay in a user's name.
+// The rules that the four members agree on. Users sign their commands, so no member can pay in a user's name.
 import { defineRules, Refusal } from 'quorumcast';
 import * as v from 'valibot';
 

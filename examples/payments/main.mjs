@@ -5,9 +5,8 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { replicate, serializeClusterDefinition, serveHttp, servePublic } from 'quorumcast';
+import { buildRules, openMachine, serializeClusterDefinition, serveHttp, servePublic } from 'quorumcast';
 import { fourMembers } from '../four-members.mjs';
-import ledger from './ledger.mjs';
 import { liarBefore } from './liar.mjs';
 import { siteFor } from './site.mjs';
 
@@ -41,11 +40,13 @@ async function main() {
   if (!Number.isInteger(port) || port < 1 || port > 65_520)
     throw new Error('the first port is a number up to 65520');
 
-  // Each member runs the rules, and relays the commands of users on its public listener.
-  const nodes = await fourMembers(port + 1);
-  const ledgers = await Promise.all(nodes.map((node) => replicate(node, ledger)));
+  // The rules are part of the definition that all sign, so a user who trusts its digest knows them too.
+  const rules = await buildRules(new URL('ledger.mjs', import.meta.url));
+  const nodes = await fourMembers(port + 1, { rules: { ledger: rules.file } });
+  const ledgers = await Promise.all(nodes.map((node) => openMachine(node, 'ledger')));
   // Commands expire, so users can be served once the members have agreed on a time.
   await Promise.all(ledgers.map(({ clients }) => clients.seal({ time: 1 })));
+  // Each member relays the commands of users on its public listener.
   const listeners = await Promise.all(
     nodes.map((node, i) =>
       servePublic(node, {
@@ -78,6 +79,7 @@ async function main() {
   Pay in a browser   ${page}/
   Pay from Python    python3 ${fileURLToPath(new URL('pay.py', import.meta.url))} ${acme} bakery 5
   Trust this digest  ${digest}
+  Read the rules     node ${PROGRAM} rules show ${clusterFile}
   Check a receipt    node ${PROGRAM} verify FILE --cluster ${clusterFile}
 
 ${sink ? 'The balances are in PostgreSQL:' : 'For the balances in SQL, start this with --postgres postgres://USER@HOST/DATABASE, and ask:'}

@@ -36,15 +36,20 @@ const COMMANDS = [
 
 const AsyncFunction = (async () => undefined).constructor;
 
-/** The rules that each program in a file gives to `replicate` first. */
+const HAS_RULES = /^import .*\breplicate\b|^export default defineRules/m;
+
+/** The rules that each program in a file exports, or gives to `replicate` first. */
 async function machinesIn(path) {
   const text = readFileSync(join(ROOT, path), 'utf8');
   const programs = path.endsWith('.md')
     ? Array.from(text.matchAll(/```[jt]s\n([\s\S]*?)```/g), ([, code]) => code)
     : [text];
   const machines = [];
-  for (const program of programs.filter((code) => /^import .*\breplicate\b/m.test(code))) {
-    const { code } = await transform(program.replace(/^import .*$/gm, ''), { loader: 'ts' });
+  for (const program of programs.filter((code) => HAS_RULES.test(code))) {
+    const body = program
+      .replace(/^import .*$/gm, '')
+      .replace(/^export default ([\s\S]*);/m, 'replicate(null, $1);');
+    const { code } = await transform(body, { loader: 'ts' });
     const rules = await new Promise((resolve, reject) => {
       const scope = {
         v,
@@ -73,16 +78,16 @@ const keepsTheSum =
       amounts.every(isMoney) && amounts.reduce((sum, amount) => sum + amount, 0) === sumOf(amounts.length)
     );
   };
+const hasOnlySeats = (entries) =>
+  entries.every(([[, seat]]) => Number.isInteger(seat) && seat >= 1 && seat <= 500);
 const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 
 /** By file: what holds for the state of each of its machines, whatever is sent. */
 const PROMISES = {
   'README.md': [keepsTheSum('balance')],
   'docs/guides/library.md': [({ left }) => left === 0 || left === 1],
-  'docs/guides/state.md': [
-    (entries) => entries.every(([[, seat]]) => Number.isInteger(seat) && seat >= 1 && seat <= 500),
-    keepsTheSum('euros', () => 100),
-  ],
+  'docs/guides/rules.md': [hasOnlySeats, hasOnlySeats],
+  'docs/guides/state.md': [hasOnlySeats, keepsTheSum('euros', () => 100)],
   'docs/reference/api.md': [
     (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
     ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),
@@ -131,9 +136,9 @@ describe('hostile commands', () => {
     );
     const found = ['README.md', ...files]
       .filter((path) => /\.(md|mjs)$/.test(path))
-      .filter((path) => /^import .*\breplicate\b/m.test(readFileSync(join(ROOT, path), 'utf8')));
+      .filter((path) => HAS_RULES.test(readFileSync(join(ROOT, path), 'utf8')));
     // Its ledger takes only signed commands, which payments.long.test.ts sends.
-    const signed = 'examples/payments/main.mjs';
+    const signed = 'examples/payments/ledger.mjs';
     expect(found.sort()).toEqual([...Object.keys(PROMISES), signed].sort());
   });
 
@@ -143,7 +148,7 @@ describe('hostile commands', () => {
     for (const [at, rules] of machines.entries()) expectToWithstandAll(rules, promises[at]);
   });
 
-  test('the rules for --machine withstand them', () => {
+  test('the rules of the bank withstand them', () => {
     expectToWithstandAll(bank, keepsTheSum('balance'));
   });
 

@@ -14,7 +14,7 @@ import { startPayments } from './payments.ts';
 const run = promisify(execFile);
 
 test('Python pays and reads, its receipt verifies, the ledger withstands its users, and Ctrl-C ends all', async () => {
-  const { python, member, digest, page, verify, output, stop } = await startPayments();
+  const { python, member, digest, page, verify, show, output, stop } = await startPayments();
   const cwd = temporaryFolder();
   const { stdout } = await run('python3', python, { cwd, env: { ...process.env, no_proxy: '*' } });
   expect(stdout).toMatch(/^python-\w+ has paid 5 to bakery, and has 95 left\./);
@@ -23,6 +23,8 @@ test('Python pays and reads, its receipt verifies, the ledger withstands its use
     cwd,
   });
   expect(JSON.parse(verified.stdout)).toMatchObject({ verified: true, result: { balance: 95 } });
+
+  expect((await quorumcast(show)).stdout).toContain('no-such-payee');
 
   const client = createClient({
     digest,

@@ -17,13 +17,10 @@ import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
 import { ROOT, tree } from '../house/rules/tree.ts';
 
 /** Every `ts` block of the documents that imports the package is a whole program, run where it finds a cluster. */
-const DOCUMENTS = ['README.md', ...tree('docs')].filter((path) => path.endsWith('.md'));
+const DOCUMENTS = tree('docs').filter((path) => path.endsWith('.md'));
 const samples = DOCUMENTS.flatMap((path) =>
-  // That of the README is JavaScript, and runs as it stands.
   Array.from(readFileSync(join(ROOT, path), 'utf8').matchAll(/```(ts|js)\n([\s\S]*?)```/g))
-    .filter(
-      ([, language, code]) => (language === 'ts' || path === 'README.md') && /from 'quorumcast/.test(code),
-    )
+    .filter(([, language, code]) => language === 'ts' && /from 'quorumcast/.test(code))
     .map(([, language, code], index) => ({
       name: `${path} ${index + 1}`,
       file: `${path.replace(/\W/g, '-')}-${index + 1}.${language}`,
@@ -61,32 +58,35 @@ afterAll(async () => {
   if (readdirSync(parent).length === 0) rmdirSync(parent);
 });
 
-test('code samples are found in the documents, including the README', () => {
+test('code samples are found in the documents', () => {
   expect(samples.length).toBeGreaterThan(6);
-  expect(samples.some(({ name }) => name.startsWith('README.md'))).toBe(true);
 });
 
-test.each(samples)('$name runs', async ({ file, code }) => {
-  // A sample takes the place of p3: with its key, and its log, which the others know already.
-  const dir = join(folder, file.replace(/\.[jt]s$/, ''));
-  const made = await makeClusterFolder(dir, { members: 4, ordered: /ordered|replicate/.test(code) });
-  cluster = await ClusterProcesses.start(made);
-  await cluster.ready();
-  await cluster.stop('p3');
-  const { keyFile = '', dataDir = '' } = made.members[3] ?? {};
-  writeFileSync(join(dir, 'acme.key'), readFileSync(keyFile), { mode: 0o600 });
-  symlinkSync(dataDir, join(dir, '.quorumcast'));
-  const { status, stderr, stdout } = spawnSync(
-    process.execPath,
-    [join(folder, file.replace(/\.ts$/, '.js'))],
-    {
-      cwd: dir,
-      encoding: 'utf8',
-      timeout: 60_000,
-    },
-  );
-  expect(stderr).toBe('');
-  expect(status).toBe(0);
-  if (/console\.log/.test(readFileSync(join(folder, file), 'utf8'))) expect(stdout).not.toBe('');
-  await cluster.stopAll();
-});
+// A module of rules is no program: rules-by-the-guide.long.test.ts and hostile-commands.long.test.ts run those.
+test.each(samples.filter(({ code }) => !/^export default /m.test(code)))(
+  '$name runs',
+  async ({ file, code }) => {
+    // A sample takes the place of p3: with its key, and its log, which the others know already.
+    const dir = join(folder, file.replace(/\.[jt]s$/, ''));
+    const made = await makeClusterFolder(dir, { members: 4, ordered: /ordered|replicate/.test(code) });
+    cluster = await ClusterProcesses.start(made);
+    await cluster.ready();
+    await cluster.stop('p3');
+    const { keyFile = '', dataDir = '' } = made.members[3] ?? {};
+    writeFileSync(join(dir, 'acme.key'), readFileSync(keyFile), { mode: 0o600 });
+    symlinkSync(dataDir, join(dir, '.quorumcast'));
+    const { status, stderr, stdout } = spawnSync(
+      process.execPath,
+      [join(folder, file.replace(/\.ts$/, '.js'))],
+      {
+        cwd: dir,
+        encoding: 'utf8',
+        timeout: 60_000,
+      },
+    );
+    expect(stderr).toBe('');
+    expect(status).toBe(0);
+    if (/console\.log/.test(readFileSync(join(folder, file), 'utf8'))) expect(stdout).not.toBe('');
+    await cluster.stopAll();
+  },
+);
