@@ -21,6 +21,7 @@ import { Replica, type ReplicaPlatform } from '../machine/replica.ts';
 import type { ReplicatedKeys, ReplicatedMachine, ReplicateOptions } from '../machine/types.ts';
 import { noOrder } from '../node/calls/publisher.ts';
 import { abortError, withSignal } from '../node/calls/wait.ts';
+import { pause } from '../node/clock.ts';
 import { type Node, nodeBehind } from '../node/node.ts';
 import { agreedRulesOf } from '../proof/agreed-rules.ts';
 import { AgreedMachines } from './agreed-machines.ts';
@@ -43,6 +44,7 @@ export type AnyMachine = ReplicatedKeys<
   Record<string, (view: never, ...args: unknown[]) => unknown>
 >;
 
+const POLL_MS = 50;
 const WAITING = 'waiting for the state of the others';
 const HANDLES = new WeakMap<object, AnyMachine>();
 const AGREED = new WeakMap<Node, AgreedMachines>();
@@ -159,7 +161,7 @@ function handOver(node: Node, name: string, start: () => Replica): Promise<Repli
 /**
  * Returns the handle of a state machine whose rules the members have agreed on. Every member runs such a machine by
  * itself, so closing the handle stops nothing. Resolves once the machine has rules, and its state contains all that
- * this member has ordered so far. Give the type of the rules to type commands and queries.
+ * this member has ordered so far. It also waits while its first rules are only proposed. Give the type of the rules to type commands and queries.
  * @throws QuorumcastError ERR_NOT_FOUND, ERR_NOT_READY if its first rules have failed, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
  */
 export function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
@@ -177,6 +179,8 @@ export async function openMachine(
   const node = nodeOf(given);
   if (node.state === 'closed') throw closed();
   hostAgreedMachines(node);
+  while (isOnlyProposed(node, name))
+    await withSignal(pause(node.ports.clock, POLL_MS), options.signal, 'waiting for the vote');
   const { definition } = node.current;
   const replica = node.machines.get(name);
   if (agreedRulesOf(definition, name) === undefined || !(replica instanceof Replica)) {
@@ -193,6 +197,13 @@ export async function openMachine(
   const why = (): string => replica.status().reasons.join('; ');
   await (node.ports.clock.driven?.call(opening, `the start of "${name}"`, why) ?? opening);
   return new SharedHandle(replica, undefined);
+}
+
+function isOnlyProposed(node: Node, name: string): boolean {
+  if (node.state === 'closed') throw closed();
+  if (agreedRulesOf(node.current.definition, name) !== undefined) return false;
+  const proposals = node.votes?.view().proposals ?? [];
+  return proposals.some(({ rules }) => rules?.some(({ machine }) => machine === name));
 }
 
 async function whenRulesApply(replica: Replica): Promise<void> {

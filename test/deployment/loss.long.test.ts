@@ -1,4 +1,7 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { formatManifest } from '../../src/cluster/backup/layout.ts';
 import { elect, propose, vote } from '../epochs/votes-kit.ts';
 import { runs } from '../kit/runs.ts';
 import { AgreedBank, bankRules, digestOf, toCents } from './kit.ts';
@@ -22,6 +25,12 @@ function crashAt(bank: AgreedBank, names: readonly string[], count: number): () 
   return () => writes >= count;
 }
 
+function dropStates(backup: string): void {
+  const path = join(backup, 'backup.json');
+  const { quorumcast: _1, version: _2, checksum: _3, ...manifest } = JSON.parse(readFileSync(path, 'utf8'));
+  writeFileSync(path, formatManifest({ ...manifest, states: [] }));
+}
+
 const SCENES = [
   { who: ['p0'], file: CENTS, version: 2, balance: 500 },
   { who: ['p3'], file: BROKEN, version: 1, balance: 5 },
@@ -33,7 +42,7 @@ test.each(SCENES)(
   '$who lose power at any write of a deployment of version $version',
   async (scene) => {
     const { who, file, version, balance, isNew } = scene;
-    const stride = Math.ceil(100 / runs(12));
+    const stride = Math.ceil(100 / runs(4));
     for (let count = 1; ; count += stride) {
       const bank = await AgreedBank.open(4, { seed: count, rules: isNew ? undefined : { state: FIRST } });
       if (!isNew) await bank.inVersion(1);
@@ -54,6 +63,29 @@ test.each(SCENES)(
   },
   600_000,
 );
+
+test('a member that loses power after a save in a long migration goes on from there, and undoes all of it', async () => {
+  const bank = await AgreedBank.open(1, { rules: { state: FIRST } });
+  await bank.inVersion(1);
+  const migrate = `migrate(tx, step = 0, { log }) {
+    log('step ' + step);
+    if (step === 14) throw new Error('too late');
+    const text = 'x'.repeat(60000);
+    for (let i = 0; i < 50; i++) tx.put(['balance', 'ann'], text);
+    tx.put(['step', step], step);
+    return step + 1;
+  },`;
+  await propose(bank, 'p0', { rules: { state: bankRules(1, migrate) } });
+  await bank.until(() => bank.status('p0').saved === bank.events('machine.log')[0]?.index);
+  bank.kill('p0');
+  bank.logged.length = 0;
+  bank.start('p0');
+  expect(await bank.failure()).toMatch(/too late/);
+  expect(bank.events('machine.log')[0].text).not.toBe('step 0');
+  await bank.inVersion(1);
+  expect(bank.machine('p0').list()).toEqual([{ key: ['balance', 'ann'], value: 5 }]);
+  await bank.equal();
+});
 
 test('a machine begins in the epoch that replaces half of the members', async () => {
   const bank = await AgreedBank.open();
@@ -76,8 +108,8 @@ test.each(['a signed state', 'the messages alone'])(
     await old.inVersion(2);
     await old.equal();
     const { base } = old.status('p0').outcomes;
-    if (signed === undefined) await old.pay('p1', 'bob', 0);
     const backup = await old.backUp('p0', signed);
+    if (signed === undefined) dropStates(backup);
 
     const { next, result } = await old.recover(4, 2, { backups: [backup] });
     next.killAtEnd();

@@ -24,7 +24,11 @@ const SHOP = bankRules(1, 'clients: true, tickMs: 500,');
 async function founded() {
   const dir = temporaryFolder();
   const ports = await freePorts(12);
-  const folder = await makeClusterFolder(dir, { members: 4, ports: ports.slice(0, 4), httpPorts: ports.slice(4, 8) });
+  const folder = await makeClusterFolder(dir, {
+    members: 4,
+    ports: ports.slice(0, 4),
+    httpPorts: ports.slice(4, 8),
+  });
   const keys = await Promise.all(folder.members.map(({ keyFile }) => loadIdentity(keyFile)));
   const cards = keys.map((key, at) => makeCard(key, [folder.members[at].address]));
   const unsigned = initCluster(cards, { name: 'club', ordered: true, rules: { state: FIRST } });
@@ -49,7 +53,11 @@ async function founded() {
       return jsonLines(stdout).at(-1);
     },
     async runs(machine, file) {
-      const status = () => fetch(`${this.url}/v1/machines/${machine}`).then((response) => response.json(), () => ({}));
+      const status = () =>
+        fetch(`${this.url}/v1/machines/${machine}`).then(
+          (response) => response.json(),
+          () => ({}),
+        );
       const isThere = ({ ready, rules }) => ready && rules?.digest === digestOf(file);
       await until(async () => isThere(await status()), 120_000);
       return status();
@@ -71,7 +79,10 @@ test('processes start, change and add machines without a file or a restart, and 
 
   const next = nextCluster(definition, { rules: { state: CENTS, shop: SHOP } });
   const digest = toHex(next.digest);
-  const ballot = signBallot({ action: 'propose', digest, serial: 0, definition: JSON.stringify(next) }, p3.key);
+  const ballot = signBallot(
+    { action: 'propose', digest, serial: 0, definition: JSON.stringify(next) },
+    p3.key,
+  );
   const proposed = await fetch(`${p3.url}/v1/proposals`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -90,7 +101,12 @@ test('processes start, change and add machines without a file or a restart, and 
 
   await Promise.all(members.map((member) => member.runs('shop', SHOP)));
   const urls = Object.fromEntries(members.map(({ name, publicListen }) => [name, `http://${publicListen}`]));
-  const client = createClient({ digest: toHex(definition.digest), urls, machine: 'shop', key: generateKey() });
+  const client = createClient({
+    digest: toHex(definition.digest),
+    urls,
+    machine: 'shop',
+    key: generateKey(),
+  });
   expect(await client.submit({ to: 'bob', amount: 3 })).toMatchObject({ result: 3 });
   expect(await client.get(['balance', 'bob'])).toMatchObject({ value: 3 });
 

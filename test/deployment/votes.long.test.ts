@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_REVISION_2 } from '../../src/base/codec/frame.ts';
+import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_REVISION_2 } from '../../src/base/codec/frame.ts';
 import { openMachine, replicate, rulesFileOf } from '../../src/cluster/replicate.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { BinaryMessages } from '../../src/machine/executor/messages.ts';
 import { Uploads } from '../../src/machine/executor/uploads.ts';
 import { followEpochs, verifyOutcome } from '../../src/verify.ts';
@@ -62,10 +64,11 @@ test('a vote begins a machine in a running cluster, and the record alone shows i
     changes: [`the machine "state" begins with the rules ${digestOf(CENTS)}`],
   });
   expect(digestOf(await bank.settle(rulesFileOf(bank.node('p3'), digestOf(CENTS))))).toBe(digestOf(CENTS));
+  const opening = openMachine(bank.node('p3'));
   await vote(bank, ['p1', 'p3'], digest);
   await inForce(bank, bank.names, digest);
 
-  const machine = await bank.settle(openMachine(bank.node('p0')));
+  const machine = await bank.settle(opening);
   await machine.close();
   expect(await bank.settle(machine.submit({ to: 'ann', amount: 3 }))).toBe(3);
   await bank.equal();
@@ -100,7 +103,7 @@ test('a failed migration is undone, and the next vote gives the same version oth
   expect(await bank.failure()).toMatch(
     /version 2 .* has not taken effect: its migration failed.*no way.* as version 2/,
   );
-  expect(bank.events('node.warning', 'p3')).toMatchObject([{ code: 'machine-rules' }]);
+  expect(bank.events('node.warning', 'p3').filter(({ code }) => code === 'machine-rules')).toHaveLength(1);
   expect(bank.status('p0')).toMatchObject({
     state: 'running',
     version: 1,
@@ -172,6 +175,14 @@ test('a machine with functions moves over with its state and keys, and then need
   expect(await bank.balances('ann', ['p0', 'p2', 'p3'])).toEqual([300, 300, 300]);
 });
 
+test('the only holder of the file need not run the machine', async () => {
+  const bank = await AgreedBank.open();
+  for (const name of ['p0', 'p1', 'p2']) bank.withFunctions.add(name);
+  await bank.running(['p0', 'p1', 'p2']);
+  await bank.propose({ rules: { state: { file: CENTS, version: 2 } } }, 'p3');
+  await bank.inVersion(2);
+});
+
 test('a proposer that withholds its file gets no vote, and one that stops after the vote is not needed', async () => {
   const bank = await founded();
   const withheld = nextCluster(bank.cluster, { rules: { state: bankRules(7) } }).withoutRulesFiles();
@@ -186,6 +197,23 @@ test('a proposer that withholds its file gets no vote, and one that stops after 
   await bank.until(() => bank.node('p0').cluster.epoch === 2);
   bank.kill('p0');
   await bank.inVersion(2, ['p1', 'p2', 'p3']);
+});
+
+test('a voter gets the file from one correct peer while another gives wrong pieces', async () => {
+  const bank = await founded();
+  await vote(bank, ['p1'], await propose(bank, 'p0', { rules: { state: CENTS } }));
+  let spoilt = 0;
+  bank.tamper.set('p0', (bytes) => {
+    const isChannel = bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel;
+    const message = isChannel && channelMessageIn(bytes.subarray(FRAME_HEADER_BYTES), nativeSha256);
+    if (message?.topic !== 'rules') return bytes;
+    spoilt += 1;
+    return channelFrame({ topic: 'rules', body: message.body.slice(0, 100) }, nativeSha256);
+  });
+  expect(digestOf(await bank.settle(rulesFileOf(bank.node('p2'), digestOf(CENTS))))).toBe(digestOf(CENTS));
+  expect(spoilt).toBe(1);
+  expect(bank.file('p2', `${digestOf(CENTS)}.rules`)).toBeUndefined();
+  expect(bank.file('p1', `${digestOf(CENTS)}.rules`)).toBeDefined();
 });
 
 test('parts that are wrong, too many, or of rules that nobody has agreed on change nothing', async () => {
@@ -228,7 +256,7 @@ test('of two rival proposals one wins, and the other can follow it only as the n
   expect(await refused({ other: { file: FIRST, version: 2 } })).toMatch(/there is no machine "other"/);
   expect(await refused({ state: bankRules(1, `name: 'other',`) })).toMatch(/is for the machine "other"/);
   expect(await refused({ state: CENTS }, { limits: { payloadBytes: 200 } })).toMatch(
-    /too many for messages of 200 bytes/,
+    /payloadBytes must be at least 2\d\d/,
   );
   expect(await refused({ state: new Uint8Array(5_000_000) })).toMatch(/rules/);
   await bank.settle(replicate(bank.node('p0'), { ...counter(), name: 'plain' }));

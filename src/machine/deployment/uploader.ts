@@ -18,8 +18,8 @@ export interface UploaderOptions {
 }
 
 /**
- * Sends the file of agreed rules through the order, if the machine waits for it and this member has it. Every holder
- * does so in its turn until the file has arrived, so one correct holder is enough.
+ * Sends the file of agreed rules through the order, if the machine waits for it and this member has or gets it. Every
+ * member does so in its turn until the file has arrived, so one correct holder is enough.
  *
  * Call `tick` regularly while the applier runs. An upload that a restart has interrupted begins anew.
  */
@@ -62,7 +62,8 @@ export class Uploader {
 
   async #send({ digest, epoch }: AgreedRules): Promise<void> {
     const { node, order, messages } = this.#options;
-    const file = await shelfOf(node).get(digest);
+    // A holder cannot send the file itself while it has no state of the machine.
+    const file = await shelfOf(node).find(digest);
     if (file === undefined) return;
     for (const part of messages.binary.encodeRules(epoch, file, node.cluster.payloadBytes)) {
       if (this.#awaited?.epoch !== epoch) return;
@@ -76,7 +77,7 @@ export class Uploader {
     node.reporter.warn({
       code: 'machine-rules',
       message: `version ${version} of the rules of "${machine}" could not be put into the order: ${reasonOf(cause)}`,
-      hint: 'this member tries again, and so do the others that have the file',
+      hint: 'this member tries again, and so do the others',
     });
   }
 }

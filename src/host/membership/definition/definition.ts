@@ -8,6 +8,7 @@ import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
 import { quorums } from '../../../base/committee/quorum.ts';
 import { reasonOf, remedyOf } from '../../../base/reason.ts';
 import { encodeUtf8 } from '../../../base/utf8.ts';
+import { payloadBytesFor } from '../../../machine/executor/messages.ts';
 import { ENGINE_VERSION, RULES_BYTES_MAX, rulesDigest } from '../../../machine/sandbox/rules-file.ts';
 import { type AgreedRules, agreedRulesIn } from '../../../proof/agreed-rules.ts';
 import {
@@ -509,9 +510,16 @@ function checkRules(file: ClusterFile, report: Report): void {
     else if (rules.version === 1 ? since === undefined : since === epoch)
       report(['machines', at], 'a new machine has "since" and version 1, and any other a later version');
   }
-  for (const digest of rulesFilesOf(file).keys())
+  for (const [digest, { length }] of rulesFilesOf(file)) {
     if (machines.every(({ rules }) => rules?.digest !== digest))
       report(['rulesFiles'], 'has a file that is damaged, or that "machines" does not name');
+    const needed = payloadBytesFor(length);
+    if (file.limits.payloadBytes < needed)
+      report(
+        ['limits', 'payloadBytes'],
+        `payloadBytes must be at least ${needed} for rules of ${length} bytes`,
+      );
+  }
 }
 
 function checkUnique(file: ClusterFile, report: Report): void {
