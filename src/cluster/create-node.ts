@@ -1,6 +1,5 @@
 import { ClusterDefinition, loadClusterDefinition } from '../host/membership/definition/definition.ts';
-import { supersedes } from '../host/membership/definition/next.ts';
-import { requireMember, requireSignatures } from '../host/membership/definition/signatures.ts';
+import { requireSignatures } from '../host/membership/definition/signatures.ts';
 import { verifyInPool } from '../host/membership/identity/signature.ts';
 import { agreementJson } from '../host/options/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../host/options/api.ts';
@@ -13,33 +12,24 @@ import { NODE_PLATFORM } from '../host/ports/platform.ts';
 import { diskStorage, volatileStorage } from '../host/ports/storage.ts';
 import { shelfOf } from '../machine/deployment/rules-shelf.ts';
 import { abortError } from '../node/calls/wait.ts';
-import { pause } from '../node/clock.ts';
 import { Node } from '../node/node.ts';
 import type { NodePlatform, Ports } from '../node/ports.ts';
 import { follows } from '../proof/definition.ts';
+import { FolderArchive } from './backup/folder-archive.ts';
 import { startFromBackup } from './backup/from-backup.ts';
-import type { BootstrapSession } from './epochs/bootstrap-session.ts';
+import { EpochManager } from './change/epoch-manager.ts';
+import { beginRecovered, join } from './change/join.ts';
 import type { ChangingNode } from './epochs/changing-node.ts';
-import type { EpochDirectory, EpochRecord } from './epochs/epoch-directory.ts';
+import type { EpochDirectory } from './epochs/epoch-directory.ts';
 import { EpochEvidence } from './epochs/epoch-evidence.ts';
 import { EpochKeys } from './epochs/epoch-keys.ts';
-import { EpochManager, firstLogStart, isSameDefinition } from './epochs/epoch-manager.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './epochs/internals.ts';
-import { openAndRepair, refuseMissingFiles } from './epochs/missing-files.ts';
-import type { ClosedEpoch } from './epochs/multi-epoch-store.ts';
+import { openAndRepair } from './epochs/missing-files.ts';
 import { PastLogStore, SHORT_LOG_BYTES } from './epochs/past-log-store.ts';
-import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './epochs/refusals.ts';
-import { JOIN_HINT, JoiningNode } from './joining-node.ts';
+import { givenUpError, refuseJoiningInMemory } from './epochs/refusals.ts';
+import { isSameDefinition, startPointOf } from './epochs/start-point.ts';
 import { hostAgreedMachines } from './replicate.ts';
-import {
-  HistoryDownload,
-  hasHistory,
-  logStartBehind,
-  readStarts,
-  saveStarts,
-} from './sync/history-download.ts';
 import { HistoryServer, type HistoryServerOptions } from './sync/history-server.ts';
-import { Archive } from './sync/record-archive.ts';
 import { RecordKeyExchange } from './sync/record-keys.ts';
 import { RecordServer } from './sync/record-server.ts';
 import { chainIn, RecordSync } from './sync/record-sync.ts';
@@ -51,15 +41,6 @@ const NO_THREADS: Partial<NodePlatform> = {
   loadRules: async (bytes) =>
     (await import('../machine/sandbox/load.ts')).loadRulesNow(bytes, NODE_PLATFORM.sha256),
 };
-
-/** Interval of requests while a member joins. */
-const ASK_MS = 500;
-/** The number of unsuccessful requests before a warning is logged; they take one minute. */
-const ASKS_TO_WARN = 120;
-/** How often a joining member checks whether the handover has arrived. */
-const HANDOVER_POLL_MS = 50;
-/** How long a member waits for a handover that some of its peers cannot sign. */
-const HANDOVER_PATIENCE_MS = 5_000;
 
 /**
  * Starts a member of a cluster: opens its log, listens, and connects to the others. It is listening when the promise
@@ -119,6 +100,10 @@ export async function startNode(
   const pastLogs = directory && new PastLogStore(directory, name, logger);
   const resources = { options, internals, host, keys, directory, pastLogs };
   const { node, manager, votes, evidence, recordSync } = buildNode(resources, now, hooks);
+  const check = (): void => {
+    refuseAborted(signal);
+    if (manager.closing) throw closedWhileJoining();
+  };
   try {
     const isEmpty = place === undefined || place.joins || directory?.records.length === 0;
     await startFromBackup(options, { definition: now, name, directory, isEmpty }, node.ports.storage, host);
@@ -131,7 +116,18 @@ export async function startNode(
       if (place.joins && given.recovered !== undefined)
         await beginRecovered({ manager, directory, cluster: given, keys });
       else if (place.joins)
-        await join({ manager, node, recordSync, directory, pastLogs, cluster: given, keys, options, hooks });
+        await join({
+          manager,
+          node,
+          recordSync,
+          directory,
+          pastLogs,
+          cluster: given,
+          keys,
+          options,
+          onJoining: hooks.onJoining,
+          check,
+        });
       else await manager.begin(now, { next: place.next.at(-1)?.cluster });
       if (directory.records.length === 0) await directory.add(given);
       await pastLogs.begin(isNew);
@@ -201,7 +197,7 @@ function buildNode(resources: Resources, cluster: ClusterDefinition, { onEpoch }
   const mayRead = (name: string): boolean =>
     historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
   const chain = chainIn(directory, host, logger);
-  const archive = folder === undefined ? undefined : new Archive(pathOf(folder), host.disk, logger);
+  const archive = folder === undefined ? undefined : new FolderArchive(pathOf(folder), host.disk, logger);
   const recordServer = new RecordServer(node, chain, mayRead, archive);
   const history = new HistoryServer({
     ...pastEpochsIn(resources),
@@ -321,192 +317,6 @@ async function refuseOtherMember(directory: EpochDirectory): Promise<void> {
 
 function refuseAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw abortError(signal, 'starting the node');
-}
-
-interface StartPoint {
-  readonly past: readonly EpochRecord[];
-  readonly now: Pick<EpochRecord, 'cluster' | 'dir'>;
-  /** The candidates for the next epoch. Each gives up more members than the one before it, and the last one counts. */
-  readonly next: readonly EpochRecord[];
-  /** Whether the member must join: it has no log, and the epoch is not the first. */
-  readonly joins: boolean;
-}
-
-/** Determines the epoch of a member from its data directory and the given definition. @throws QuorumcastError ERR_DATA_DIR */
-export async function startPointOf(
-  directory: EpochDirectory,
-  given: ClusterDefinition,
-  root: string,
-): Promise<StartPoint> {
-  const { records } = directory;
-  const begun = await Promise.all(records.map((record) => directory.hasBegun(record)));
-  const at = begun.lastIndexOf(true);
-  const now = records[at];
-  await refuseMissingFiles(directory, now);
-  if (now === undefined) {
-    const fresh = { cluster: given, dir: root };
-    const [first] = records;
-    if (first !== undefined && !isSameDefinition(first.cluster, given))
-      throw foreign(root, first.cluster, given);
-    const empty = !(await directory.hasBegun(fresh));
-    return { past: [], now: fresh, next: [], joins: given.previous !== undefined && empty };
-  }
-  const known = directory.recordOf(given) !== undefined;
-  const next = directory.after(now);
-  const last = next.at(-1)?.cluster;
-  const taken = last !== undefined && !supersedes(given, last);
-  if (!known && (taken || !follows(now.cluster, given))) throw foreign(root, now.cluster, given);
-  return { past: records.slice(0, at).filter((_, i) => begun[i]), now, next, joins: false };
-}
-
-function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition): QuorumcastError {
-  if (given.recovered !== undefined) return usedBeforeRecovery(dir, found, given);
-  return new QuorumcastError(
-    'ERR_DATA_DIR',
-    `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and the definition given is of epoch ` +
-      `${given.epoch} (${given.shortDigest}), which does not follow it`,
-    {
-      hint: 'use the definition in force, the one that follows it, or an empty data directory for another cluster',
-    },
-  );
-}
-
-interface Joining {
-  readonly manager: EpochManager;
-  readonly node: ClusterNode;
-  readonly recordSync: RecordSync;
-  readonly directory: EpochDirectory;
-  /** Receives the downloaded epochs. */
-  readonly pastLogs: PastLogStore;
-  readonly cluster: ClusterDefinition;
-  readonly keys: EpochKeys;
-  readonly options: NodeOptions;
-  readonly hooks: StartHooks;
-}
-
-/** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
-async function join(parts: Joining): Promise<void> {
-  const { manager, node, recordSync, directory, pastLogs, cluster, keys, options, hooks } = parts;
-  const { host, dir } = directory;
-  const identity = await keys.require(cluster);
-  const self = requireMember(cluster, identity).id;
-  const record = await directory.add(cluster);
-  const { epoch } = cluster;
-  const logger = loggerOf(options);
-  logger?.info('epoch.joining', {
-    epoch,
-    need: cluster.committee.quorums.adopt,
-    hint: 'waiting for members of this epoch to report where its streams begin',
-  });
-  recordSync.beginEpoch(cluster, identity);
-  const bootstrap = await manager.openBootstrap(record);
-  const check = (): void => {
-    refuseAborted(options.signal);
-    if (manager.closing) throw closedWhileJoining();
-  };
-  let download: HistoryDownload | undefined;
-  let lacking: readonly string[] | undefined;
-  const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons() ?? lacking);
-  manager.joining = joining;
-  let starts: readonly number[] | undefined;
-  let past: readonly ClosedEpoch[] = [];
-  try {
-    const wantsHistory = (options.history ?? false) !== false || (await hasHistory(dir, host.disk));
-    if (wantsHistory) starts = await readStarts(dir, cluster, host.disk);
-    await hooks.onJoining?.(node);
-    let asked = 0;
-    for (starts ??= bootstrap.starts(); starts === undefined; starts = bootstrap.starts()) {
-      check();
-      if (bootstrap.refusedBy.size >= cluster.committee.quorums.adopt)
-        throw alreadyJoined(cluster, [...bootstrap.refusedBy], directory.dir);
-      bootstrap.ask();
-      asked += 1;
-      if (asked % ASKS_TO_WARN === 0)
-        logger?.warn('epoch.not-joined', { reasons: joining.reasons(), hint: JOIN_HINT });
-      await pause(host.clock, ASK_MS);
-    }
-    if (wantsHistory) await saveStarts(dir, cluster, starts, host.disk);
-    for (let waitedMs = 0; cluster.ordered; waitedMs += HANDOVER_POLL_MS) {
-      const lacks = await recordSync.prepareToJoin();
-      check();
-      if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, waitedMs)) break;
-      lacking = [LACKING[lacks](cluster)];
-      if (waitedMs > 0 && waitedMs % (ASKS_TO_WARN * ASK_MS) === 0)
-        logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
-      await pause(host.clock, HANDOVER_POLL_MS);
-    }
-    // Cursors contain the id of the last recovery, so wait for the definitions that may show one. The wait is limited,
-    // because no peer may have them any more.
-    for (
-      let waitedMs = 0;
-      recordSync.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
-      waitedMs += HANDOVER_POLL_MS
-    ) {
-      await pause(host.clock, HANDOVER_POLL_MS);
-      check();
-    }
-    if (wantsHistory) {
-      const lossy = options.history === 'available';
-      const owner = { cluster, member: cluster.member(self).name, logId: record.identity.logId };
-      download = new HistoryDownload({
-        cluster,
-        dir,
-        owner,
-        client: bootstrap.history,
-        logger,
-        host,
-        lossy,
-        check,
-      });
-      past = await download.run();
-    }
-  } finally {
-    await bootstrap.close();
-  }
-  await pastLogs.load(record, past);
-  const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
-  await manager.begin(cluster, { log, joined: true });
-}
-
-/**
- * Begins a recovered epoch without asking peers: its definition states where the streams, the order and the record
- * begin.
- */
-async function beginRecovered(
-  parts: Pick<Joining, 'manager' | 'directory' | 'cluster' | 'keys'>,
-): Promise<void> {
-  const { manager, directory, cluster, keys } = parts;
-  const self = requireMember(cluster, await keys.require(cluster)).id;
-  await directory.add(cluster);
-  const starts = cluster.members.map(({ name }) => (cluster.recovered?.streams.get(name) ?? 0) + 1);
-  await manager.begin(cluster, {
-    log: firstLogStart(starts, self, directory.host.clock.wallMs()),
-    joined: true,
-  });
-}
-
-/** What a member that joins an ordered cluster may have to wait for. */
-const LACKING = {
-  handover: ({ committee, epoch }: ClusterDefinition): string =>
-    `joining: needs f+1 = ${committee.quorums.adopt} members to sign where the order stood when epoch ${epoch} began`,
-  edge: ({ epoch }: ClusterDefinition): string =>
-    `joining: needs one member to send the edge of the record at the beginning of epoch ${epoch}`,
-};
-
-/**
- * Whether a joining member may begin without the handover. Members that switched under an earlier release have signed
- * none, and have no record. If too few others can supply it, the member begins anyway, and learns its position in the
- * order from the marks and checkpoints of its peers.
- */
-function mayLearnLater(
-  cluster: ClusterDefinition,
-  { answered, earlier }: BootstrapSession,
-  { unaware }: RecordSync,
-  waitedMs: number,
-): boolean {
-  if (cluster.record !== undefined) return false;
-  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
-  return unable >= cluster.committee.quorums.adopt || (unable > 0 && waitedMs >= HANDOVER_PATIENCE_MS);
 }
 
 function closedWhileJoining(): QuorumcastError {

@@ -2,7 +2,8 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { historyFolder, readStarts, saveStarts } from '../../src/cluster/sync/history-download.ts';
+import { historyFolder } from '../../src/cluster/epochs/past-epochs.ts';
+import { readStarts, saveStarts } from '../../src/cluster/sync/history-download.ts';
 import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { DISK } from '../../src/host/storage/disk.ts';
 import { until } from '../kit/until.ts';

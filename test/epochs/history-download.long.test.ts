@@ -1,13 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ClosedEpoch } from '../../src/cluster/epochs/multi-epoch-store.ts';
-import {
-  type HistoryDownload,
-  historyFolder,
-  readStarts,
-  saveStarts,
-} from '../../src/cluster/sync/history-download.ts';
+import type { ClosedEpoch } from '../../src/cluster/epochs/past-epochs.ts';
+import { historyFolder } from '../../src/cluster/epochs/past-epochs.ts';
+import { type HistoryDownload, readStarts, saveStarts } from '../../src/cluster/sync/history-download.ts';
 import type { HistoryAnswer } from '../../src/cluster/sync/history-messages.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';

@@ -3,7 +3,7 @@ import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/base/codec/fra
 import type { NodeId } from '../../src/base/committee/committee.ts';
 import { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import { HOST } from '../../src/cluster/epochs/internals.ts';
-import type { ClosedEpoch } from '../../src/cluster/epochs/multi-epoch-store.ts';
+import type { ClosedEpoch } from '../../src/cluster/epochs/past-epochs.ts';
 import { HistoryClient } from '../../src/cluster/sync/history-client.ts';
 import { HistoryDownload } from '../../src/cluster/sync/history-download.ts';
 import { answerFrame, answerIn, type HistoryAnswer } from '../../src/cluster/sync/history-messages.ts';

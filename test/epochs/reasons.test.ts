@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { reasonsOf } from '../../src/cluster/epochs/epoch-transition.ts';
+import { reasonsOf } from '../../src/cluster/change/epoch-transition.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';

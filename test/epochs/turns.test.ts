@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeId } from '../../src/base/committee/committee.ts';
-import { dueOf, EpochTransition, type TransitionView } from '../../src/cluster/epochs/epoch-transition.ts';
+import { dueOf, EpochTransition, type TransitionView } from '../../src/cluster/change/epoch-transition.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,

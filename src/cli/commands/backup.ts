@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
 import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
-import { openStoppedMember } from '../../cluster/epochs/stopped-member.ts';
+import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
 import { makeBackup } from '../backup/make.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import type { Cli } from '../cli.ts';

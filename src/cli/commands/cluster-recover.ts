@@ -4,8 +4,8 @@ import { visible } from '../../base/visible.ts';
 import type { BackupWork } from '../../cluster/backup/contents.ts';
 import { MANIFEST_PATH } from '../../cluster/backup/layout.ts';
 import { type RecoveredCluster, type RecoverySource, recoverCluster } from '../../cluster/backup/recover.ts';
+import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
 import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { openStoppedMember } from '../../cluster/epochs/stopped-member.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,

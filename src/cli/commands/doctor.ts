@@ -1,3 +1,4 @@
+import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
 import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import {
   readEpochsOnDisk,
@@ -5,7 +6,6 @@ import {
   startingMember,
 } from '../../cluster/epochs/epochs-on-disk.ts';
 import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
-import { JOIN_HINT } from '../../cluster/joining-node.ts';
 import { openCoin } from '../../host/membership/coin-share.ts';
 import {
   type ClusterDefinition,

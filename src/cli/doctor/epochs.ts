@@ -1,6 +1,6 @@
+import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
 import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { JOIN_HINT } from '../../cluster/joining-node.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NodeStatus } from '../../host/options/api.ts';
 import type { Config } from '../../server/config/load.ts';

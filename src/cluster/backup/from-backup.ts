@@ -7,8 +7,8 @@ import type { Ports } from '../../node/ports.ts';
 import { ProofError } from '../../proof/error.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import type { Host } from '../epochs/internals.ts';
-import { takeSource } from '../epochs/recovered-source.ts';
 import { type Backup, openBackup } from './backup.ts';
+import { takeSource } from './recovered-source.ts';
 import { type RestoreOptions, seedStates } from './restore.ts';
 
 const REPORT_MS = 5_000;

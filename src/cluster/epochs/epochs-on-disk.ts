@@ -5,13 +5,12 @@ import type { Identity } from '../../host/membership/identity/identity.ts';
 import { checkLog, type LogProgress } from '../../host/storage/check-log.ts';
 import { filesIn } from '../../host/storage/files.ts';
 import { refuseForeignLog } from '../../host/storage/recovery.ts';
-import { startPointOf } from '../create-node.ts';
-import { historyFolder } from '../sync/history-download.ts';
 import { EpochDirectory, SEGMENT } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { HOST } from './internals.ts';
-import { checkPast, findPastLogs } from './past-epochs.ts';
+import { checkPast, findPastLogs, historyFolder } from './past-epochs.ts';
 import { readPastIndex } from './past-index.ts';
+import { startPointOf } from './start-point.ts';
 
 /** The epochs in a data directory whose node is not running. */
 export interface EpochsOnDisk {

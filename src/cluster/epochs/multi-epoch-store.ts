@@ -7,14 +7,9 @@ import type { Retention } from '../../host/storage/retention.ts';
 import type { Gap, StoredDelivery } from '../../node/calls/log.ts';
 import { retentionError } from '../../node/log/indexed-store.ts';
 import type { Store, StoreRecord } from '../../node/log/store.ts';
+import type { ClosedEpoch } from './past-epochs.ts';
 import { lastSeqIn, type PastRow, planPastDrop } from './past-index.ts';
 import type { PastLogStore } from './past-log-store.ts';
-
-/** An epoch that has ended: its log is read-only. */
-export interface ClosedEpoch {
-  readonly store: Store;
-  readonly cluster: ClusterDefinition;
-}
 
 /** How the logs of past epochs are dropped. */
 export interface PastRetention {

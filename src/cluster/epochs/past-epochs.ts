@@ -1,14 +1,20 @@
+import { join } from 'node:path';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { checkLog, type LogProgress } from '../../host/storage/check-log.ts';
 import { FileStore } from '../../host/storage/file-store.ts';
 import { deliveredBefore } from '../../host/storage/recovery.ts';
+import type { Store } from '../../node/log/store.ts';
 import { follows } from '../../proof/definition.ts';
-import { historyFolder, ownerOf } from '../sync/history-download.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import type { Host } from './internals.ts';
-import type { ClosedEpoch } from './multi-epoch-store.ts';
+
+/** An epoch that has ended: its log is read-only. */
+export interface ClosedEpoch {
+  readonly store: Store;
+  readonly cluster: ClusterDefinition;
+}
 
 /** The log of an epoch that is over: only readers need it. */
 interface PastLog {
@@ -120,4 +126,14 @@ function throwWithRemovalHint(error: unknown, dir: string, { epoch }: ClusterDef
     hint: `epoch ${epoch} is over, and the member runs without the messages up to its end: move the files log-*.qcl out of ${dir}`,
     cause: error,
   });
+}
+
+/** The folder of downloaded epochs, which is organised like a data directory. */
+export function historyFolder(dir: string): string {
+  return join(dir, 'history');
+}
+
+/** The owner for the log of a downloaded epoch. This member took no part in it, but the format requires one. */
+export function ownerOf({ committee }: ClusterDefinition): ReturnType<typeof committee.member> {
+  return committee.member(0);
 }

@@ -3,7 +3,7 @@ import { toHex } from '../../base/bytes.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { Retention } from '../../host/storage/retention.ts';
 import type { Files } from '../../node/ports.ts';
-import type { ClosedEpoch } from './multi-epoch-store.ts';
+import type { ClosedEpoch } from './past-epochs.ts';
 
 export const PAST_INDEX_FILE = 'past.json';
 /** An epoch with more idempotency keys than this keeps them in its log, which is then read at each start. */

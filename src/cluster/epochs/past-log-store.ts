@@ -12,10 +12,9 @@ import type { Gap } from '../../node/calls/log.ts';
 import type { Store } from '../../node/log/store.ts';
 import type { Files } from '../../node/ports.ts';
 import { follows } from '../../proof/definition.ts';
-import { historyFolder, ownerOf } from '../sync/history-download.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
-import type { ClosedEpoch } from './multi-epoch-store.ts';
-import { openPast, pastLogOf } from './past-epochs.ts';
+import type { ClosedEpoch } from './past-epochs.ts';
+import { historyFolder, openPast, ownerOf, pastLogOf } from './past-epochs.ts';
 import {
   keysOf,
   NO_PAST_INDEX,

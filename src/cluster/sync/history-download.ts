@@ -13,10 +13,10 @@ import { type OrderOwner, openOrderLog } from '../../host/storage/order-file.ts'
 import type { OrderedInstance } from '../../node/engine/ordering/order-log.ts';
 import { follows } from '../../proof/definition.ts';
 import { EpochDirectory } from '../epochs/epoch-directory.ts';
-import { firstLogStart } from '../epochs/epoch-manager.ts';
 import type { Host } from '../epochs/internals.ts';
-import type { ClosedEpoch } from '../epochs/multi-epoch-store.ts';
+import { type ClosedEpoch, historyFolder, ownerOf } from '../epochs/past-epochs.ts';
 import { refusedError } from '../epochs/refusals.ts';
+import { firstLogStart } from '../epochs/start-point.ts';
 import {
   type DownloadContext,
   downloadManifest,
@@ -375,11 +375,6 @@ const startsJson = v.pipe(
   v.check((file) => matchesChecksum(file)),
 );
 
-/** The folder of downloaded epochs, which is organised like a data directory. */
-export function historyFolder(dir: string): string {
-  return join(dir, 'history');
-}
-
 /** Whether this data directory contains a download. */
 export async function hasHistory(dir: string, disk: Disk): Promise<boolean> {
   const found = await disk.list(historyFolder(dir)).catch((error: unknown) => {
@@ -387,11 +382,6 @@ export async function hasHistory(dir: string, disk: Disk): Promise<boolean> {
     throw error;
   });
   return found !== undefined;
-}
-
-/** The owner for the log of a downloaded epoch. This member took no part in it, but the format requires one. */
-export function ownerOf({ committee }: ClusterDefinition): ReturnType<typeof committee.member> {
-  return committee.member(0);
 }
 
 /**

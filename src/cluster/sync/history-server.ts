@@ -7,7 +7,7 @@ import { type Cancel, type NodeClock, pause } from '../../node/clock.ts';
 import { TokenBucket } from '../../node/engine/token-bucket.ts';
 import type { AnswerLinks } from '../../node/epochs.ts';
 import type { Loaded } from '../../node/log/store.ts';
-import type { ClosedEpoch } from '../epochs/multi-epoch-store.ts';
+import type { ClosedEpoch } from '../epochs/past-epochs.ts';
 import {
   ANSWER_BYTES_MAX,
   answerFrame,

@@ -7,7 +7,7 @@ import type { TreeEdge, TreeHead } from '../../proof/tree.ts';
 import { Backoff } from './backoff.ts';
 import type { HistoryRequest } from './history-messages.ts';
 import type { HistoryPeers } from './history-peers.ts';
-import type { Archive } from './record-archive.ts';
+import type { Archive } from './record-pieces.ts';
 import {
   checkEdge,
   checkMessages,

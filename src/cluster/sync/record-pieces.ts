@@ -121,3 +121,23 @@ export function checkMessages(bytes: Uint8Array, entries: readonly Uint8Array[])
   }
   return payloads.length > 0 && reader.end() === undefined ? payloads : undefined;
 }
+
+/**
+ * A copy of the record in a folder. Its answers have the same format as a peer's, and callers must verify them in the
+ * same way.
+ */
+export interface Archive {
+  readonly dir: string;
+  /** The number of entries in the folder when it was last read. */
+  readonly size: number;
+  /** As `makePiece`. Never rejects. */
+  piece(range: LeafRange, size: number): Promise<Uint8Array | undefined>;
+  /**
+   * Encodes the payloads for a prefix of these entries, which begin with leaf `from`; undefined if the archive lacks
+   * the first. Stops at the first entry that differs in the archive: the source of a recovery may end with discarded
+   * messages, whose indexes the cluster has reused. Never rejects.
+   */
+  messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined>;
+  /** Logs a problem with the folder, unless it is the same as the last one. */
+  complain(message: string): void;
+}

@@ -5,8 +5,8 @@ import { formatHandover } from '../../proof/handover.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { ChainStore } from './chain-store.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from './history-messages.ts';
-import type { Archive } from './record-archive.ts';
 import { isLack } from './record-download.ts';
+import type { Archive } from './record-pieces.ts';
 import { checkMessages, encodeEdge, encodeMessages, makePiece } from './record-pieces.ts';
 
 /** Answers the questions of peers about the record and the chain of epochs. `HistoryServer` queues and paces them. */

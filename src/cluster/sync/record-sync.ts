@@ -23,8 +23,8 @@ import { ChainStore } from './chain-store.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from './history-messages.ts';
 import { HistoryPeers } from './history-peers.ts';
 import type { HistoryServer } from './history-server.ts';
-import type { Archive } from './record-archive.ts';
 import { isLack, RecordDownload } from './record-download.ts';
+import type { Archive } from './record-pieces.ts';
 import { keptPayloads } from './record-server.ts';
 
 /** The pause before the next step. It gathers additions into one save, and spaces requests for what no peer had. */

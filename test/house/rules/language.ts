@@ -81,7 +81,7 @@ const CHOOSES_REAL_CLOCK = [
   'src/cluster/create-node.ts',
   'src/cluster/epochs/epochs-on-disk.ts',
   'src/cluster/epochs/internals.ts',
-  'src/cluster/epochs/stopped-member.ts',
+  'src/cluster/backup/stopped-member.ts',
   'src/cluster/votes/admission.ts',
   'src/host/storage/file-store.ts',
 ];

@@ -27,7 +27,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
     ['lmdb', 'options', 'evidence', 'rules', 'bundler'],
     ['logging', 'ports'],
   ],
-  cluster: [],
+  cluster: [['epochs'], ['sync'], ['change', 'backup'], ['votes'], ['.']],
   client: [['requests'], ['.', 'bridges']],
   server: [],
   cli: [],

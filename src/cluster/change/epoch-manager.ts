@@ -1,4 +1,4 @@
-import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { toHex } from '../../base/bytes.ts';
 import { WIRE_VERSION_LIMITS } from '../../base/codec/frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
@@ -26,23 +26,24 @@ import type { StorageNotices } from '../../node/ports.ts';
 import type { EpochStart, RunningEpoch } from '../../node/running-epoch.ts';
 import { follows } from '../../proof/definition.ts';
 import { CODED_MEMBERS_MIN } from '../../protocol/member/coding.ts';
-import type { JoiningNode } from '../joining-node.ts';
+import { Alarm } from '../epochs/alarm.ts';
+import type { EpochsView } from '../epochs/changing-node.ts';
+import type { EpochDirectory, EpochRecord } from '../epochs/epoch-directory.ts';
+import type { EpochEvidence } from '../epochs/epoch-evidence.ts';
+import type { EpochKeys } from '../epochs/epoch-keys.ts';
+import type { ClusterNode, NodeInternals } from '../epochs/internals.ts';
+import { MultiEpochStore } from '../epochs/multi-epoch-store.ts';
+import type { PastLogStore } from '../epochs/past-log-store.ts';
+import { alreadySwitchingError, givenUpError, notUpgraded } from '../epochs/refusals.ts';
+import { firstLogStart, isSameDefinition } from '../epochs/start-point.ts';
 import type { HistoryServer } from '../sync/history-server.ts';
 import type { RecordKeyExchange } from '../sync/record-keys.ts';
 import type { RecordSync } from '../sync/record-sync.ts';
 import { unupgradedError } from '../votes/proposed-rules.ts';
-import { Alarm } from './alarm.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
-import type { EpochsView } from './changing-node.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
-import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
-import type { EpochEvidence } from './epoch-evidence.ts';
-import type { EpochKeys } from './epoch-keys.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
-import type { ClusterNode, NodeInternals } from './internals.ts';
-import { MultiEpochStore } from './multi-epoch-store.ts';
-import type { PastLogStore } from './past-log-store.ts';
-import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
+import type { JoiningNode } from './joining-node.ts';
 
 /** How long a node that has delivered everything waits for the others on its old links; also the delay after an error. */
 const WAIT_MS = 2_000;
@@ -645,22 +646,6 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 }
 
-/** Returns the initial state of the log for an epoch whose streams begin with these message numbers. */
-export function firstLogStart(starts: readonly number[], self: NodeId, atMs: number): LogSummary {
-  return {
-    atMs,
-    deliveredCount: 0,
-    own: { nextInstance: 1, nextSeq: starts[self] ?? 1 },
-    streams: starts.map((nextSeq) => ({ base: 1, nextSeq })),
-    peers: [],
-    cursors: [],
-    keys: [],
-    gaps: [],
-    open: [],
-    agreements: { open: [], settled: [] },
-  };
-}
-
 /**
  * Like `firstLogStart`, for a node that took part in the previous epoch. Delivery numbers continue, and so do the
  * message numbers of each sender, matched by name.
@@ -681,9 +666,4 @@ function nextLogStart(
     deliveredCount: store.deliveredCount,
     cursors: [...store.consumers()].map(([consumer, number]) => ({ consumer, number })),
   };
-}
-
-/** Whether two definitions are equal except for their signatures. */
-export function isSameDefinition(a: ClusterDefinition, b: ClusterDefinition): boolean {
-  return bytesEqual(a.digest, b.digest);
 }

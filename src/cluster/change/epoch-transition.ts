@@ -6,8 +6,8 @@ import type { RunningEpoch } from '../../node/running-epoch.ts';
 import { rulesOf } from '../../protocol/broadcast/rules.ts';
 import type { StreamStatus } from '../../protocol/member/member.ts';
 import { type Boundary, boundariesOf } from '../../protocol/stream/boundary.ts';
-import type { EpochMemberView, EpochsView } from './changing-node.ts';
-import type { EpochRecord } from './epoch-directory.ts';
+import type { EpochMemberView, EpochsView } from '../epochs/changing-node.ts';
+import type { EpochRecord } from '../epochs/epoch-directory.ts';
 
 /** The parts of a node that a transition uses. */
 export interface TransitionView extends Pick<RunningEpoch, 'id' | 'peers'> {

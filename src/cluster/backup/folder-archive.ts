@@ -9,18 +9,14 @@ import { decodeEntry } from '../../proof/entry.ts';
 import { CHECKPOINT_PATH } from '../../proof/layout.ts';
 import { RecordReader } from '../../proof/reader.ts';
 import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
-import { folderSource } from '../backup/folder-source.ts';
-import { MANIFEST_PATH, parseManifest } from '../backup/layout.ts';
-import { ANSWER_BYTES_MAX } from './history-messages.ts';
-import { encodeMessages, makePiece, type RecordCopy } from './record-pieces.ts';
+import { ANSWER_BYTES_MAX } from '../sync/history-messages.ts';
+import { type Archive, encodeMessages, makePiece, type RecordCopy } from '../sync/record-pieces.ts';
+import { folderSource } from './folder-source.ts';
+import { MANIFEST_PATH, parseManifest } from './layout.ts';
 
-/**
- * Reads the record from a folder that `quorumcast record export` or `backup` has written. Its answers have the same
- * format as a peer's, and callers must verify them in the same way.
- */
-export class Archive {
+/** Reads the record from a folder that `quorumcast record export` or `backup` has written. */
+export class FolderArchive implements Archive {
   readonly dir: string;
-  /** The number of entries in the folder when it was last read. */
   size = 0;
   readonly #disk: Disk;
   readonly #logger: Logger | undefined;
@@ -32,16 +28,10 @@ export class Archive {
     this.#logger = logger;
   }
 
-  /** As `makePiece`. Never rejects. */
   piece(range: LeafRange, size: number): Promise<Uint8Array | undefined> {
     return this.#reading((reader, held) => makePiece(recordCopyOf(reader, held), range, size));
   }
 
-  /**
-   * Encodes the payloads for a prefix of these entries, which begin with leaf `from`; undefined if the archive lacks
-   * the first. Stops at the first entry that differs in the archive: the source of a recovery may end with discarded
-   * messages, whose indexes the cluster has reused. Never rejects.
-   */
   messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
     return this.#reading(async (reader, held) => {
       if (from >= held) return undefined;
@@ -76,7 +66,6 @@ export class Archive {
     });
   }
 
-  /** Logs a problem with the folder, unless it is the same as the last one. */
   complain(message: string): void {
     if (message !== this.#complaint)
       this.#logger?.warn('record.archive-unusable', { dir: this.dir, message });

@@ -12,10 +12,10 @@ import { ProofError } from '../../proof/error.ts';
 import { handoverSigners, parseHandover } from '../../proof/handover.ts';
 import { RecordReader } from '../../proof/reader.ts';
 import type { Recovery } from '../../proof/recovery.ts';
-import type { Backup, BackupState } from '../backup/backup.ts';
-import { type RestoreOptions, restoreBackup, restoreState } from '../backup/restore.ts';
+import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { chainIn } from '../sync/record-sync.ts';
-import type { EpochDirectory } from './epoch-directory.ts';
+import type { Backup, BackupState } from './backup.ts';
+import { type RestoreOptions, restoreBackup, restoreState } from './restore.ts';
 
 /**
  * Restores whatever the recovered definition names and this member lacks, and returns the names of the machines whose

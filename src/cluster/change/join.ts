@@ -1,0 +1,169 @@
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { requireMember } from '../../host/membership/definition/signatures.ts';
+import type { NodeOptions } from '../../host/options/api.ts';
+import { loggerOf } from '../../host/options/options.ts';
+import { pause } from '../../node/clock.ts';
+import type { EpochDirectory } from '../epochs/epoch-directory.ts';
+import type { EpochKeys } from '../epochs/epoch-keys.ts';
+import type { ClusterNode } from '../epochs/internals.ts';
+import type { ClosedEpoch } from '../epochs/past-epochs.ts';
+import type { PastLogStore } from '../epochs/past-log-store.ts';
+import { alreadyJoined } from '../epochs/refusals.ts';
+import { firstLogStart } from '../epochs/start-point.ts';
+import {
+  HistoryDownload,
+  hasHistory,
+  logStartBehind,
+  readStarts,
+  saveStarts,
+} from '../sync/history-download.ts';
+import type { RecordSync } from '../sync/record-sync.ts';
+import type { BootstrapSession } from './bootstrap-session.ts';
+import type { EpochManager } from './epoch-manager.ts';
+import { JOIN_HINT, JoiningNode } from './joining-node.ts';
+
+/** Interval of requests while a member joins. */
+const ASK_MS = 500;
+/** The number of unsuccessful requests before a warning is logged; they take one minute. */
+const ASKS_TO_WARN = 120;
+/** How often a joining member checks whether the handover has arrived. */
+const HANDOVER_POLL_MS = 50;
+/** How long a member waits for a handover that some of its peers cannot sign. */
+const HANDOVER_PATIENCE_MS = 5_000;
+
+interface Joining {
+  readonly manager: EpochManager;
+  readonly node: ClusterNode;
+  readonly recordSync: RecordSync;
+  readonly directory: EpochDirectory;
+  /** Receives the downloaded epochs. */
+  readonly pastLogs: PastLogStore;
+  readonly cluster: ClusterDefinition;
+  readonly keys: EpochKeys;
+  readonly options: NodeOptions;
+  /** Called once the node can report its status. */
+  readonly onJoining: ((node: ClusterNode) => Promise<void>) | undefined;
+  /** Throws if the start was aborted, or the node is closing. */
+  readonly check: () => void;
+}
+
+/** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
+export async function join(parts: Joining): Promise<void> {
+  const { manager, node, recordSync, directory, pastLogs, cluster, keys, options, onJoining, check } = parts;
+  const { host, dir } = directory;
+  const identity = await keys.require(cluster);
+  const self = requireMember(cluster, identity).id;
+  const record = await directory.add(cluster);
+  const { epoch } = cluster;
+  const logger = loggerOf(options);
+  logger?.info('epoch.joining', {
+    epoch,
+    need: cluster.committee.quorums.adopt,
+    hint: 'waiting for members of this epoch to report where its streams begin',
+  });
+  recordSync.beginEpoch(cluster, identity);
+  const bootstrap = await manager.openBootstrap(record);
+  let download: HistoryDownload | undefined;
+  let lacking: readonly string[] | undefined;
+  const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons() ?? lacking);
+  manager.joining = joining;
+  let starts: readonly number[] | undefined;
+  let past: readonly ClosedEpoch[] = [];
+  try {
+    const wantsHistory = (options.history ?? false) !== false || (await hasHistory(dir, host.disk));
+    if (wantsHistory) starts = await readStarts(dir, cluster, host.disk);
+    await onJoining?.(node);
+    let asked = 0;
+    for (starts ??= bootstrap.starts(); starts === undefined; starts = bootstrap.starts()) {
+      check();
+      if (bootstrap.refusedBy.size >= cluster.committee.quorums.adopt)
+        throw alreadyJoined(cluster, [...bootstrap.refusedBy], directory.dir);
+      bootstrap.ask();
+      asked += 1;
+      if (asked % ASKS_TO_WARN === 0)
+        logger?.warn('epoch.not-joined', { reasons: joining.reasons(), hint: JOIN_HINT });
+      await pause(host.clock, ASK_MS);
+    }
+    if (wantsHistory) await saveStarts(dir, cluster, starts, host.disk);
+    for (let waitedMs = 0; cluster.ordered; waitedMs += HANDOVER_POLL_MS) {
+      const lacks = await recordSync.prepareToJoin();
+      check();
+      if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, waitedMs)) break;
+      lacking = [LACKING[lacks](cluster)];
+      if (waitedMs > 0 && waitedMs % (ASKS_TO_WARN * ASK_MS) === 0)
+        logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
+      await pause(host.clock, HANDOVER_POLL_MS);
+    }
+    // Cursors contain the id of the last recovery, so wait for the definitions that may show one. The wait is limited,
+    // because no peer may have them any more.
+    for (
+      let waitedMs = 0;
+      recordSync.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
+      waitedMs += HANDOVER_POLL_MS
+    ) {
+      await pause(host.clock, HANDOVER_POLL_MS);
+      check();
+    }
+    if (wantsHistory) {
+      const lossy = options.history === 'available';
+      const owner = { cluster, member: cluster.member(self).name, logId: record.identity.logId };
+      download = new HistoryDownload({
+        cluster,
+        dir,
+        owner,
+        client: bootstrap.history,
+        logger,
+        host,
+        lossy,
+        check,
+      });
+      past = await download.run();
+    }
+  } finally {
+    await bootstrap.close();
+  }
+  await pastLogs.load(record, past);
+  const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
+  await manager.begin(cluster, { log, joined: true });
+}
+
+/**
+ * Begins a recovered epoch without asking peers: its definition states where the streams, the order and the record
+ * begin.
+ */
+export async function beginRecovered(
+  parts: Pick<Joining, 'manager' | 'directory' | 'cluster' | 'keys'>,
+): Promise<void> {
+  const { manager, directory, cluster, keys } = parts;
+  const self = requireMember(cluster, await keys.require(cluster)).id;
+  await directory.add(cluster);
+  const starts = cluster.members.map(({ name }) => (cluster.recovered?.streams.get(name) ?? 0) + 1);
+  await manager.begin(cluster, {
+    log: firstLogStart(starts, self, directory.host.clock.wallMs()),
+    joined: true,
+  });
+}
+
+/** What a member that joins an ordered cluster may have to wait for. */
+const LACKING = {
+  handover: ({ committee, epoch }: ClusterDefinition): string =>
+    `joining: needs f+1 = ${committee.quorums.adopt} members to sign where the order stood when epoch ${epoch} began`,
+  edge: ({ epoch }: ClusterDefinition): string =>
+    `joining: needs one member to send the edge of the record at the beginning of epoch ${epoch}`,
+};
+
+/**
+ * Whether a joining member may begin without the handover. Members that switched under an earlier release have signed
+ * none, and have no record. If too few others can supply it, the member begins anyway, and learns its position in the
+ * order from the marks and checkpoints of its peers.
+ */
+function mayLearnLater(
+  cluster: ClusterDefinition,
+  { answered, earlier }: BootstrapSession,
+  { unaware }: RecordSync,
+  waitedMs: number,
+): boolean {
+  if (cluster.record !== undefined) return false;
+  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
+  return unable >= cluster.committee.quorums.adopt || (unable > 0 && waitedMs >= HANDOVER_PATIENCE_MS);
+}
