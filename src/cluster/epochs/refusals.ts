@@ -1,5 +1,7 @@
+import { WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { Node } from '../../node/node.ts';
 
 /** The error for a second definition that may not replace the first. */
 export function alreadySwitchingError(before: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
@@ -103,5 +105,21 @@ export function givenUpError(next: ClusterDefinition, name: string, dir: string)
           ? `stop it; to take part again it joins a later epoch with a new key and an empty data directory`
           : `start it with its new key and an empty data directory in the place of ${dir}`,
     },
+  );
+}
+
+/** Returns an error if the change needs members whose release cannot read a definition with rules. */
+export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
+  if (next.agreedRules.length === 0) return undefined;
+  const names = [...node.machines.wireVersions].flatMap(([name, version]) => {
+    const isNeeded = node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name);
+    return isNeeded && version < WIRE_VERSION_RULES ? [name] : [];
+  });
+  if (names.length === 0) return undefined;
+  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${names.sort().join(', ')} ${verb} an earlier release, which does not know agreed rules`,
+    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
   );
 }

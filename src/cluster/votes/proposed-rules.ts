@@ -1,6 +1,5 @@
 // What a member checks before it votes for rules: docs/design/rules.md, "Deployment".
 
-import { WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
@@ -11,6 +10,7 @@ import { payloadBytesFor } from '../../machine/executor/messages.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import type { Node } from '../../node/node.ts';
 import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import { unupgradedError } from '../epochs/refusals.ts';
 import { knownMachines } from './machine-list.ts';
 
 /**
@@ -49,22 +49,6 @@ export async function takeProposedRules(node: Node, next: ClusterDefinition): Pr
     files.set(digest, file);
   }
   await shelfOf(node).keep(files);
-}
-
-/** Returns an error if the change needs members whose release cannot read a definition with rules. */
-export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
-  if (next.agreedRules.length === 0) return undefined;
-  const names = [...node.machines.wireVersions].flatMap(([name, version]) => {
-    const isNeeded = node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name);
-    return isNeeded && version < WIRE_VERSION_RULES ? [name] : [];
-  });
-  if (names.length === 0) return undefined;
-  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
-  return new QuorumcastError(
-    'ERR_CLUSTER_MISMATCH',
-    `${names.sort().join(', ')} ${verb} an earlier release, which does not know agreed rules`,
-    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
-  );
 }
 
 /** Refuses a definition that begins a machine under a name that has a state here. @throws QuorumcastError ERR_CLUSTER_MISMATCH */

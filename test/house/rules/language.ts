@@ -59,13 +59,14 @@ const EMBEDDING: readonly Ban[] = [
 /** The laboratory runs these folders in virtual time, beside the core. */
 const RUNS_IN_VIRTUAL_TIME = /^src\/(?:host|cluster|lab\/(?:virtual|campaigns))\//;
 
-/** The real ports, which the laboratory replaces or does not use. */
+/** The real ports and tools, which the laboratory replaces or does not use. */
 const KNOWS_REAL_TIME = [
+  'src/host/bundler/',
   'src/host/logging/repeats.ts',
   'src/host/platform/clock.ts',
   'src/host/platform/guard.ts',
   'src/host/ports/platform.ts',
-  'src/host/rules/thread.ts',
+  'src/host/rules/',
   'src/host/storage/lock.ts',
   'src/host/transport/',
 ];
