@@ -36,20 +36,26 @@ export function encodeBlock({ edge, entries }: OutcomeBlock): Uint8Array {
   return writer.take();
 }
 
+/** Decodes a block, and verifies nothing. Returns undefined if the bytes are malformed. */
+export function decodeBlock(sha256: Sha256, bytes: Uint8Array): OutcomeBlock | undefined {
+  const reader = new ByteReader(bytes);
+  const isBlock = bytesEqual(reader.view(HEADER.length), HEADER);
+  const [from, count] = [reader.u64(), reader.u16()];
+  if (!isBlock || reader.error !== undefined || count > BLOCK_ENTRIES) return undefined;
+  const edge = TreeEdge.fromBytes(sha256, from, reader.view(edgeSubtrees(from).length * DIGEST_BYTES));
+  const bundle = decodeBundle(reader.view(reader.remaining), count);
+  return edge !== undefined && bundle.ok ? { edge, entries: bundle.value } : undefined;
+}
+
 /**
  * Decodes untrusted bytes, and returns the entries that lead up to the trusted edge. Returns undefined if they do not
  * match it.
  */
 export function checkBlock(sha256: Sha256, bytes: Uint8Array, trusted: TreeEdge): OutcomeBlock | undefined {
-  const reader = new ByteReader(bytes);
-  const isBlock = bytesEqual(reader.view(HEADER.length), HEADER);
-  const [from, count] = [reader.u64(), reader.u16()];
-  if (!isBlock || reader.error !== undefined || from >= trusted.size || count > BLOCK_ENTRIES)
-    return undefined;
-  const edge = TreeEdge.fromBytes(sha256, from, reader.view(edgeSubtrees(from).length * DIGEST_BYTES));
-  const bundle = decodeBundle(reader.view(reader.remaining), count);
-  if (edge === undefined || !bundle.ok) return undefined;
-  const entries = bundle.value.slice(0, trusted.size - from);
+  const block = decodeBlock(sha256, bytes);
+  if (block === undefined || block.edge.size >= trusted.size) return undefined;
+  const { edge } = block;
+  const entries = block.entries.slice(0, trusted.size - edge.size);
   const grown = edge.copy();
   for (const entry of entries) grown.append(leafHash(sha256, entry));
   return grown.size === trusted.size && bytesEqual(grown.toBytes(), trusted.toBytes())

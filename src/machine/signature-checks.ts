@@ -1,6 +1,6 @@
 import { toBase64 } from '../base/base64.ts';
 import { concatBytes } from '../base/bytes.ts';
-import { KEY_BYTES } from '../base/crypto/ed25519.ts';
+import { KEY_BYTES, type ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
 import type { Delivery, DeliveryBatch } from '../node/calls/node.ts';
 import { Condition } from '../node/calls/wait.ts';
@@ -186,11 +186,9 @@ export class SignatureChecks {
   #countNow(log: string, { payload, index, from }: OrderedMessage): number {
     const { node, messages } = this.#options;
     const parts = messages.binary.signedPartsIn(payload) ?? [];
-    const { verify } = node.ports.platform.crypto;
-    const bad = parts.findIndex((part) => !verify(keyOf(part), this.#messageOf(log, part), part.signature));
-    const count = bad < 0 ? parts.length : bad;
+    const count = countValidParts(node.ports.platform.crypto, log, parts);
     this.#computed = { index, log, count };
-    if (bad >= 0) this.#report(from, index);
+    if (count < parts.length) this.#report(from, index);
     return count;
   }
 
@@ -219,6 +217,19 @@ export class SignatureChecks {
   #digestOf({ signature }: SignedPart, message: Uint8Array): string {
     return toBase64(this.#options.node.ports.platform.sha256(concatBytes(signature, message)));
   }
+}
+
+/** Returns how many commands at the start of a message their clients have signed for the outcome log of this name. */
+export function countValidParts(
+  { sha256, verify }: Pick<ProofCrypto, 'sha256' | 'verify'>,
+  log: string,
+  parts: readonly SignedPart[],
+): number {
+  const prefix = commandPrefix(sha256, log);
+  const bad = parts.findIndex(
+    (part) => !verify(keyOf(part), concatBytes(prefix, part.bytes), part.signature),
+  );
+  return bad < 0 ? parts.length : bad;
 }
 
 function keyOf({ bytes }: SignedPart): Uint8Array {

@@ -119,7 +119,14 @@ const BUNDLES_AHEAD = 6;
 
 /** Verifies a whole record: definitions, handovers, the checkpoint, every tile, entry and payload. @throws ProofError */
 export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Promise<AuditReport> {
-  const record = await openRecord(crypto, options);
+  return auditRecord(await openRecord(crypto, options), options);
+}
+
+/** The part of an audit that follows `openRecord`. @throws ProofError */
+export async function auditRecord(
+  record: OpenRecord,
+  options: Pick<AuditOptions, 'from' | 'onlyNew' | 'payloads' | 'onProgress'>,
+): Promise<AuditReport> {
   requireInForce(record);
   const { size } = record.checkpoint;
   const first = options.from ?? (options.onlyNew === true ? record.lastSize : 0);

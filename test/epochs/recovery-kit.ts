@@ -75,9 +75,8 @@ export class Bank extends VirtualEpochs {
   }
 
   /** Stops a member and backs it up into a real folder, with that state in place of its own if one is given. */
-  async backUp(name: string, signed = undefined): Promise<string> {
+  async backUp(name: string, signed = undefined, dir = temporaryFolder()): Promise<string> {
     if (this.node(name)) await this.settle(this.node(name).close());
-    const dir = temporaryFolder();
     await this.#onDisk(name, async (disk) => {
       const source = await openStoppedMember(`/${name}`, { ...HOST, disk });
       const withSigned = (machine) => ({

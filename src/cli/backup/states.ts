@@ -27,6 +27,14 @@ export interface StateCopy {
   readonly work: BackupWork;
 }
 
+/** What it takes to copy the outcome log alone. */
+interface LogCopy extends Omit<StateCopy, 'source' | 'before'> {
+  readonly source: Pick<MachineSource, 'outcomes'>;
+  readonly before:
+    | { readonly log: { readonly base: number; readonly size: number }; readonly firstOutcome: number }
+    | undefined;
+}
+
 /** A state whose files are all in the folder. */
 export interface CopiedState {
   readonly state: ListedState;
@@ -69,7 +77,10 @@ export async function copyState(copy: StateCopy): Promise<CopiedState> {
 }
 
 /** Goes back from the end of the log, until the backup has the rest or nobody has more. Returns the first entry. */
-async function copyOutcomes(copy: StateCopy, tally: { paths: Set<string>; bytes: number }): Promise<number> {
+export async function copyOutcomes(
+  copy: LogCopy,
+  tally: { paths: Set<string>; bytes: number },
+): Promise<number> {
   const { folder, source, state, isRepair, work } = copy;
   const { machine, log } = state;
   const before = copy.before?.log.base === log.base ? copy.before : undefined;
@@ -98,7 +109,7 @@ async function copyOutcomes(copy: StateCopy, tally: { paths: Set<string>; bytes:
 
 /** A member that has joined lacks the beginning of a block, which an earlier backup of another member may have. */
 async function storedBlock(
-  { folder, state, before }: StateCopy,
+  { folder, state, before }: LogCopy,
   after: TreeEdge,
 ): Promise<OutcomeBlock | undefined> {
   const full = Math.ceil(after.size / BLOCK_ENTRIES) * BLOCK_ENTRIES;

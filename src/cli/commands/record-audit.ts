@@ -2,11 +2,19 @@ import { basename } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { shortDigest } from '../../host/membership/definition/definition.ts';
 import { nativeCrypto } from '../../host/membership/identity/signature.ts';
-import { type AuditReport, auditWith, firstDefinition } from '../../proof/audit.ts';
+import {
+  type AuditOptions,
+  type AuditReport,
+  auditRecord,
+  firstDefinition,
+  type OpenRecord,
+  openRecord,
+} from '../../proof/audit.ts';
 import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import { ProofError } from '../../proof/error.ts';
 import type { Cli } from '../cli.ts';
-import type { ExitCode } from '../exit.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { readAuditState, writeAuditState } from '../record/audit-state.ts';
@@ -18,6 +26,8 @@ interface AuditFlags extends AnchorOptions, SourceOptions {
   readonly state: string;
   readonly follow?: boolean;
   readonly payloads: boolean;
+  readonly replay?: boolean;
+  readonly machine?: string;
 }
 
 /** How often a long audit notes where it is, in case it is killed. */
@@ -27,13 +37,30 @@ const SAVE_MS = 5_000;
 export async function run(cli: Cli, [given = '']: readonly string[], options: AuditFlags): Promise<ExitCode> {
   const signal = interruptSignal();
   const { payloads } = options;
+  if (options.replay === true && !payloads)
+    throw usage('--replay needs the payloads', 'leave out --no-payloads');
+  if (options.replay !== true && options.machine !== undefined) throw usage('--machine goes with --replay');
   const statePath = pathFrom(cli.cwd, options.state);
   const named = await anchorOf(cli, options);
   const fetch = await openSource(cli, given, options, signal);
   const source = isUrl(given) ? given : pathFrom(cli.cwd, given);
   let state = await readAuditState(statePath);
   let onlyNew = false;
-  return runPasses(cli, { follow: options.follow === true, signal }, async (show) => {
+  const replay =
+    options.replay === true
+      ? new (await import('../record/replay/replay.ts')).Replay({
+          ...{ cli, fetch, signal, machine: options.machine, isUrl: isUrl(given) },
+          dir: `${statePath.replace(/\.json$/, '')}.replay`,
+        })
+      : undefined;
+  let unreplayed: OpenRecord | undefined;
+  let replayed: ExitCode = EXIT.ok;
+  const after = async (): Promise<ExitCode> => {
+    if (replay !== undefined && unreplayed !== undefined) replayed = await replay.run(unreplayed);
+    unreplayed = undefined;
+    return replayed;
+  };
+  return runPasses(cli, { follow: options.follow === true, signal, after: replay && after }, async (show) => {
     const before = state;
     const { seen: last, unfinished } = before ?? {};
     const known = named?.digest ?? before?.trusted;
@@ -50,7 +77,7 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
       saving = saved.catch(() => undefined);
       return saved;
     };
-    const report = await auditWith(nativeCrypto, {
+    const settings: AuditOptions = {
       ...(named?.cluster === undefined ? { digest: trusted } : { cluster: named.cluster }),
       ...{ fetch, last, from, onlyNew, payloads, signal },
       onProgress: ({ next, seen, ...progress }) => {
@@ -58,7 +85,12 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
         state = { trusted, seen, unfinished: { source, payloads, next, isFirstUse } };
         if (performance.now() - savedMs > SAVE_MS) void save().catch(() => undefined);
       },
-    }).catch(async (error: unknown) => {
+    };
+    const audit = async (): Promise<[OpenRecord, AuditReport]> => {
+      const opened = await openRecord(nativeCrypto, settings);
+      return [opened, await auditRecord(opened, settings)];
+    };
+    const [record, report] = await audit().catch(async (error: unknown) => {
       const hasMoved = state !== before;
       // After a refusal the next audit reads all again: the source may be mended anywhere.
       const isRefused = error instanceof ProofError && !mayPass(error);
@@ -71,6 +103,7 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
     onlyNew = true;
     state = { trusted, seen: report.seen };
     if (!isNews) return undefined;
+    unreplayed = record;
     await save();
     if (isFirstUse) cli.terminal.warn(firstUseWarning(trusted));
     const extended = last && parseCheckpoint(last.checkpoint).size;

@@ -1,4 +1,5 @@
 import { visible } from '../../base/visible.ts';
+import type { OpenRecord } from '../../proof/audit.ts';
 import type { Cli } from '../cli.ts';
 import type { ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
@@ -6,6 +7,7 @@ import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { exportOnce } from '../record/export.ts';
 import { ExportFolder } from '../record/folder.ts';
+import { exportOutcomes } from '../record/outcomes.ts';
 import { runPasses } from '../record/passes.ts';
 import { nodeSource } from '../record/sources.ts';
 import type { ReachOptions } from '../surface/client.ts';
@@ -26,10 +28,17 @@ export async function run(
   const node = nodeSource(await NodeClient.of(cli, options), signal);
   const folder = await ExportFolder.open(pathFrom(cli.cwd, dir));
   let isFirst = true;
+  let failures: readonly string[] = [];
   return runPasses(cli, { follow: options.follow === true, signal }, async (show) => {
     const isRepair = isFirst && options.repair === true;
     const pass = { folder, node, withPayloads: options.payloads, isRepair, signal, show };
-    const { record, entries, payloads } = await exportOnce(pass);
+    const beforeCheckpoint = async (record: OpenRecord): Promise<void> => {
+      // An outcome has the hashes of a command and of its result, and is of no use without the payloads.
+      const before = failures;
+      failures = options.payloads ? await exportOutcomes(pass, record) : [];
+      for (const failure of failures) if (!before.includes(failure)) cli.terminal.warn(failure);
+    };
+    const { record, entries, payloads } = await exportOnce({ ...pass, beforeCheckpoint });
     const done = { origin: record.checkpoint.origin, size: record.checkpoint.size, entries, payloads };
     if (!isFirst && done.entries === 0) return undefined;
     isFirst = false;
@@ -39,7 +48,7 @@ export async function run(
         `${lacking} of these payloads were not to be had: \`record export --repair\` asks again, also at another member`,
       );
     return {
-      json: { event: 'exported', ...done },
+      json: { event: 'exported', ...done, ...(failures.length > 0 && { failures }) },
       text: `${visible(dir)}: ${done.origin} at size ${done.size}; entries copied: ${done.entries}, payloads: ${done.payloads}`,
     };
   });

@@ -51,6 +51,8 @@ export interface Pass {
   readonly takesRetired?: boolean;
   /** The entries from this one on are copied again, for their payloads. */
   readonly again?: number;
+  /** Adds what readers should find once they see the checkpoint. */
+  readonly beforeCheckpoint?: (record: OpenRecord) => Promise<void>;
   readonly signal: AbortSignal;
   readonly show: ShowProgress;
 }
@@ -65,6 +67,7 @@ export async function exportOnce(
   const record = await copyEpochs(pass);
   const first = pass.isRepair ? 0 : record.lastSize;
   const payloads = await copyTree(pass, record, first);
+  await pass.beforeCheckpoint?.(record);
   await pass.folder.commit(CHECKPOINT_PATH, record.report.seen.checkpoint);
   return { record, entries: record.checkpoint.size - first, payloads };
 }

@@ -102,6 +102,12 @@ export class ExportFolder {
     this.#superseded.clear();
   }
 
+  /** Removes a file that nothing needs any more. If that fails it only takes room. */
+  async remove(path: string): Promise<void> {
+    if (await hasLink(this.#dir, dirname(path))) return;
+    await rm(join(this.#dir, path), { force: true }).catch(() => undefined);
+  }
+
   /** Takes a file that is too long, or outside the folder, for one that is missing. */
   readUnlessDamaged(path: string): Promise<Uint8Array | undefined> {
     return this.read(path).catch((error: unknown) => {

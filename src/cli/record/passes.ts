@@ -17,25 +17,35 @@ const PAUSE_MS = 1_000;
 /** Shows how many entries of a pass are done. */
 export type ShowProgress = (progress: { readonly checked: number; readonly total: number }) => void;
 
+export interface PassOptions {
+  readonly follow: boolean;
+  readonly signal: AbortSignal;
+  /** Further work once a pass has printed its result. It gives the exit code, and a failure ends all passes. */
+  readonly after?: (() => Promise<ExitCode>) | undefined;
+}
+
 /**
  * Runs one pass over a record, or with `follow` further ones until Ctrl-C. Those outlast a source that is away or behind, but
  * none that is wrong. A fork is written to a file as evidence.
  */
 export async function runPasses(
   cli: Cli,
-  { follow, signal }: { readonly follow: boolean; readonly signal: AbortSignal },
+  { follow, signal, after }: PassOptions,
   pass: (show: ShowProgress) => Promise<{ readonly json: object; readonly text: string } | undefined>,
 ): Promise<ExitCode> {
   const { terminal } = cli;
   const line = new StatusLine(terminal);
   const show: ShowProgress = ({ checked, total }) => line.show(() => `${checked} of ${total} entries`);
-  let hasPassed = false;
+  let exit: ExitCode | undefined;
   let complaint = '';
   do {
     try {
       const result = await pass(show).finally(() => line.clear());
       if (result !== undefined) terminal.emit(result.json, result.text);
-      hasPassed = true;
+      // Work that is interrupted has no result, whatever earlier passes have found.
+      if (after !== undefined && result !== undefined) exit = undefined;
+      exit = (await after?.()) ?? EXIT.ok;
+      if (exit === EXIT.failed) return exit;
       complaint = '';
     } catch (error) {
       if (signal.aborted) break;
@@ -47,7 +57,7 @@ export async function runPasses(
     }
     if (follow) await pause(PAUSE_MS, signal);
   } while (follow && !signal.aborted);
-  if (hasPassed && complaint === '') return EXIT.ok;
+  if (exit !== undefined && complaint === '') return exit;
   throw interrupted();
 }
 

@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs';
+import { posix } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
 import { folderSource } from '../../cluster/backup/folder-source.ts';
 import { ProofError } from '../../proof/error.ts';
@@ -47,7 +48,11 @@ export function readArgument(cwd: string, file: string, bytesMax: number): Promi
 /** The record of the node that a command talks to. */
 export function nodeSource(client: NodeClient, signal: AbortSignal): FetchPath {
   return (path) =>
-    client.bytesIfFound(RECORD_ROUTE + path, { signal, ...FILE_TIMES, bytesMax: fileBytesMax(path) });
+    client.bytesIfFound(posix.join(RECORD_ROUTE, path), {
+      signal,
+      ...FILE_TIMES,
+      bytesMax: fileBytesMax(path),
+    });
 }
 
 /** The options for a source that is a URL. */

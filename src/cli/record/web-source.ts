@@ -13,6 +13,9 @@ import { interrupted } from '../http-client.ts';
 /** Where a node serves what an exported folder holds. */
 export const RECORD_ROUTE = '/v1/record/';
 
+/** Begins the paths of a member's machines, as seen from its record. An export has no such files. */
+export const MACHINES_PATH = '../machines/';
+
 const TIMEOUT_MS = 120_000;
 /** The pause after a 429 or 503 that names none, and the shortest one. */
 const PAUSE_MS = 1_000;
@@ -60,6 +63,7 @@ export class WebSource {
   readonly read: FetchPath = async (path) => {
     this.#folder ??= await this.#findFolder();
     if (this.#folder === undefined) return undefined;
+    if (path.startsWith(MACHINES_PATH) && !this.#folder.pathname.endsWith(RECORD_ROUTE)) return undefined;
     const url = new URL(path, this.#folder);
     const reply = await this.#get(url, fileBytesMax(path));
     if (reply.status === 200 && !isPage(reply)) return reply.bytes;

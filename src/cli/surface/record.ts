@@ -72,7 +72,7 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .command('export')
     .summary('copy the record into a folder')
     .description(
-      'Appends what is new to a folder that any web server can serve: checkpoint, tiles, payloads and definitions. ' +
+      'Appends what is new to a folder that any web server can serve: checkpoint, tiles, payloads, definitions, and the outcomes of agreed rules. ' +
         'It checks all that it copies.',
     )
     .argument('<dir>', 'a new or empty folder, or that of an earlier export')
@@ -87,7 +87,7 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .summary('check a whole record')
     .description(
       'Checks every definition, entry and payload, and that the record extends what was seen last. Exit code 0: ' +
-        'verified; 1: refused.',
+        'verified; 1: refused, or an outcome differs; 2: something could not be replayed.',
     )
     .argument('<source>', 'an exported folder, its URL, or the URL of a member')
     .option('--cluster <file>', 'the definition that you trust; default cluster.json if it exists')
@@ -95,6 +95,11 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .option('--state <file>', 'keeps what was seen last', 'record-audit.json')
     .option('-f, --follow', 'go on with what is new, until Ctrl-C')
     .option('--no-payloads', 'leave out the messages themselves')
+    .option(
+      '--replay',
+      'also run all commands again under the agreed rules, and compare with what was signed',
+    )
+    .option('-m, --machine <name>', 'replay only this machine')
     .option('--token-file <file>', 'the token for the URL')
     .option(
       '-t, --timeout <duration>',
@@ -104,7 +109,7 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","resumedAt","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence"',
+        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","resumedAt","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence". With --replay for each machine {"event":"replayed"|"not-replayed"|"differs","machine","index","commands","seals","rules",…}',
       ),
     )
     .action(lazily(() => import('../commands/record-audit.ts')));

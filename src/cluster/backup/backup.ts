@@ -245,7 +245,8 @@ async function extendsTree(reader: RecordReader, tree: TreeHead, earlier: TreeHe
   return tree.size > earlier.size && bytesEqual(await reader.rootAt(earlier.size), earlier.root);
 }
 
-function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
+/** Checks a state against its receipt, if it has one. @throws ProofError */
+export function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
   const { machine, index, log, seal, receipt, firstOutcome } = state;
   const wrong = (why: string): ProofError => damaged(MANIFEST_PATH, `the state "${machine}" ${why}`);
   const edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));

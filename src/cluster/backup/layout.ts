@@ -102,7 +102,10 @@ export function piecePath(name: string, subtree: ByteString): string {
 }
 
 /** The path of the block of outcomes that ends before this leaf. A folder has about a thousand. */
-export function blockPath({ machine: name, log }: ListedState, until: number): string {
+export function blockPath(
+  { machine: name, log }: { readonly machine: string; readonly log: { readonly base: number } },
+  until: number,
+): string {
   return `states/${name}/outcomes/${log.base}/${Math.floor(until / 2 ** 22)}/${until}`;
 }
 

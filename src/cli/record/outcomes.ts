@@ -1,0 +1,165 @@
+// Where the signed outcomes of a machine come from: an export, a backup or a member. All three may lie.
+
+import { pause } from '../../client/requests/pause.ts';
+import { checkState } from '../../cluster/backup/backup.ts';
+import { blockPath, listState, MANIFEST_PATH, parseManifest } from '../../cluster/backup/layout.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { BLOCK_ENTRIES } from '../../machine/outcome-block.ts';
+import type { OpenRecord } from '../../proof/audit.ts';
+import { newestEpoch, parseDefinition, type VerifiedEpochs } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { epochPath } from '../../proof/layout.ts';
+import { type FetchPath, missing } from '../../proof/reader.ts';
+import { parseReceipt } from '../../proof/receipt.ts';
+import { isCount } from '../../proof/tree.ts';
+import { verifyOutcomeEntry } from '../../proof/verify-outcome.ts';
+import { copyOutcomes } from '../backup/states.ts';
+import { describeError } from '../command-error.ts';
+import type { Pass } from './export.ts';
+import type { ExportFolder } from './folder.ts';
+import { MACHINES_PATH } from './web-source.ts';
+
+/** How long a member gets to apply what its record has. */
+const CATCH_UP_MS = 5_000;
+const POLL_MS = 50;
+
+/** An outcome log: the machine, and the index after which it began. */
+export interface LogName {
+  readonly machine: string;
+  readonly base: number;
+}
+
+/** What a source says that the members have signed. Nothing of it is verified. */
+export interface ClaimedLog {
+  /** The receipt of a seal. It covers all entries before that seal. */
+  readonly receipt: string;
+  /** Returns the block of entries that ends before this leaf. */
+  block(until: number): Promise<Uint8Array | undefined>;
+}
+
+function receiptPath({ machine, base }: LogName): string {
+  return `states/${machine}/outcomes/${base}/receipt`;
+}
+
+function pathOfBlock({ machine, base }: LogName, until: number): string {
+  return blockPath({ machine, log: { base } }, until);
+}
+
+/** Finds a log in an export or a backup. If the folder is both, the later receipt counts. @throws ProofError */
+export async function logInFolder(fetch: FetchPath, name: LogName): Promise<ClaimedLog | undefined> {
+  const [exported, manifest] = [await fetch(receiptPath(name)), await fetch(MANIFEST_PATH)];
+  const state = manifest && parseManifest(manifest).states.find(({ machine }) => machine === name.machine);
+  const [receipt] = [exported && Buffer.from(exported).toString(), state?.receipt]
+    .filter((text) => text !== undefined)
+    .sort((a, b) => parseReceipt(b).leaf - parseReceipt(a).leaf);
+  return receipt === undefined ? undefined : { receipt, block: (until) => fetch(pathOfBlock(name, until)) };
+}
+
+/** Asks a member for a seal that covers the messages up to `index`. `fetch` reads its record. @throws ProofError, CommandError */
+export async function logAtMember(
+  fetch: FetchPath,
+  machine: string,
+  index: number,
+  signal: AbortSignal,
+): Promise<ClaimedLog | undefined> {
+  if ((await outcomesAfter(fetch, machine, index, signal)) === undefined) return undefined;
+  const { receipt } = listState(machine, await memberJson(fetch, `${machine}/snapshot`));
+  return receipt === undefined
+    ? undefined
+    : { receipt, block: (until) => memberBlock(fetch, machine, until) };
+}
+
+function memberBlock(fetch: FetchPath, machine: string, until: number): Promise<Uint8Array | undefined> {
+  return fetch(`${MACHINES_PATH}${machine}/outcomes/${until}`);
+}
+
+async function memberJson(fetch: FetchPath, path: string): Promise<Record<string, unknown> | undefined> {
+  const bytes = await fetch(MACHINES_PATH + path);
+  try {
+    return bytes && Object(JSON.parse(Buffer.from(bytes).toString()));
+  } catch {
+    throw new ProofError('malformed', `the member's answer for machines/${path} is no JSON`);
+  }
+}
+
+/** Waits a while for the member to apply this index, and returns where its outcome log ends; undefined if it has none. */
+async function outcomesAfter(
+  fetch: FetchPath,
+  machine: string,
+  index: number,
+  signal: AbortSignal,
+): Promise<{ readonly base: number; readonly size: number } | undefined> {
+  for (const endMs = performance.now() + CATCH_UP_MS; ; await pause(POLL_MS, signal)) {
+    const status = await memberJson(fetch, machine);
+    if (Number(status?.['index']) < index && performance.now() < endMs && !signal.aborted) continue;
+    const { base, size } = Object(status?.['outcomes']);
+    return isCount(base) && isCount(size) ? { base, size } : undefined;
+  }
+}
+
+/**
+ * Copies into an export what a replay compares: the outcome log of each machine that began with agreed rules, as far as
+ * it covers this record. Returns why not, for each machine whose log the member did not give.
+ */
+export async function exportOutcomes(pass: Pass, { report }: OpenRecord): Promise<string[]> {
+  const { epochs, size } = report;
+  const path = epochPath(newestEpoch(epochs).number, 'cluster.json');
+  const { agreedRules = [] } = parseDefinition(nativeCrypto, (await pass.folder.read(path)) ?? missing(path));
+  const failures: string[] = [];
+  for (const { machine, since } of agreedRules) {
+    if (since === undefined) continue;
+    await exportLog(pass, machine, (epochs.firstIndex ?? 1) + size - 1, epochs).catch((error: unknown) => {
+      const { code, message } =
+        error instanceof ProofError ? { code: '', message: error.message } : describeError(error);
+      if (['ERR_ABORTED', 'ERR_CONFIG', 'ERR_INTERNAL'].includes(code)) throw error;
+      failures.push(`the outcomes of "${machine}" were not exported: ${message}`);
+    });
+  }
+  return failures;
+}
+
+async function exportLog(pass: Pass, machine: string, index: number, epochs: VerifiedEpochs): Promise<void> {
+  const { folder, node, isRepair, signal } = pass;
+  const end = await outcomesAfter(node, machine, index, signal);
+  if (end === undefined) throw new ProofError('missing', 'this member does not run that machine yet');
+  const name = { machine, base: end.base };
+  const stored = await storedSeal(folder, name, epochs);
+  // Asking for a snapshot makes the members seal.
+  if (stored?.isRetired === false && end.size <= stored.leaf + 1 && !isRepair) return;
+  const state = checkState(listState(machine, await memberJson(node, `${machine}/snapshot`)), epochs);
+  const { receipt, log } = state;
+  if (receipt === undefined || log.base !== end.base)
+    throw new ProofError('missing', 'no quorum has signed them');
+  if (log.size < (stored?.leaf ?? 0)) return;
+  const before = stored && { log: { base: log.base, size: stored.leaf }, firstOutcome: 0 };
+  const source = { outcomes: (until: number) => memberBlock(node, machine, until) };
+  await copyOutcomes(
+    { folder, source, state, before, isRepair, work: { signal } },
+    { paths: new Set(), bytes: 0 },
+  );
+  await folder.commit(receiptPath(name), receipt);
+  const isSuperseded = stored !== undefined && stored.leaf < log.size && stored.leaf % BLOCK_ENTRIES !== 0;
+  // A backup in the same folder may rely on that block.
+  if (isSuperseded && (await folder.readUnlessDamaged(MANIFEST_PATH)) === undefined)
+    await folder.remove(pathOfBlock(name, stored.leaf));
+}
+
+/** Returns the seal that an earlier export has left; undefined if there is none, or if it is damaged. */
+async function storedSeal(
+  folder: ExportFolder,
+  name: LogName,
+  epochs: VerifiedEpochs,
+): Promise<{ readonly leaf: number; readonly isRetired: boolean } | undefined> {
+  const receipt = await folder.readUnlessDamaged(receiptPath(name));
+  if (receipt === undefined) return undefined;
+  try {
+    const { isRetired = false } = verifyOutcomeEntry(nativeCrypto, receipt, {
+      epochs,
+      machine: name.machine,
+    });
+    return { leaf: parseReceipt(receipt).leaf, isRetired };
+  } catch (error) {
+    if (error instanceof ProofError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,291 @@
+import { setImmediate } from 'node:timers/promises';
+import { fromBase64, toBase64 } from '../../../base/base64.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
+import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
+import { nativeSha256, nativeTextDigest } from '../../../host/platform/sha256.ts';
+import { noRules } from '../../../machine/executor/check-rules.ts';
+import { Machine } from '../../../machine/executor/machine.ts';
+import { BinaryMessages } from '../../../machine/executor/messages.ts';
+import type { Batch, OrderedMessage, Step } from '../../../machine/executor/steps.ts';
+import { countValidParts } from '../../../machine/signature-checks.ts';
+import type { Loading } from '../../../node/loaded-rules.ts';
+import { completeDraft } from '../../../node/record/entry-drafts.ts';
+import { decodeOutcomeEntry, encodeSealEntry, OUTCOME_KIND } from '../../../proof/outcome.ts';
+import { leafHash, TreeEdge } from '../../../proof/tree.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
+import { interrupted } from '../../http-client.ts';
+import type { History } from './history.ts';
+import { MachineNames } from './machine-names.ts';
+import type { SignedLog } from './signed-log.ts';
+import type { Difference, Gap, Tally, Verdict } from './verdict.ts';
+
+/** Between seals the state is saved this often, in case the replay is killed. */
+const SAVE_MS = 10_000;
+/** Progress and Ctrl-C get their turn this often. */
+const SLICE_MS = 100;
+
+/** What each commit notes beside the state, so that a replay can go on from it. */
+export interface Position {
+  readonly tally: Tally;
+  /** `History.markAt` of the last message. */
+  readonly mark: string | undefined;
+  /** The replay's own outcome log, without the entry of `seal`, which needs the root of this commit. */
+  readonly size: number;
+  readonly edge: string;
+  readonly seal?: { readonly version: number; readonly now: number } | undefined;
+  readonly names: MachineNames['memory'];
+}
+
+export interface MachineReplayOptions {
+  readonly machine: string;
+  /** The machine began after the index `base`, and is replayed up to `last`. */
+  readonly base: number;
+  readonly last: number;
+  readonly history: History;
+  readonly signed: SignedLog;
+  readonly store: StateStore;
+  /** That of the store's last commit; undefined if the store is empty. */
+  readonly position: Position | undefined;
+  readonly loadRules: (file: Uint8Array) => Loading;
+  readonly signal: AbortSignal;
+  readonly onProgress: (tally: Tally) => void;
+}
+
+type Finding = Pick<Verdict, 'equal' | 'difference' | 'gap'>;
+
+/**
+ * Applies the record to one `Machine`, as a member does, and compares each entry that comes of it with the signed log.
+ * Call `run` once.
+ *
+ * The store holds only what this replay has computed itself, and nothing beyond a difference that it has named or
+ * beyond the signed log. So a later replay can go on from any commit, with any source.
+ */
+export class MachineReplay {
+  /** The machines that the messages so far were for. */
+  readonly names: MachineNames;
+  readonly #options: MachineReplayOptions;
+  readonly #machine: Machine;
+  readonly #messages: BinaryMessages;
+  readonly #tally: Tally;
+  readonly #own: TreeEdge;
+  #message: OrderedMessage | undefined;
+  /** The number of valid signatures in that message, once it is known. */
+  #validCount: number | undefined;
+  #savedIndex: number;
+  #savedMs = performance.now();
+  #sliceEndMs = 0;
+
+  constructor(options: MachineReplayOptions) {
+    const { machine, base, history, store, position, loadRules } = options;
+    this.#options = options;
+    this.names = new MachineNames(position?.names);
+    this.#tally = position?.tally ?? { index: base, commands: 0, seals: 0, rules: [] };
+    this.#savedIndex = this.#tally.index;
+    const edge = fromBase64(position?.edge ?? '') as Uint8Array;
+    this.#own = TreeEdge.fromBytes(nativeSha256, position?.size ?? 0, edge) as TreeEdge;
+    this.#messages = new BinaryMessages(machine, MACHINE_PLATFORM);
+    this.#machine = new Machine({
+      rules: noRules(machine),
+      store,
+      platform: MACHINE_PLATFORM,
+      // No member has this name, so the machine reports nobody's outcomes.
+      self: '',
+      origin: `${history.epochs.cluster}/${machine}`,
+      loadRules,
+      countSigned: ({ payload }) => {
+        const parts = this.#messages.signedPartsIn(payload) ?? [];
+        this.#validCount ??= countValidParts(nativeCrypto, options.signed.vouched.log, parts);
+        return this.#validCount;
+      },
+    });
+  }
+
+  /** @throws CommandError ERR_ABORTED; ProofError if the record is damaged; what the source, the store or `loadRules` throws */
+  async run(): Promise<Finding> {
+    const { history, last, position, store } = this.#options;
+    const resumed = position?.seal && (await this.#appendSeal(position.seal, store.root));
+    const settled = resumed ?? (await this.#settle());
+    if (settled !== undefined) return settled;
+    const runs = history.messages(this.#tally.index, last);
+    for (;;) {
+      const run = await runs.next().catch(async (error: unknown) => {
+        await this.#save();
+        throw error;
+      });
+      if (run.done) return this.#conclude(undefined);
+      for (const { payload, from, index, epoch } of run.value) {
+        if (payload === undefined) return this.#conclude(lacksPayload(index));
+        const finding = await this.#apply({ payload, from, index, epoch });
+        if (finding !== undefined) return finding;
+      }
+    }
+  }
+
+  async #apply(message: OrderedMessage): Promise<Finding | undefined> {
+    const machine = this.#machine;
+    this.#message = message;
+    this.#validCount = undefined;
+    // Only a message that takes a whole slice is interrupted, since the state cannot be saved within one.
+    let pauseMs = performance.now() + SLICE_MS;
+    const mustPause = (): boolean => performance.now() > pauseMs;
+    let steps = machine.take(message, mustPause);
+    while (machine.isMidway) {
+      await this.#pause();
+      pauseMs = performance.now() + SLICE_MS;
+      steps = machine.take(message, mustPause);
+    }
+    this.#tally.index = message.index;
+    if (steps.length === 0) this.names.note(message.payload, message.from, message.epoch.f);
+    const finding = steps.length === 0 ? undefined : await this.#compare(steps);
+    if (finding !== undefined || machine.condition.kind !== 'running') return finding ?? this.#settle();
+    if (performance.now() > this.#sliceEndMs) await this.#pause();
+    return undefined;
+  }
+
+  /** Loads rules and runs their migration, until the machine takes messages again. */
+  async #settle(): Promise<Finding | undefined> {
+    const machine = this.#machine;
+    const { index } = this.#tally;
+    while (machine.condition.kind !== 'running') {
+      const steps = machine.condition.kind === 'loading' ? await machine.load(index) : machine.migrate(index);
+      const finding = await this.#compare(steps);
+      if (finding !== undefined) return finding;
+      if (performance.now() > this.#sliceEndMs) await this.#pause();
+    }
+    return undefined;
+  }
+
+  async #compare(steps: readonly Step[]): Promise<Finding | undefined> {
+    const { signed } = this.#options;
+    const [tally, own] = [this.#tally, this.#own];
+    for (const step of steps) {
+      if (step.kind === 'deployed' && step.failure === undefined)
+        tally.rules.push({ version: step.version, digest: step.digest, index: tally.index });
+    }
+    for (const step of steps) {
+      if (own.size === signed.size) {
+        // A seal here changes nothing that a command has done, so only a further call of the rules lacks signatures.
+        if (step.kind === 'leaf')
+          return { equal: { ...tally, index: tally.index - 1 }, gap: lacksOutcomes(tally.index) };
+      } else if (step.kind === 'leaf') {
+        const entry = completeDraft(step.leaf, nativeTextDigest);
+        if (signed.needsLoading(own.size)) await signed.load(own.size);
+        const isDue = signed.contradicts(own.size, entry) || own.size === signed.size - 1;
+        const finding = isDue ? await this.#examine(entry, step.leaf.texts[1]) : undefined;
+        if (finding !== undefined) return finding;
+        own.append(leafHash(nativeSha256, entry));
+        if (entry[0] === OUTCOME_KIND.command || entry[0] === OUTCOME_KIND.signed) tally.commands += 1;
+      } else if (step.kind === 'save') await this.#commit(step.batch, undefined);
+      else if (step.kind === 'seal') {
+        const seal = { version: step.seal.version, now: step.seal.now };
+        const finding = await this.#appendSeal(seal, await this.#commit(step.seal.batch, seal));
+        if (finding !== undefined) return finding;
+      }
+    }
+    return undefined;
+  }
+
+  async #appendSeal(seal: NonNullable<Position['seal']>, root: Uint8Array): Promise<Finding | undefined> {
+    const { signed } = this.#options;
+    const own = this.#own;
+    const entry = encodeSealEntry({ index: this.#tally.index, root, ...seal });
+    if (signed.needsLoading(own.size)) await signed.load(own.size);
+    const isDue = signed.contradicts(own.size, entry) || own.size === signed.size - 1;
+    const finding = isDue ? await this.#examine(entry, undefined) : undefined;
+    if (finding !== undefined) return finding;
+    own.append(leafHash(nativeSha256, entry));
+    this.#tally.seals += 1;
+    return undefined;
+  }
+
+  /** Finds out whether the next entry differs: one that the source contradicts, or the last one that is signed. */
+  async #examine(entry: Uint8Array, output: string | undefined): Promise<Finding | undefined> {
+    const { signed } = this.#options;
+    const receipt = await signed.prove(this.#own);
+    if (receipt === undefined) return this.#own.size === signed.size - 1 ? this.#unplaced() : undefined;
+    if (bytesEqual(receipt.entry, entry)) return undefined;
+    const command = this.#commandOf(entry);
+    return { equal: this.#tally, difference: { receipt, isFirst: true, own: entry, command, output } };
+  }
+
+  #commandOf(bytes: Uint8Array): string | undefined {
+    const entry = decodeOutcomeEntry(bytes);
+    const list = this.#message && this.#messages.decode(this.#message.payload);
+    return entry?.kind === 'command' && list?.kind === 'commands'
+      ? list.commands[entry.position]?.json
+      : undefined;
+  }
+
+  #unplaced(): { readonly difference: Difference } {
+    return { difference: { receipt: this.#options.signed.seal, isFirst: false } };
+  }
+
+  /** Ends a replay that has no further message. The signed log may go on, but only with later messages. */
+  async #conclude(gap: Gap | undefined): Promise<Finding> {
+    const { signed } = this.#options;
+    const equal = this.#tally;
+    if (this.#own.size === signed.size) return { equal, gap };
+    await this.#save();
+    const receipt = await signed.prove(this.#own);
+    if (receipt !== undefined) {
+      const isLater = (decodeOutcomeEntry(receipt.entry)?.index ?? 0) > equal.index;
+      return isLater ? { equal, gap } : { equal, difference: { receipt, isFirst: true } };
+    }
+    return signed.vouched.index <= equal.index ? this.#unplaced() : { gap: gap ?? unconfirmed(equal.index) };
+  }
+
+  async #pause(): Promise<void> {
+    const { signal, onProgress } = this.#options;
+    onProgress(this.#tally);
+    await setImmediate();
+    if (signal.aborted || performance.now() - this.#savedMs > SAVE_MS) await this.#save();
+    if (signal.aborted) throw interrupted();
+    this.#sliceEndMs = performance.now() + SLICE_MS;
+  }
+
+  async #save(): Promise<void> {
+    const machine = this.#machine;
+    const isBetweenMessages = !machine.isMidway && machine.condition.kind === 'running';
+    const isSigned = this.#own.size < this.#options.signed.size;
+    if (isBetweenMessages && isSigned && this.#tally.index > this.#savedIndex)
+      await this.#commit(machine.save().batch as Batch, undefined);
+  }
+
+  async #commit(batch: Batch, seal: Position['seal']): Promise<Uint8Array> {
+    const { history, store } = this.#options;
+    const [tally, own] = [this.#tally, this.#own];
+    const mark = await history.markAt(tally.index);
+    const edge = toBase64(own.toBytes());
+    const position: Position = { tally, mark, size: own.size, edge, seal, names: this.names.memory };
+    const root = await store.commit(batch.writes, JSON.stringify(position));
+    this.#machine.committed(batch);
+    this.#savedIndex = tally.index;
+    this.#savedMs = performance.now();
+    return root;
+  }
+}
+
+function lacksPayload(index: number): Gap {
+  return {
+    reason: 'payload',
+    complaint: `the payload with index ${index} is missing, and all later commands may depend on it`,
+    hint: 'take an export that has it: `quorumcast record export DIR --repair` adds what another member still has',
+  };
+}
+
+function lacksOutcomes(index: number): Gap {
+  return {
+    reason: 'outcomes',
+    complaint: `this source has no signed outcomes from index ${index} on`,
+    hint: 'it is behind, or hides them: try again, or ask another. The replay goes on from here',
+  };
+}
+
+function unconfirmed(index: number): Gap {
+  return {
+    reason: 'outcomes',
+    complaint: `this source lacks the outcomes that lead from index ${index} to the signed state, or has false ones`,
+    hint: '`quorumcast record export DIR --repair` fetches them again from a member',
+  };
+}

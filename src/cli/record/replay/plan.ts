@@ -1,0 +1,46 @@
+// Decides from the definitions which machines can be replayed.
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
+import type { History } from './history.ts';
+import type { Gap } from './verdict.ts';
+
+/** A machine that began with agreed rules after the index `base`, and that the definitions name up to the index `last`. */
+export interface Plan {
+  readonly machine: string;
+  readonly base: number;
+  readonly last: number;
+}
+
+export const functionsGap: Gap = {
+  reason: 'functions',
+  complaint: 'its rules are functions that each operator installs, and the record does not have them',
+  hint: 'only machines that begin with agreed rules can be replayed; --machine names one',
+};
+
+const MOVED: Gap = {
+  reason: 'moved',
+  complaint: 'it moved over to agreed rules from functions, which made its state and are not in the record',
+  hint: functionsGap.hint,
+};
+
+const NO_BEGINNING: Gap = {
+  reason: 'beginning',
+  complaint: 'it began before the epochs that this source shows',
+  hint: 'take an export that reaches back to its first epoch',
+};
+
+/** Returns a plan, or the reason why there is none, for each machine that a definition names. One that was removed and added again counts twice. */
+export function plansOf({ periods }: History): (Plan | { readonly machine: string; readonly gap: Gap })[] {
+  const plans = new Map<string, Plan | { readonly machine: string; readonly gap: Gap }>();
+  for (const { definition, last } of periods) {
+    for (const machine of definition.machines ?? []) {
+      const agreed = agreedRulesOf(definition, machine);
+      const base = periods.find((period) => period.definition.epoch === agreed?.since)?.before;
+      const gap = agreed === undefined ? functionsGap : agreed.since === undefined ? MOVED : NO_BEGINNING;
+      plans.set(
+        `${machine}@${agreed?.since}`,
+        base === undefined ? { machine, gap } : { machine, base, last },
+      );
+    }
+  }
+  return [...plans.values()];
+}

@@ -1,0 +1,182 @@
+// What a replay finds out about one machine, as JSON and in words.
+import { toHex } from '../../../base/bytes.ts';
+import { visible } from '../../../base/visible.ts';
+import { decodeOutcomeEntry, type OutcomeEntry } from '../../../proof/outcome.ts';
+import type { ReceiptParts } from '../../../proof/receipt.ts';
+import type { Vouched } from '../../../proof/verify-outcome.ts';
+import { count, cut } from '../../terminal.ts';
+import { signersText } from '../passes.ts';
+
+/** Why a machine was not replayed to the end of the record. */
+export interface Gap {
+  readonly reason: 'functions' | 'moved' | 'beginning' | 'payload' | 'outcomes' | 'engine';
+  readonly complaint: string;
+  readonly hint: string;
+}
+
+/** How far a replay has come since the machine began. */
+export interface Tally {
+  /** The last message that is applied. */
+  index: number;
+  commands: number;
+  seals: number;
+  /** The rules that took effect, each after the message at `index`. */
+  readonly rules: { readonly version: number; readonly digest: string; readonly index: number }[];
+}
+
+/** The signed log is not the one that the rules give. */
+export interface Difference {
+  /** Of the first entry that differs; or of the last seal, if the source does not show which that is. */
+  readonly receipt: ReceiptParts;
+  readonly isFirst: boolean;
+  /** The replay's entry in that place; undefined if it has none. */
+  readonly own?: Uint8Array | undefined;
+  /** The command of that entry, and its result or the code of its refusal, unless that is long. */
+  readonly command?: string | undefined;
+  readonly output?: string | undefined;
+}
+
+/** Without `difference` and `gap`, all outcomes of the machine in this record are the signed ones. */
+export interface Verdict {
+  /** Undefined if there is no machine to speak of. */
+  readonly machine: string | undefined;
+  /** The index after which it began. */
+  readonly beginning?: number | undefined;
+  /** What is proven to equal the signed log. */
+  readonly equal?: Tally | undefined;
+  readonly resumedAt?: number | undefined;
+  readonly vouched?: Vouched | undefined;
+  readonly difference?: Difference | undefined;
+  readonly gap?: Gap | undefined;
+}
+
+/** `evidence` is the path of the file with the receipt of a difference. */
+export function verdictJson(verdict: Verdict, evidence: string | undefined): object {
+  const { machine, beginning, equal, resumedAt, vouched, difference, gap } = verdict;
+  const facts = { machine, beginning, ...equal, resumedAt, isRetired: vouched?.isRetired };
+  if (difference === undefined)
+    return { event: gap === undefined ? 'replayed' : 'not-replayed', ...facts, ...gap };
+  const { signed, own, first } = entriesOf(difference);
+  return {
+    event: 'differs',
+    ...facts,
+    isFirst: difference.isFirst,
+    index: first?.index,
+    command: difference.command === undefined ? undefined : JSON.parse(difference.command),
+    signed: entryJson(signed),
+    replayed: entryJson(own),
+    accused: vouched?.signers.map(({ name }) => name),
+    evidence,
+  };
+}
+
+export function verdictText(verdict: Verdict, evidence: string | undefined): string {
+  const { machine, equal, resumedAt, vouched, difference, gap } = verdict;
+  const head =
+    difference !== undefined
+      ? differenceLines(machine, difference)
+      : gap === undefined
+        ? [`replayed: every outcome and state root of ${machine} is the one that was signed`]
+        : [`not replayed: ${machine === undefined ? '' : `${machine}: `}${visible(gap.complaint)}`];
+  const rules = (equal?.rules ?? []).map(
+    ({ version, digest, index }) => `  rules     version ${version} after index ${index}: ${digest}`,
+  );
+  return [
+    ...head,
+    ...(equal === undefined
+      ? []
+      : [
+          `  equal     ${count(equal.commands, 'command')} and ${count(equal.seals, 'state root')}${difference === undefined ? `, up to index ${equal.index}` : ' before it'}`,
+        ]),
+    ...(resumedAt === undefined
+      ? []
+      : [`            an earlier audit had replayed up to index ${resumedAt}`]),
+    ...rules,
+    ...(vouched === undefined
+      ? []
+      : [`  signed by ${signersText(vouched.signers)}, in epoch ${vouched.epoch}`]),
+    ...(vouched?.isRetired
+      ? ['  RETIRED   those keys are no longer in force: whoever has them now could have signed this']
+      : []),
+    ...(evidence === undefined ? [] : [`  evidence  ${evidence}`]),
+  ].join('\n');
+}
+
+/** `first` is the earlier of the two: one log may have a command that the other leaves out. */
+function entriesOf({
+  receipt,
+  own: bytes,
+}: Difference): Record<'signed' | 'own' | 'first', OutcomeEntry | undefined> {
+  const [signed, own] = [decodeOutcomeEntry(receipt.entry), bytes && decodeOutcomeEntry(bytes)];
+  return {
+    signed,
+    own,
+    first: own === undefined || (signed !== undefined && signed.index < own.index) ? signed : own,
+  };
+}
+
+function entryJson(entry: OutcomeEntry | undefined): object | null {
+  if (entry === undefined) return null;
+  const fields = Object.entries(entry).map(([name, value]) => [
+    name,
+    value instanceof Uint8Array ? toHex(value) : value,
+  ]);
+  return Object.fromEntries(fields);
+}
+
+function differenceLines(machine: string | undefined, difference: Difference): string[] {
+  const { signed, own, first } = entriesOf(difference);
+  const head = `DIFFERENT: the members have signed outcomes of ${machine} that its rules do not give`;
+  if (!difference.isFirst)
+    return [
+      head,
+      `  first     unknown, but not after index ${signed?.index}: this source lacks outcomes, or has false ones`,
+    ];
+  const { command, output } = difference;
+  return [
+    head,
+    `  first     ${placeText(first)}`,
+    ...(command === undefined || first !== own ? [] : [`  command   ${visible(cut(command, 200))}`]),
+    ...(output === undefined || first !== own || own?.kind === 'seal'
+      ? []
+      : [`  rules say ${own?.accepted ? '' : 'refused: '}${visible(cut(output, 200))}`]),
+    `  differs   ${fieldsText(signed, own)}`,
+  ];
+}
+
+function placeText(entry: OutcomeEntry | undefined): string {
+  if (entry === undefined) return 'an entry that no machine writes';
+  if (entry.kind === 'seal') return `the state after index ${entry.index}`;
+  if (entry.kind !== 'command')
+    return `the ${entry.kind === 'tick' ? 'tick' : 'step of a migration'} at index ${entry.index}`;
+  const from = entry.signed === undefined ? visible(entry.from) : `the client ${entry.signed.client}`;
+  return `the command of ${from} at index ${entry.index}, position ${entry.position}`;
+}
+
+const FIELD_NAMES: Readonly<Record<string, string>> = {
+  accepted: 'whether it was accepted',
+  repeated: 'whether it was a repetition',
+  input: 'the command itself',
+  output: 'its result',
+  writes: 'what it wrote',
+  from: 'its sender',
+  signed: 'its client',
+  root: 'the root of the state',
+  version: 'the version of the rules',
+  now: 'the agreed time',
+};
+
+function fieldsText(signed: OutcomeEntry | undefined, own: OutcomeEntry | undefined): string {
+  if (own === undefined) return 'the rules give no such entry';
+  if (signed === undefined || placeOf(signed) !== placeOf(own))
+    return `the members have signed ${placeText(signed)}, where the rules give ${placeText(own)}`;
+  const [theirs, ours] = [Object(entryJson(signed)), Object(entryJson(own))];
+  const differing = Object.entries(FIELD_NAMES).filter(
+    ([name]) => JSON.stringify(theirs[name]) !== JSON.stringify(ours[name]),
+  );
+  return `in ${differing.map(([, words]) => words).join(', and in ')}`;
+}
+
+function placeOf(entry: OutcomeEntry): string {
+  return `${entry.kind}/${entry.index}/${entry.kind === 'seal' ? '' : entry.position}`;
+}
