@@ -5,18 +5,17 @@ import type { Remark } from './mistakes.ts';
 import { loaderOf, type Module, readModule } from './modules.ts';
 
 const OUTSIDE = 'put data from outside into the command';
-const CLOCK = 'use `context.now`, which all members agree on';
+const AGREED_TIME = 'use `context.now`, which all members agree on';
 const PACKAGE = 'import a package in plain JavaScript that does the same';
 const TIMER = 'keep the deadline in the state, and look at it in `onTick`';
 
 const HINTS: Readonly<Record<string, string>> = {
-  'Date.now': CLOCK,
+  'Date.now': AGREED_TIME,
   'Math.random': 'put the random value into the command, or use `context.id()` for an id',
-  performance: CLOCK,
+  performance: AGREED_TIME,
   process: OUTSIDE,
   fetch: OUTSIDE,
-  setTimeout: TIMER,
-  setInterval: TIMER,
+  ...Object.fromEntries(['setTimeout', 'setInterval', 'setImmediate'].map((name) => [name, TIMER])),
   structuredClone: 'what `tx.get` returns is a copy already; copy other data through JSON',
   crypto: 'use `context.id()` for an id, and a package such as @noble/hashes for digests',
   Intl: 'format for people outside the rules',
