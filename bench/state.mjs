@@ -1,6 +1,7 @@
 // Random transfers between the accounts of a bank with `transact`, at durable members with a record. docs/reference/performance.md says what the
 // figures mean.
-// npm run bench -- --state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state
+// npm run bench -- --state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state, and what agreed rules cost
+// npm run bench -- --state --beside functions [--accounts N]          only what agreed rules cost
 // npm run bench -- --state --beside etcd,cometbft|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
 // npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
 // All take [--quick] [--json] [--rounds N] [--dir FOLDER].
@@ -13,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { ROOT, withCheckout } from './checkout.mjs';
 import { machine, machineLine } from './machine.mjs';
 import { show, spread } from './numbers.mjs';
+import { compareWithFunctions } from './state/agreed.mjs';
 import { compareWithOthers } from './state/beside.mjs';
 import { compareSizes } from './state/sizes.mjs';
 
@@ -53,9 +55,10 @@ const sizes = (flags.accounts ?? (flags.quick ? quick : usual))
   .map((one) => numberOf('accounts', one, 10));
 if (beside === undefined && sizes.length !== 3)
   refuse('--accounts takes three sizes, such as 1000,10000,100000');
-if (beside?.some((name) => !['etcd', 'cometbft', 'thread', 'none'].includes(name)))
-  refuse(`--beside takes etcd, cometbft, thread or none, not ${flags.beside}`);
-if (beside?.includes('thread') && beside.length > 1) refuse('--beside thread takes no other system');
+if (beside?.some((name) => !['etcd', 'cometbft', 'thread', 'functions', 'none'].includes(name)))
+  refuse(`--beside takes etcd, cometbft, thread, functions or none, not ${flags.beside}`);
+for (const alone of ['thread', 'functions'])
+  if (beside?.includes(alone) && beside.length > 1) refuse(`--beside ${alone} takes no other system`);
 
 const interrupted = new AbortController();
 const say = (text, line) => console.log(flags.json ? JSON.stringify(line) : text);
@@ -87,11 +90,20 @@ function compareWithCommit(given) {
   });
 }
 
+async function compare() {
+  if (flags.against !== undefined) return compareWithCommit(options);
+  if (beside?.includes('functions')) return compareWithFunctions({ ...options, accounts: sizes[0] });
+  if (beside !== undefined) return compareWithOthers(options);
+  return [
+    ...(await compareSizes(options)),
+    ...(await compareWithFunctions({ ...options, accounts: 10_000 })),
+  ];
+}
+
 process.once('SIGINT', () => interrupted.abort());
 const about = machine();
 say(machineLine(about), { event: 'machine', ...about });
-const compare = flags.against === undefined ? compareWithOthers : compareWithCommit;
-const rows = await (beside ? compare : compareSizes)(options).catch((error) => {
+const rows = await compare().catch((error) => {
   if (!interrupted.signal.aborted) throw error;
   process.exit(130);
 });

@@ -2,6 +2,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeClusterFolder } from '../../dist/cli/cluster-folder.js';
+import { buildRules } from '../../dist/host/bundler/build-rules.js';
 import { LABEL } from '../../dist/host/lmdb/label.js';
 import { lmdbFiles } from '../../dist/host/lmdb/lmdb-files.js';
 import { LmdbTable } from '../../dist/host/lmdb/lmdb-table.js';
@@ -27,14 +28,19 @@ export class Bank {
     this.#hasThread = hasThread;
   }
 
-  /** Without accounts the members have no machine, and their callers only broadcast. */
-  async start(dir, accounts, members = 4) {
+  /** Without accounts the members have no machine, and their callers only broadcast. `rules` names a module of `rules/`. */
+  async start(dir, accounts, members = 4, { rules = 'bank', isAgreed = false } = {}) {
     this.#accounts = accounts;
     await mkdir(dir, { recursive: true });
-    this.#cluster = await makeClusterFolder(dir, { members, ordered: true });
+    const built = isAgreed && (await buildRules(new URL(`rules/${rules}.mjs`, import.meta.url)));
+    this.#cluster = await makeClusterFolder(dir, {
+      members,
+      ordered: true,
+      ...(built && { rules: { bank: built.file } }),
+    });
     await Promise.all(this.#cluster.members.map((_, i) => this.#spawn(i)));
     if (accounts === undefined) return;
-    await this.all('replicate');
+    await this.all(isAgreed ? 'openMachine' : 'replicate', rules);
     for (let from = 0; from < accounts; from += OPENING) {
       this.#signal.throwIfAborted();
       await this.members[0].ask('open', { from, until: Math.min(accounts, from + OPENING) });

@@ -70,7 +70,7 @@ async function start(dir, accounts, isFirst, options, stoppers) {
   return { bank, runs };
 }
 
-function describe(results) {
+export function describe(results) {
   const [rate, p50, p99] = MEDIANS.map((name) => spread(results.map((one) => one[name] ?? Number.NaN)));
   const parts = [`${show(rate)}/s`];
   if (p50.median > 0) parts.push(`p50 ${show(p50)} ms`);

@@ -2,31 +2,17 @@
 import { setImmediate } from 'node:timers/promises';
 import { HashThread } from '../../dist/host/platform/hash-thread.js';
 import { workerScript } from '../../dist/host/platform/worker-script.js';
-import { createNode, replicate } from '../../dist/index.js';
+import { createNode, openMachine, replicate } from '../../dist/index.js';
 import { startHttp } from '../../dist/server/http/server.js';
 import { createMetrics } from '../../dist/server/metrics/metrics.js';
 import { serve } from '../cluster/calls.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';
+import { BALANCE, keyOf } from './rules/bank.mjs';
 import { watchStalls } from './stalls.mjs';
 
 /** One command opens this many accounts. */
 const OPENED = 1_000;
-const BALANCE = 1_000;
 const KIB = new Uint8Array(1_024).fill(0x61);
-
-const keyOf = (account) => [`account-${account}`];
-
-const rules = {
-  name: 'bank',
-  transact(tx, { open, until, from, to }) {
-    if (open !== undefined) {
-      for (let account = open; account < until; account += 1) tx.put(keyOf(account), BALANCE);
-      return;
-    }
-    tx.put(keyOf(from), tx.get(keyOf(from)) - 1);
-    tx.put(keyOf(to), tx.get(keyOf(to)) + 1);
-  },
-};
 
 let node;
 let bank;
@@ -42,8 +28,9 @@ serve({
       node.ports.platform.hashInThread = hasThread ? (packed) => thread.hash(packed) : undefined;
     await node.whenReady();
   },
-  /** Resolves when the state is current, to whether it was fetched. */
-  async replicate() {
+  /** Resolves when the state is current, to whether it was fetched. `module` is one of `rules/`. */
+  async replicate(module) {
+    const { default: rules } = await import(`./rules/${module ?? 'bank'}.mjs`);
     let hasFetched = false;
     bank = await replicate(node, rules, {
       onProgress: () => {
@@ -52,6 +39,10 @@ serve({
     });
     await bank.sync();
     return hasFetched;
+  },
+  /** The same for a cluster that has agreed on its rules. */
+  async openMachine() {
+    bank = await openMachine(node, 'bank');
   },
   async listen() {
     const logger = { debug() {}, info() {}, warn() {}, error: console.error };

@@ -21,6 +21,8 @@ export interface Result {
 
 /** How a command is started. */
 export interface Start {
+  /** Flags for Node itself. */
+  readonly execArgv?: readonly string[];
   readonly cwd?: string;
   /** Bytes for its stdin; none means an empty one. */
   readonly input?: string | Uint8Array;
@@ -37,11 +39,11 @@ export interface Running {
 }
 
 /** Starts the built command line. Settings of whoever runs the tests do not reach it. */
-export function begin(args: readonly string[], { cwd, input, env }: Start = {}): Running {
+export function begin(args: readonly string[], { cwd, input, env, execArgv = [] }: Start = {}): Running {
   const inherited = Object.entries(process.env).filter(
     ([name]) => !name.startsWith('QUORUMCAST_') && name !== 'NO_COLOR' && name !== 'FORCE_COLOR',
   );
-  const child = spawn(process.execPath, [MAIN, ...args], {
+  const child = spawn(process.execPath, [...execArgv, MAIN, ...args], {
     cwd: cwd ?? tmpdir(),
     env: { ...Object.fromEntries(inherited), ...env },
     stdio: ['pipe', 'pipe', 'pipe'],

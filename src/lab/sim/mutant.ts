@@ -62,6 +62,8 @@ export function copyMutant(mutant: Mutant, nodes = false): MutantCopy {
       const filter = (path: string): boolean => !path.endsWith('.d.ts');
       cpSync(join(BUILT, part), join(folder, part), { recursive: true, filter });
     }
+    // The package's `imports` look for the engine of agreed rules in this place.
+    cpSync(join(BUILT, 'bundled'), join(folder, 'dist', 'bundled'), { recursive: true });
     const { imports } = JSON.parse(readFileSync(join(BUILT, '..', 'package.json'), 'utf8'));
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', imports }));
     linkPackages(folder);

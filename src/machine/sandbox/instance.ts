@@ -72,7 +72,6 @@ export interface Ran {
   readonly fuel: number;
 }
 
-const encoder = new TextEncoder();
 const float = new DataView(new ArrayBuffer(8));
 
 /**
@@ -231,7 +230,7 @@ export class Instance {
 
   #evaluate(code: string, file: string): Pointer {
     const at = this.#write(code);
-    const { length } = encoder.encode(code);
+    const { length } = new TextEncoder().encode(code);
     const value = this.#engine.evaluate(this.#context, at, length, this.#write(file), 0, EVALUATE_STRICTLY);
     this.#engine.free(at);
     return value;
@@ -253,7 +252,7 @@ export class Instance {
   /** Copies a text into newly allocated memory, as UTF-8 with a final zero. */
   #write(text: string): Pointer {
     this.#spend(text.length);
-    const encoded = text.length < 256 && isAscii(text) ? undefined : encoder.encode(text);
+    const encoded = text.length < 256 && isAscii(text) ? undefined : new TextEncoder().encode(text);
     const { length } = encoded ?? text;
     const at = this.#engine.malloc(length + 1);
     const bytes = this.#claim(at, length + 1);
