@@ -1,8 +1,8 @@
-import { performance } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { loadRulesBeside, type RulesThreads } from '../../machine/sandbox/load.ts';
 import type { Program } from '../../machine/sandbox/program.ts';
 import type { Execution, Loading } from '../../node/loaded-rules.ts';
+import { CLOCK } from '../platform/clock.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { RulesThread } from './thread.ts';
 
@@ -11,7 +11,7 @@ const [FOR_COMMANDS, FOR_QUERIES, FOR_LOADING] = [new RulesThread(), new RulesTh
 
 const THREADS: RulesThreads = {
   pause: () => setImmediate(),
-  nowMs: () => performance.now(),
+  nowMs: () => CLOCK.nowMs(),
   prepare: (engine, source) => FOR_LOADING.run({ engine, source }) as Promise<Program | string>,
   execute: (job, state, signal) =>
     (job.call.isQuery ? FOR_QUERIES : FOR_COMMANDS).run(job, state, signal) as Promise<Execution>,

@@ -6,7 +6,7 @@ function loadsEngine(entry: string): boolean {
   const files = new Set([new URL(`../../../dist/${entry}`, import.meta.url).href]);
   for (const file of files)
     for (const [, path] of readFileSync(new URL(file), 'utf8').matchAll(
-      /^(?:import|export) [^;(]*?['"]([.#][^'"]+)['"];/gm,
+      /^(?:import|export) (?:[^;(=]* from )?['"]([.#][^'"]+)['"];/gm,
     )) {
       if (path === '#rules-engine') return true;
       if (path.startsWith('.')) files.add(new URL(path, file).href);
