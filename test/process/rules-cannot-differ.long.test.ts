@@ -22,7 +22,7 @@ const ACTIONS = {
   loop(tx, { from }) {
     while (from !== undefined) from = tx.get(['next', from]);
   },
-  evaluate: (tx, { source }) => eval(source),
+  evaluate: (tx, { source }) => (0, eval)(source),
 };
 
 export default {
@@ -66,10 +66,11 @@ test('odd URLs and dates, a logger, a cycle and deep nesting leave all members r
   };
   const statuses = () => Promise.all(members.map((_, i) => ask(i, '').catch(() => ({}))));
   const submit = async (i: number, ...commands: object[]) => {
-    const { outcomes } = await ask(i, '/commands/list?timeout=120s', {
+    const answer = await ask(i, '/commands/list?timeout=60s', {
       commands: commands.map((command) => ({ command })),
     });
-    return outcomes.map(({ problem }) => problem?.refused ?? problem?.code ?? 'accepted');
+    expect(answer).toHaveProperty('outcomes');
+    return answer.outcomes.map(({ problem }) => problem?.refused ?? problem?.code ?? 'accepted');
   };
   await until(async () => (await statuses()).every(({ ready, version }) => ready && version === 1), 120_000);
 
