@@ -18,9 +18,9 @@ import {
   saveStarts,
 } from '../sync/history-download.ts';
 import type { RecordSync } from '../sync/record-sync.ts';
-import type { BootstrapSession } from './bootstrap-session.ts';
 import type { EpochManager } from './epoch-manager.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
+import { mayLearnLater } from './legacy/missing-handover.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;
@@ -88,7 +88,8 @@ export async function join(parts: Joining): Promise<void> {
     for (let waitedMs = 0; cluster.ordered; waitedMs += HANDOVER_POLL_MS) {
       const lacks = await recordSync.prepareToJoin();
       check();
-      if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, waitedMs)) break;
+      const hasWaitedLong = waitedMs >= HANDOVER_PATIENCE_MS;
+      if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, hasWaitedLong)) break;
       lacking = [LACKING[lacks](cluster)];
       if (waitedMs > 0 && waitedMs % (ASKS_TO_WARN * ASK_MS) === 0)
         logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
@@ -151,19 +152,3 @@ const LACKING = {
   edge: ({ epoch }: ClusterDefinition): string =>
     `joining: needs one member to send the edge of the record at the beginning of epoch ${epoch}`,
 };
-
-/**
- * Whether a joining member may begin without the handover. Members that switched under an earlier release have signed
- * none, and have no record. If too few others can supply it, the member begins anyway, and learns its position in the
- * order from the marks and checkpoints of its peers.
- */
-function mayLearnLater(
-  cluster: ClusterDefinition,
-  { answered, earlier }: BootstrapSession,
-  { unaware }: RecordSync,
-  waitedMs: number,
-): boolean {
-  if (cluster.record !== undefined) return false;
-  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
-  return unable >= cluster.committee.quorums.adopt || (unable > 0 && waitedMs >= HANDOVER_PATIENCE_MS);
-}

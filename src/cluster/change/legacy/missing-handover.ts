@@ -1,0 +1,19 @@
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import type { RecordSync } from '../../sync/record-sync.ts';
+import type { BootstrapSession } from '../bootstrap-session.ts';
+
+/**
+ * Whether a joining member may begin without the handover. Members that switched under an earlier release have signed
+ * none, and have no record. If too few others can supply it, the member begins anyway, and learns its position in the
+ * order from the marks and checkpoints of its peers.
+ */
+export function mayLearnLater(
+  cluster: ClusterDefinition,
+  { answered, earlier }: BootstrapSession,
+  { unaware }: RecordSync,
+  hasWaitedLong: boolean,
+): boolean {
+  if (cluster.record !== undefined) return false;
+  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
+  return unable >= cluster.committee.quorums.adopt || (unable > 0 && hasWaitedLong);
+}
