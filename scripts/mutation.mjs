@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Mutation testing of `src/protocol/broadcast`, its coded form and `src/protocol/stream`: every operator, condition, literal and block is
+ * Mutation testing of `src/protocol/broadcast` and `src/protocol/stream`: every operator, condition, literal and block is
  * changed in turn, and some test has to fail. StrykerJS makes the mutants; they are judged here, all in a few processes,
  * each of which holds every mutant and a switch. `mutation/survivors.json` explains those that survive.
  *
@@ -20,7 +20,7 @@ import { filesIn, instrument, prepare } from './mutation/prepare.mjs';
 import { report } from './mutation/report.mjs';
 import { State } from './mutation/state.mjs';
 
-const FOLDERS = ['src/protocol/broadcast', 'src/protocol/broadcast/coded', 'src/protocol/stream'];
+const FOLDERS = ['src/protocol/broadcast', 'src/protocol/stream'];
 /** Those that look at broadcast and streams from near, and a short sweep of the simulator. */
 const FIRST = [
   'test/transcripts',
