@@ -1,7 +1,7 @@
 // Members on this machine, each a process: broadcasts a second that all of them delivered, and how long one takes,
 // beside the plain fan-out of the same bytes over the same kind of links, in turn with it. docs/reference/performance.md says what
 // the figures mean. npm run bench -- [--quick] [--json] [--size BYTES] [--mode single|batched|many]
-// [--store durable|memory] [--members N] [--rounds N] [--cores 1] [--out PATH] [--against COMMIT] [--beside floor,ws,nats]
+// [--store durable|memory] [--members N] [--rounds N] [--cores 1] [--out PATH] [--against COMMIT]
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,6 @@ import { cases, limitsOf, storeName, windowOf } from './cluster/cases.mjs';
 import { against } from './cluster/compare.mjs';
 import { Cluster, Fanout, Writers } from './cluster/measure.mjs';
 import { nameOf, Report } from './cluster/report.mjs';
-import { rival, rivalNames } from './cluster/rivals.mjs';
 import { warmUp } from './cluster/warm-up.mjs';
 import { CASES, deliveryTimes, firstAndLast } from './delays.mjs';
 import { load, machine, machineLine } from './machine.mjs';
@@ -21,16 +20,16 @@ import { spread } from './numbers.mjs';
 /** @import { Case } from './cluster/cases.mjs' */
 /** @import { Latency, Throughput } from './cluster/measure.mjs' */
 
-// It has flags of its own.
-if (process.argv.includes('--state')) {
-  await import('./state.mjs');
+// These have flags of their own.
+for (const name of ['state', 'order']) {
+  if (!process.argv.includes(`--${name}`)) continue;
+  await import(`./${name}.mjs`);
   process.exit();
 }
 
 const { values: flags } = parseArgs({
   options: {
     quick: { type: 'boolean', default: false },
-    order: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     size: { type: 'string', multiple: true },
     mode: { type: 'string' },
@@ -40,7 +39,6 @@ const { values: flags } = parseArgs({
     cores: { type: 'string' },
     out: { type: 'string' },
     against: { type: 'string' },
-    beside: { type: 'string', default: '' },
     dir: { type: 'string', default: tmpdir() },
     latency: { type: 'boolean', default: true },
     faults: { type: 'boolean', default: true },
@@ -48,11 +46,6 @@ const { values: flags } = parseArgs({
   },
   allowNegative: true,
 });
-
-if (flags.order) {
-  await import('./order.mjs');
-  process.exit();
-}
 
 const ROUNDS = Number(flags.rounds ?? (flags.quick ? 1 : 5));
 const RUN_MS = flags.quick ? 700 : 2_000;
@@ -63,7 +56,6 @@ const SHARES = flags.quick ? [] : [0.1, 0.5, 0.9];
 const PACED_MAX = 20_000;
 /** What one run may take: members in memory keep no more of it to compare. @param {number} size */
 const runBytes = (size) => Math.max(RUN_BYTES_MAX, 8 * size);
-const BESIDE = rivalNames(flags.beside);
 const report = new Report({ json: flags.json, out: flags.out });
 
 /** @param {Case} one @param {Cluster} cluster @param {Fanout} fanout @param {Writers | undefined} writers */
@@ -173,71 +165,6 @@ async function measure(one, dir, fanout) {
   }
 }
 
-/**
- * What others do with the same messages, in turn with the plain fan-out. A message is one call here, as in the row «single».
- * @param {string} name @param {readonly number[]} sizes @param {string} dir @param {number} members @param {Fanout} fanout
- */
-async function measureBeside(name, sizes, dir, members, fanout) {
-  const found = rival(name);
-  if ('needs' in found) {
-    report.say(`${name}: skipped: needs ${found.needs}`, { event: 'skipped', name, needs: found.needs });
-    return;
-  }
-  const other = await Fanout.start(dir, members, found);
-  try {
-    for (const size of sizes) {
-      if (size > found.bytesMax) continue;
-      const run = {
-        size,
-        window: 0,
-        durationMs: RUN_MS,
-        bytesMax: runBytes(size),
-        atOnce: 1,
-      };
-      await warmUp(run, [other, fanout], flags.quick);
-      const rounds = [];
-      for (let round = 0; round < ROUNDS; round += 1) {
-        rounds.push({ other: await other.load(run), plain: await fanout.load(run) });
-      }
-      const figures = {
-        perSecond: spread(rounds.map((each) => each.other.perSecond)),
-        plainPerSecond: spread(rounds.map((each) => each.plain.perSecond)),
-        ratio: spread(rounds.map((each) => each.other.perSecond / each.plain.perSecond)),
-        cpuMicros: spread(rounds.map((each) => each.other.cpuMicros)),
-        plainCpuMicros: spread(rounds.map((each) => each.plain.cpuMicros)),
-        cpuMicrosSender: spread(rounds.map((each) => each.other.cpuMicrosEach[0] ?? Number.NaN)),
-        plainCpuMicrosSender: spread(rounds.map((each) => each.plain.cpuMicrosEach[0] ?? Number.NaN)),
-      };
-      report.beside(name, found.about, { size, members, ...figures, rounds: ROUNDS, load: load() });
-      if (flags.latency) await measureLatencyBeside(name, size, members, other, fanout);
-    }
-  } finally {
-    await other.stop();
-  }
-}
-
-/**
- * How long it takes at a low rate until the slowest has a message, in turn with one hop of the plain fan-out.
- * @param {string} name @param {number} size @param {number} members @param {Fanout} other @param {Fanout} fanout
- */
-async function measureLatencyBeside(name, size, members, other, fanout) {
-  const perSecond = size >= 1_048_576 ? 20 : 200;
-  const pace = { size, perSecond, count: Math.max(5, Math.round(perSecond * (flags.quick ? 0.25 : 2))) };
-  await other.pace({ ...pace, count: Math.max(2, Math.round(pace.count / 10)) });
-  await fanout.pace({ ...pace, count: Math.max(2, Math.round(pace.count / 10)) });
-  const rounds = [];
-  for (let round = 0; round < ROUNDS; round += 1) {
-    rounds.push({ other: await other.pace(pace), plain: await fanout.pace(pace) });
-  }
-  const figures = {
-    p50: spread(rounds.map((each) => each.other.p50)),
-    p99: spread(rounds.map((each) => each.other.p99)),
-    plainP50: spread(rounds.map((each) => each.plain.p50)),
-    ratio: spread(rounds.map((each) => each.other.p50 / each.plain.p50)),
-  };
-  report.latencyBeside(name, { size, members, perSecond, ...figures, rounds: ROUNDS, load: load() });
-}
-
 /** How many messages have to follow one another, exactly: in virtual time. @param {number} n */
 function sayDelays(n) {
   for (const one of CASES) {
@@ -270,10 +197,6 @@ async function main() {
           if (one.fault !== 'none' && !flags.faults) continue;
           if (!(await measure(one, join(dir, `${count}-${index}-${storeName(one.durable)}`), fanout)))
             differ += 1;
-        }
-        for (const name of BESIDE) {
-          const lengths = sizes ?? [32, 1_024, 65_536, 1_048_576];
-          await measureBeside(name, lengths, join(dir, `${count}-${name}`), count, fanout);
         }
       } finally {
         await fanout.stop();

@@ -1,6 +1,6 @@
 // What one broadcast costs as committees grow: messages, bytes and processor time of whole members, with their frames,
-// digests and signatures, without sockets and disks. The counts are the same on every machine. Shown by
-// npm run bench:core -- --curves
+// digests and signatures, without sockets and disks. The counts are the same on every machine. npm run bench:curves
+import { pathToFileURL } from 'node:url';
 import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
 import { FrameCursor } from '../dist/base/codec/frame-cursor.js';
 import { Committee } from '../dist/base/committee/committee.js';
@@ -155,4 +155,17 @@ export function costOf(n, { atOnce, size, rounds }) {
     bytes: before.bytes / broadcasts,
     microsEach: spentMicros / broadcasts / n,
   };
+}
+
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
+  for (const size of [32, 1_024]) {
+    for (const atOnce of [1, AT_ONCE]) {
+      for (const n of CURVE_MEMBERS) {
+        const rounds = Math.max(2, Math.round(2_000 / (n * atOnce)));
+        const { messages, bytes, microsEach } = costOf(n, { atOnce, size, rounds });
+        const cost = `${messages} messages, ${Math.round(bytes)} bytes, ${Math.round(microsEach)} µs of each member`;
+        console.log(`${size} B, ${atOnce} at a time, n=${n}: ${cost}`);
+      }
+    }
+  }
 }

@@ -30,13 +30,3 @@ export function size(bytes) {
   if (bytes >= 2 ** 20) return `${bytes / 2 ** 20} MiB`;
   return bytes >= 1_024 ? `${bytes / 1_024} KiB` : `${bytes} B`;
 }
-
-/** Calls `call` with each of these, in order. Without an iterator, whose results are on the heap until the engine has compiled it. */
-/** @template Item @param {readonly Item[]} items @param {(item: Item) => void} call */
-export function each(items, call) {
-  for (let i = 0; i < items.length; i += 1) call(/** @type {Item} */ (items[i]));
-}
-
-const ignore = () => undefined;
-/** Where a stream may put what it asks for if nobody listens. @type {import('../dist/protocol/stream/stream.js').StreamSink} */
-export const UNHEARD = { keep: ignore, say: ignore, send: ignore, deliver: ignore, accuse: ignore };

@@ -3,9 +3,6 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The first one that can sync every write to a stream. */
-export const NATS_SERVER = 'github.com/nats-io/nats-server/v2@v2.10.29';
-
 /**
  * A program of somebody else's, built by Go into a folder of the cache; undefined if it cannot be had here.
  * @param {string} module with an exact version, such as example.org/tool@v1.2.3

@@ -134,11 +134,6 @@ export class Cluster {
     return latency(begun, all);
   }
 
-  /** Of the processes that are measured. */
-  get pids() {
-    return this.#correct.map(({ pid }) => pid);
-  }
-
   /** Of each member. */
   vitals() {
     return Promise.all(this.#correct.map((member) => member.ask('vitals', undefined)));
@@ -195,7 +190,7 @@ export class Writers {
   }
 }
 
-/** The plain fan-out, or what is measured like it: process 0 sends, the others receive and count. */
+/** The plain fan-out: process 0 sends, the others receive and count. */
 export class Fanout {
   /** @type {Helper<FanoutCalls>} */
   #source;
@@ -208,33 +203,15 @@ export class Fanout {
     this.#sinks = sinks;
   }
 
-  /**
-   * `dir`: for the keys. `mesh`: whether there are links between any two processes. `durable`: whether each has a log in `dir`.
-   * @param {string} dir @param {number} members
-   * @param {{ script?: URL, args?: readonly string[], modules?: string, mesh?: boolean, durable?: boolean }} [how] default: the plain fan-out
-   */
-  static async start(dir, members, { script = FANOUT, args, modules, mesh = false, durable = false } = {}) {
+  /** `dir`: for the keys. @param {string} dir @param {number} members */
+  static async start(dir, members) {
     const { keyFiles } = await makeCluster(dir, members, {});
-    const [source, ...sinks] = keyFiles.map(
-      () => /** @type {Helper<FanoutCalls>} */ (new Helper(script, [], args)),
-    );
+    const [source, ...sinks] = keyFiles.map(() => /** @type {Helper<FanoutCalls>} */ (new Helper(FANOUT)));
     if (source === undefined) throw new Error('no source');
     const fanout = new Fanout(source, sinks);
     try {
-      const count = sinks.length;
-      const endpoint = (/** @type {number} */ i) => {
-        const log = durable ? join(dir, `log-${i}`) : undefined;
-        return { keyFile: keyFiles[i] ?? '', modules, log };
-      };
-      const port = await source.ask('listen', { ...endpoint(0), count });
-      const listening = mesh ? sinks.slice(0, -1) : [];
-      const others = await Promise.all(
-        listening.map((sink, i) => sink.ask('listen', { ...endpoint(i + 1), count: count - 1 - i })),
-      );
-      const ends = sinks.map((sink, i) =>
-        sink.ask('dial', { ...endpoint(i + 1), port, others: others.slice(0, i) }),
-      );
-      await Promise.all(ends);
+      const port = await source.ask('listen', { keyFile: keyFiles[0] ?? '', count: sinks.length });
+      await Promise.all(sinks.map((sink, i) => sink.ask('dial', { keyFile: keyFiles[i + 1] ?? '', port })));
     } catch (error) {
       await fanout.stop();
       throw error;
