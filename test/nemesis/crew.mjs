@@ -10,7 +10,7 @@ import { signCluster } from '../../dist/host/membership/definition/signatures.js
 import { makeCard } from '../../dist/host/membership/identity/card.js';
 import { generateIdentity, writeIdentity } from '../../dist/host/membership/identity/identity.js';
 import { Life, OrderFailed } from './life.mjs';
-import { Wire } from './wire.mjs';
+import { pairsOf, Wire } from './wire.mjs';
 
 /** @import { AdversaryName } from '../../dist/simulator.js' */
 /** @import { Limits } from '../../dist/base/committee/limits.js' */
@@ -262,10 +262,4 @@ async function freeRowOf(count) {
   const first = await freeRow(10_000 + Math.floor(Math.random() * 18_000), count);
   if (first === undefined) throw new Error('no free ports between 10000 and 30000');
   return Array.from({ length: count }, (_, index) => first + index);
-}
-
-/** Every two members, the lower number first: it dials. @param {number} count @returns {readonly (readonly [number, number])[]} */
-export function pairsOf(count) {
-  const ids = Array.from({ length: count }, (_, id) => id);
-  return ids.flatMap((from) => ids.filter((to) => to > from).map((to) => /** @type {const} */ ([from, to])));
 }

@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import { CALLER_ATTACKS, MEMBER_ATTACKS, STRANGER_ATTACKS } from './attacks.mjs';
 import { Crew } from './crew.mjs';
 
+/** @import { ChildProcess } from 'node:child_process' */
 /** @import { Crewman } from './crew.mjs' */
 /** @import { AttackOrder, AttackReport } from './types.ts' */
 /** @import { ProcessStatus } from '../process/orders.ts' */
@@ -45,21 +46,16 @@ if (unknown !== undefined || !(seconds > 0)) {
   process.exit(2);
 }
 
-/** @param {AttackOrder} order @returns {Promise<AttackReport>} */
-async function attack(order) {
-  const child = fork(ATTACKER, [], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
-  try {
-    return await new Promise((resolve, reject) => {
-      child.on('message', (/** @type {{ report?: AttackReport, error?: string }} */ { report, error }) => {
-        if (report === undefined) reject(new Error(error));
-        else resolve(report);
-      });
-      child.once('exit', () => reject(new Error('the attacker ended')));
-      child.send(order);
+/** @param {ChildProcess} attacker @param {AttackOrder} order @returns {Promise<AttackReport>} */
+function attack(attacker, order) {
+  return new Promise((resolve, reject) => {
+    attacker.on('message', (/** @type {{ report?: AttackReport, error?: string }} */ { report, error }) => {
+      if (report === undefined) reject(new Error(error));
+      else resolve(report);
     });
-  } finally {
-    child.kill('SIGKILL');
-  }
+    attacker.once('exit', () => reject(new Error('the attacker ended')));
+    attacker.send(order);
+  });
 }
 
 /** @param {readonly number[]} values @param {number} share */
@@ -89,10 +85,12 @@ async function flooded(name, dir) {
   const http = Object.hasOwn(CALLER_ATTACKS, name);
   const crew = await Crew.make(dir, 4, undefined, { disk: 'real', limits: LIMITS, http });
   const [liar, ...honest] = crew.members;
+  // It loads while the members start, so that its flood begins with their broadcasts.
+  const attacker = fork(ATTACKER, [], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   try {
     await Promise.all(honest.map((member) => member.start({ load: false })));
     if (http) await Promise.all(honest.map((member) => member.life?.ask('pace', LONG)));
-    const calm = await paced(honest, 2_000);
+    const calm = await paced(honest, Math.min(2_000, seconds * 100));
     const before = await statuses(honest);
     const rss = before.map(({ rssBytes }) => rssBytes);
     let over = false;
@@ -107,7 +105,7 @@ async function flooded(name, dir) {
     const ports = honest.map(({ port, httpAddress }) => (http ? Number(httpAddress.split(':')[1]) : port));
     const order = { attack: name, ports, ms: seconds * 1_000 };
     const [report, under] = await Promise.all([
-      attack({ ...order, clusterFile: crew.clusterFile, keyFile: key }),
+      attack(attacker, { ...order, clusterFile: crew.clusterFile, keyFile: key }),
       paced(honest, seconds * 1_000),
     ]);
     over = true;
@@ -131,6 +129,7 @@ async function flooded(name, dir) {
       holds: growth <= bound && p99 <= P99_MS_MAX,
     };
   } finally {
+    attacker.kill('SIGKILL');
     await crew.end();
   }
 }

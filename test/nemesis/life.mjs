@@ -1,10 +1,8 @@
 // One life of a member: a process on the nemesis's orders, from its start to its end.
 import { fork } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { MEMBER_SCRIPT } from '../process/member-script.mjs';
 
 /** @import { Event, OrderName, Orders, Telling } from '../process/orders.ts' */
-
-const SCRIPT = fileURLToPath(new URL('../process/member.mjs', import.meta.url));
 
 /** What a member answers in place of what was asked. */
 export class OrderFailed extends Error {
@@ -32,7 +30,7 @@ export class Life {
 
   /** `onAccepted`: told of every own message that is durable there. @param {(seq: number, digest: string) => void} onAccepted */
   constructor(onAccepted) {
-    this.#child = fork(SCRIPT, [], {
+    this.#child = fork(MEMBER_SCRIPT, [], {
       execArgv: ['--unhandled-rejections=strict'],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import { perform } from './act.mjs';
-import { pairsOf } from './crew.mjs';
 import { describeFault, FAULT_KINDS, planOf } from './plan.mjs';
+import { pairsOf } from './wire.mjs';
 
 /** @import { ActResult, FaultKind } from './types.ts' */
 

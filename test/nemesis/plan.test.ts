@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { pairsOf } from './crew.mjs';
 import { describeFault, FAULT_KINDS, planOf } from './plan.mjs';
+import { pairsOf } from './wire.mjs';
 
 const OPTIONS = { seed: 7, members: 4, seconds: 60, kinds: FAULT_KINDS };
 

@@ -185,3 +185,9 @@ export class Wire {
     this.#passages.add(passage);
   }
 }
+
+/** Every two members, the lower number first: it dials. @param {number} count @returns {readonly (readonly [number, number])[]} */
+export function pairsOf(count) {
+  const ids = Array.from({ length: count }, (_, id) => id);
+  return ids.flatMap((from) => ids.filter((to) => to > from).map((to) => /** @type {const} */ ([from, to])));
+}

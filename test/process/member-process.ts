@@ -1,9 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { QuorumcastError, type QuorumcastErrorCode } from '../../src/host/platform/errors.ts';
+import { MEMBER_SCRIPT } from './member-script.mjs';
 import type { Event, Order, OrderName, Orders, PlainError, Setup, Telling } from './orders.ts';
-
-const SCRIPT = fileURLToPath(new URL('member.mjs', import.meta.url));
 
 /** All that run, so that none outlives the tests, not even one that is stopped. */
 const running = new Set<ChildProcess>();
@@ -35,7 +33,7 @@ export class MemberProcess {
   constructor(onAccepted: (seq: number, digest: string) => void, under: readonly string[] = []) {
     const [program, ...args] = under;
     const node = program === undefined ? [] : [process.execPath];
-    this.#child = fork(SCRIPT, [], {
+    this.#child = fork(MEMBER_SCRIPT, [], {
       ...(program === undefined ? {} : { execPath: program }),
       execArgv: [...args, ...node, '--unhandled-rejections=strict'],
       // One thread writes and syncs, so that system calls can be counted.
