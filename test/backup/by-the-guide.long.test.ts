@@ -87,7 +87,7 @@ test('the recipe "Back up", and an export as the archive of a new member', { tim
   await typed('cluster switch next.json');
   await here.start('p1', 'next.json', 'new/p1.key', [...FLAGS, ...fromBackup.split(' ')]);
   await ready(['p1']);
-  expect(readFileSync(join(cwd, 'p1.log'), 'utf8')).toContain('backup.loaded');
+  expect(here.log('p1')).toContain('backup.loaded');
   expect(await typed('state get ["balance",7] --sync', 'p1')).toMatchObject({ value: 3 });
   expect(await typed('state get ["balance",4999]', 'p1')).toMatchObject({ value: 2 });
 

@@ -1,8 +1,6 @@
-import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { freePorts } from '../epochs/kit.ts';
 import { Operators, type Told } from './operators.ts';
@@ -33,15 +31,13 @@ async function prepared(): Promise<Operators> {
   await here.cli('cluster', 'next', ...change, '-o', 'next.json');
   for (const name of [...OLD, 'new/p3', 'p4'])
     await here.cli('cluster', 'sign', 'next.json', '-k', `${name}.key`);
-  await promisify(execFile)('cp', ['new/p3.key', 'p3.key.next'], { cwd: here.dir });
+  copyFileSync(join(here.dir, 'new/p3.key'), join(here.dir, 'p3.key.next'));
   return here;
 }
 
 /** Lines of the log carry the epoch that they are of. */
 function expectEpochs(here: Operators, name: string): void {
-  const lines = readFileSync(join(here.dir, `${name}.log`), 'utf8')
-    .trim()
-    .split('\n');
+  const lines = here.log(name).trim().split('\n');
   const epochs = lines.map((line) => JSON.parse(line) as { event: string; epoch: number });
   const met = epochs.filter(({ event }) => event === 'peer.connected').map(({ epoch }) => epoch);
   expect(met.at(0)).toBe(1);
@@ -163,7 +159,7 @@ test('a change from four to five members loses and repeats nothing while members
   // The new key takes the place of the old one.
   await here.kill('p3');
   rmSync(join(here.dir, 'p3.key.next'));
-  await promisify(execFile)('cp', ['new/p3.key', 'p3.key'], { cwd: here.dir });
+  copyFileSync(join(here.dir, 'new/p3.key'), join(here.dir, 'p3.key'));
   await here.start('p3', 'next.json');
   await here.epochIs(2, OLD);
 });

@@ -1,9 +1,8 @@
-import { copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { begin, jsonLines, quorumcast, type Running, temporaryFolder } from '../cli/harness.ts';
-import { freePorts } from '../epochs/kit.ts';
+import { jsonLines } from '../cli/harness.ts';
+import { digestIn, Operators } from './operators.ts';
 
 const GUIDE = ['operations', 'backup']
   .map((page) => readFileSync(new URL(`../../docs/guides/${page}.md`, import.meta.url), 'utf8'))
@@ -12,7 +11,7 @@ const FOUNDERS = ['p1', 'p2', 'p3', 'p4'];
 const ALL = [...FOUNDERS, 'p5'];
 const ACCOUNTS = 50;
 const EUROS = 1_000_000;
-const PATIENCE_MS = 180_000;
+const POLL_MS = 200;
 
 const VERSIONS = `
 const move = (unit, factor) => (tx, { from, to, euros }) => {
@@ -39,109 +38,37 @@ const inCents = {
 const FIRST_RULES = `${VERSIONS} export default { name: 'bank', ...inEuros };`;
 const SECOND_RULES = `${VERSIONS} export default { name: 'bank', versions: { 1: inEuros, 2: inCents } };`;
 
-/** Asks seldom, since each question costs a member that starts its time. */
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + PATIENCE_MS; !(await holds()); await pause(200))
-    if (performance.now() > endMs) expect.fail(`in vain: ${what}`);
-}
-
 /** A command that the guide must have word for word, with its placeholders filled in. */
 function guide(command: string, filled: Record<string, string> = {}): string {
   expect(GUIDE.includes(`quorumcast ${command}`), `the guide has \`quorumcast ${command}\``).toBe(true);
   return Object.entries(filled).reduce((text, [word, value]) => text.replaceAll(word, value), command);
 }
 
-/** Five operators, each with a folder and a process. */
-class Consortium {
-  readonly root = temporaryFolder();
-  readonly #ports: readonly number[];
-  readonly #running = new Map<string, Running>();
-
-  constructor(ports: readonly number[]) {
-    this.#ports = ports;
-    onTestFinished(async () => void (await this.kill([...this.#running.keys()])));
+/** Waits until these members are in this epoch, with all their links and a current state. */
+async function allIn(members: Operators, epoch: number, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    const isThere = async () => {
+      members.expectRunning(name);
+      return (
+        (await members.ask(name, '/v1/epochs'))?.epoch === epoch &&
+        (await members.ask(name, '/readyz'))?.margin >= 1 &&
+        (await members.ask(name, '/v1/status'))?.state === 'ready'
+      );
+    };
+    await members.until(`${name} in epoch ${epoch}`, isThere, POLL_MS);
   }
+}
 
-  peer = (name: string) => `127.0.0.1:${this.#ports[Number(name[1]) - 1]}`;
-  http = (name: string) => `127.0.0.1:${this.#ports[Number(name[1]) + 4]}`;
-  file = (name: string, path = '') => join(this.root, name, path);
+/** A member that has begun empty fetches the record in the background. */
+async function backUp(members: Operators, name: string): Promise<void> {
+  const hasRecord = async () => (await members.ask(name, '/v1/status'))?.record?.missing === 0;
+  await members.until(`the record of ${name}`, hasRecord, POLL_MS);
+  await members.at(name, `${guide('backup backup')} --timeout 60s`);
+}
 
-  /** Gives an operator a new machine, which has only the settings and the rules. */
-  furnish(name: string, rules: string): void {
-    rmSync(this.file(name), { recursive: true, force: true });
-    mkdirSync(this.file(name));
-    const settings = { identity: `${name}.key`, http: { listen: this.http(name) }, machines: ['bank.mjs'] };
-    writeFileSync(this.file(name, 'quorumcast.json'), JSON.stringify(settings));
-    writeFileSync(this.file(name, 'bank.mjs'), rules);
-  }
-
-  pass(path: string, from: string, to: readonly string[]): void {
-    for (const name of to)
-      if (name !== from) cpSync(this.file(from, path), this.file(name, path), { recursive: true });
-  }
-
-  #words(name: string, command: string): string[] {
-    return command
-      .replace('NAME', name)
-      .replace('HOST:PORT', this.peer(name))
-      .replace('MEMBER:PORT', this.peer('p1'))
-      .split(' ');
-  }
-
-  /** Types a command in a member's folder, and returns what it prints. */
-  async at(name: string, command: string, isRefused = false): Promise<string> {
-    const { code, stdout, stderr } = await quorumcast(this.#words(name, command), { cwd: this.file(name) });
-    expect(code !== 0, `${name}: ${command.slice(0, 200)}\n${stdout}${stderr}`).toBe(isRefused);
-    return isRefused ? stderr : stdout;
-  }
-
-  start(name: string, command = 'run'): Running['output'] {
-    const running = begin(this.#words(name, command), { cwd: this.file(name) });
-    this.#running.set(name, running);
-    return running.output;
-  }
-
-  kill(names: readonly string[], signal: NodeJS.Signals = 'SIGKILL') {
-    for (const name of names) this.#running.get(name).child.kill(signal);
-    return Promise.all(names.map((name) => this.#running.get(name).result));
-  }
-
-  /** Undefined unless the member answers with success. */
-  ask(name: string, path: string, init?: RequestInit) {
-    return fetch(`http://${this.http(name)}${path}`, init)
-      .then((answer) => (answer.ok ? answer.json() : undefined))
-      .catch(() => undefined);
-  }
-
-  /** Waits until these members are in this epoch, with all their links and a current state. */
-  async allIn(epoch: number, names: readonly string[]): Promise<void> {
-    for (const name of names) {
-      const isThere = async () => {
-        const { child, output } = this.#running.get(name);
-        expect(child.exitCode, `${name} has ended:\n${output.stderr.slice(-2_000)}`).toBe(null);
-        return (
-          (await this.ask(name, '/v1/epochs'))?.epoch === epoch &&
-          (await this.ask(name, '/readyz'))?.margin >= 1 &&
-          (await this.ask(name, '/v1/status'))?.state === 'ready'
-        );
-      };
-      await until(`${name} in epoch ${epoch}`, isThere);
-    }
-  }
-
-  /** A member that has begun empty fetches the record in the background. */
-  async backUp(name: string): Promise<void> {
-    await until(
-      `the record of ${name}`,
-      async () => (await this.ask(name, '/v1/status'))?.record?.missing === 0,
-    );
-    await this.at(name, `${guide('backup backup')} --timeout 60s`);
-  }
-
-  async vote(digest: string, names: readonly string[]): Promise<void> {
-    for (const name of names)
-      await this.at(name, guide('cluster vote DIGEST --key NAME.key', { DIGEST: digest }));
-  }
+async function vote(members: Operators, digest: string, names: readonly string[]): Promise<void> {
+  for (const name of names)
+    await members.at(name, guide('cluster vote DIGEST --key NAME.key', { DIGEST: digest }));
 }
 
 /** Pays through members, and knows what the balances must be. */
@@ -149,13 +76,13 @@ class Customers {
   readonly euros = new Array(ACCOUNTS).fill(EUROS);
   /** By number: the member that each payment went through. */
   readonly paid = new Map<number, string>();
-  readonly #members: Consortium;
+  readonly #members: Operators;
   #count = 0;
   #load: Promise<unknown> | undefined;
   #isLoading = false;
   #isOver = false;
 
-  constructor(members: Consortium) {
+  constructor(members: Operators) {
     this.#members = members;
     onTestFinished(() => {
       this.#isOver = true;
@@ -186,7 +113,7 @@ class Customers {
   /** Resolves when some more payments are answered. */
   async more(): Promise<void> {
     const count = this.paid.size + 10;
-    await until('more payments', () => this.paid.size >= count);
+    await this.#members.until('more payments', () => this.paid.size >= count);
   }
 
   async rest(): Promise<void> {
@@ -204,76 +131,65 @@ class Customers {
   }
 }
 
-const digestIn = (text: string) =>
-  /whole digest: (\w{64})/.exec(text)?.[1] ?? /\w{4}-\w{4}-\w{4}/.exec(text)?.[0];
-
 test('a ledger outlives a new member, a new limit, new rules, the loss of one disk and of three', {
   timeout: 900_000,
 }, async () => {
-  const members = new Consortium(await freePorts(10));
+  const members = new Operators();
   const customers = new Customers(members);
+  const printed = async (name: string, command: string) => (await members.at(name, command)).stdout;
 
   // Four members found the cluster.
-  for (const name of ALL) members.furnish(name, FIRST_RULES);
-  for (const name of FOUNDERS) {
-    await members.at(name, 'keygen NAME --address HOST:PORT');
-    members.pass(`${name}.card.json`, name, ['p1']);
-  }
-  const cards = FOUNDERS.map((name) => `${name}.card.json`).join(' ');
-  await members.at(
-    'p1',
-    `cluster init --name story --ordered --payload-bytes 16384 --out cluster.json ${cards}`,
-  );
-  for (const name of FOUNDERS) {
-    await members.at(name, 'cluster sign --key NAME.key');
-    members.pass('cluster.json', name, FOUNDERS);
-  }
-  for (const name of FOUNDERS) members.start(name);
-  await members.allIn(1, FOUNDERS);
+  for (const name of ALL) await members.furnish(name, { 'bank.mjs': FIRST_RULES });
+  await members.found(FOUNDERS, '--name story --ordered --payload-bytes 16384');
+  await allIn(members, 1, FOUNDERS);
 
   // An outsider keeps the first receipts. Payments then go on through every change.
   const nothing = '{"from":0,"to":0,"euros":0}';
-  const firstOutcome = await members.at('p4', `state submit ${nothing} --key first --receipt`);
-  const firstReceipt = await members.at('p4', 'record receipt 1');
+  const firstOutcome = await printed('p4', `state submit ${nothing} --key first --receipt`);
+  const firstReceipt = await printed('p4', 'record receipt 1');
   customers.load(['p1', 'p2']);
   await customers.more();
 
   // p5 joins.
   await members.at('p5', guide('keygen p5 --address HOST:PORT'));
   members.pass('p5.card.json', 'p5', ['p1']);
-  const joining = digestIn(await members.at('p1', guide('cluster propose p5.card.json --key NAME.key')));
+  const joining = digestIn(await printed('p1', guide('cluster propose p5.card.json --key NAME.key')));
   const join5 = guide('run --join MEMBER:PORT --digest DIGEST --identity p5.key', { DIGEST: joining });
-  members.start('p5', join5);
-  await members.vote(joining, ['p2', 'p3']);
-  await members.allIn(2, ALL);
+  members.run('p5', join5);
+  await vote(members, joining, ['p2', 'p3']);
+  await allIn(members, 2, ALL);
   await customers.more();
 
   // The longest message grows.
   const long = `send --wait certified ${'x'.repeat(20_000)}`;
-  expect(await members.at('p5', long, true)).toMatch(/16,?384|16 KiB/);
+  expect((await members.at('p5', long, {}, 1)).stderr).toMatch(/16,?384|16 KiB/);
   const raising = digestIn(
-    await members.at('p5', guide('cluster propose --payload-bytes 8MiB --key p0.key', { p0: 'p5' })),
+    await printed('p5', guide('cluster propose --payload-bytes 8MiB --key p0.key', { p0: 'p5' })),
   );
-  await members.vote(raising, ['p1', 'p2', 'p4']);
-  await members.allIn(3, ALL);
+  await vote(members, raising, ['p1', 'p2', 'p4']);
+  await allIn(members, 3, ALL);
   await members.at('p5', long);
 
   // One after another they restart with the second version of the rules, by the commands that they had.
   for (const name of ALL) {
     expect((await members.ask('p1', '/v1/machines/bank')).version).toBe(1);
-    expect((await members.kill([name], 'SIGTERM'))[0].code).toBe(0);
+    expect(await members.stop(name)).toBe(0);
     writeFileSync(members.file(name, 'bank.mjs'), SECOND_RULES);
-    members.start(name, name === 'p5' ? join5 : 'run');
-    await members.allIn(3, ALL);
+    members.run(name, name === 'p5' ? join5 : 'run');
+    await allIn(members, 3, ALL);
   }
-  await until('version 2', async () => (await members.ask('p1', '/v1/machines/bank'))?.version === 2);
+  await members.until(
+    'version 2',
+    async () => (await members.ask('p1', '/v1/machines/bank'))?.version === 2,
+    POLL_MS,
+  );
   await customers.more();
 
   // p3 loses its disk.
   const present = (await members.ask('p1', '/v1/proposals')).digest;
-  await members.kill(['p3']);
-  members.furnish('p3', SECOND_RULES);
-  const asked = members.start(
+  await members.kill('p3');
+  await members.furnish('p3', { 'bank.mjs': SECOND_RULES });
+  const asked = members.run(
     'p3',
     `${guide('run --lost p3 --join MEMBER:PORT --digest PRESENT', { PRESENT: present })} --json`,
   );
@@ -281,23 +197,23 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
     jsonLines(asked.stdout.slice(0, asked.stdout.lastIndexOf('\n') + 1)).find(
       ({ event }) => event === 'proposed',
     );
-  await until('the request of p3', () => proposed() !== undefined);
-  await members.vote(String(proposed().digest), ['p1', 'p2', 'p4', 'p5']);
-  await members.allIn(4, ALL);
+  await members.until('the request of p3', () => proposed() !== undefined);
+  await vote(members, String(proposed().digest), ['p1', 'p2', 'p4', 'p5']);
+  await allIn(members, 4, ALL);
   await customers.more();
   await customers.rest();
   await customers.expectBalances(ALL);
 
   // The backup is made by the member that has had to fetch everything. Three payments come too late for it.
-  await members.backUp('p3');
+  await backUp(members, 'p3');
   members.pass('backup', 'p3', ['p1']);
   await members.at('p1', guide('backup verify backup --cluster cluster.json'));
   for (const name of ['p1', 'p2', 'p5']) await customers.pay(name);
 
   // Three disks are lost. All make new keys, and go on from the backup alone.
-  await members.kill(['p3', 'p4', 'p5']);
-  await members.kill(['p1', 'p2'], 'SIGTERM');
-  for (const name of ['p3', 'p4', 'p5']) members.furnish(name, SECOND_RULES);
+  await members.kill('p3', 'p4', 'p5');
+  await Promise.all(['p1', 'p2'].map((name) => members.stop(name)));
+  for (const name of ['p3', 'p4', 'p5']) await members.furnish(name, { 'bank.mjs': SECOND_RULES });
   for (const name of ALL) {
     await members.at(name, 'keygen NAME --address HOST:PORT --out new');
     members.pass(`new/${name}.card.json`, name, ['p1']);
@@ -306,7 +222,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
   const recover = guide('cluster recover new/*.card.json --cluster cluster.json --from backup', {
     'new/*.card.json': newCards,
   });
-  expect(await members.at('p1', recover)).toContain('MAY BE LOST');
+  expect(await printed('p1', recover)).toContain('MAY BE LOST');
   for (const name of ALL) {
     await members.at(name, guide('cluster sign recovered.json --key new/p0.key', { p0: name }));
     members.pass('recovered.json', name, ALL);
@@ -315,9 +231,9 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
     const run = guide('run --cluster recovered.json --identity new/p1.key --data-dir new/data-p1', {
       p1: name,
     });
-    members.start(name, name === 'p1' ? `${run} --from-backup backup` : run);
+    members.run(name, name === 'p1' ? `${run} --from-backup backup` : run);
   }
-  await members.allIn(5, ALL);
+  await allIn(members, 5, ALL);
 
   // Customers repeat the oldest and the newest payments. Only those that were lost take effect.
   const payments = [...customers.paid];
@@ -328,13 +244,13 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
 
   // The outsider gets the new definition and a member's backup, and nothing else.
   const outsider = 'p4';
-  await members.backUp(outsider);
+  await backUp(members, outsider);
   writeFileSync(members.file(outsider, 'first.receipt'), firstReceipt);
   writeFileSync(members.file(outsider, 'first.json'), firstOutcome);
-  await members.kill(ALL);
+  await members.kill(...ALL);
   // This member has fetched its state, so it lacks the early outcomes that would confirm the old keys.
   for (const command of ['record verify first.receipt', 'state verify first.json --trust-retired'])
-    expect(await members.at(outsider, `${command} --cluster recovered.json --epochs backup`)).toContain(
+    expect(await printed(outsider, `${command} --cluster recovered.json --epochs backup`)).toContain(
       'RECOVERED',
     );
   copyFileSync(members.file('p1', 'cluster.json'), members.file(outsider, 'cluster.json'));
