@@ -14,8 +14,8 @@ const TO_BUILD = [
   ...['vite', 'preact', 'preact-render-to-string'],
 ];
 
-/** A git repository as a newcomer finds it: sources, and nothing that was built. */
-function repository(): string {
+/** A checkout as a newcomer finds it: sources, and nothing that was built. */
+function checkout(): string {
   const folder = folderForTest();
   const files = readdirSync(ROOT).filter((name) =>
     /^(\.npmrc|tsconfig\..*|LICENSE|src|web|scripts|examples)$/.test(name),
@@ -27,6 +27,11 @@ function repository(): string {
     'package.json': { ...manifest, devDependencies: Object.fromEntries(development) },
     '.gitignore': readFileSync(join(ROOT, '.gitignore'), 'utf8'),
   });
+  return folder;
+}
+
+function repository(): string {
+  const folder = checkout();
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.org'];
   for (const args of [
     ['init', '--quiet'],
@@ -84,7 +89,7 @@ test('npm installs a checkout for the whole machine, and packs it for others', {
   timeout: 300_000,
 }, async () => {
   const registry = await startRegistry();
-  const source = repository();
+  const source = checkout();
   cpSync(join(ROOT, 'dist'), join(source, 'dist'), { recursive: true });
   // Built already: the compiler need not come.
   await npm(source, registry, 'install', '--omit=dev');

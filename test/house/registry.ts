@@ -37,12 +37,12 @@ function describe(folder: string, tarball: string): object {
   };
 }
 
+/** npm also takes an archive that is not compressed, which saves both sides most of their work. */
 function pack(folder: string, response: ServerResponse): void {
   const place = mkdtempSync(join(tmpdir(), 'quorumcast-registry-'));
   symlinkSync(folder, join(place, 'package'));
-  const tar = spawn('tar', ['-chzf', '-', '--exclude=package/node_modules', 'package'], {
+  const tar = spawn('tar', ['-chf', '-', '--exclude=package/node_modules', 'package'], {
     cwd: place,
-    env: { ...process.env, GZIP: '-1' },
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   tar.stdout.pipe(response);

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
-import { begin, jsonLines, spawned, temporaryFolder, until } from '../cli/harness.ts';
+import { jsonLines, quorumcast, spawned, temporaryFolder, until } from '../cli/harness.ts';
 
 const dir = temporaryFolder();
 let cluster: ClusterProcesses;
 
 const http = (name: string): string => cluster.member(name).http;
-const to = (name: string, ...args: string[]) => spawned([...args, '--http', http(name)], { cwd: dir });
+const to = (name: string, ...args: string[]) => quorumcast([...args, '--http', http(name)], { cwd: dir });
 const agree = (name: string, topic: string, value: string, ...more: string[]) =>
   to(name, 'agree', topic, value, '--json', ...more);
 
@@ -20,7 +20,11 @@ beforeAll(async () => {
 afterAll(() => cluster.stopAll());
 
 test('four processes decide, and say so on the command line', async () => {
-  const results = await Promise.all(['p0', 'p1', 'p2', 'p3'].map((name) => agree(name, 'ship it', 'yes')));
+  const results = await Promise.all(
+    ['p0', 'p1', 'p2', 'p3'].map((name) =>
+      spawned(['agree', 'ship it', 'yes', '--json', '--http', http(name)]),
+    ),
+  );
   for (const { code, stdout } of results) {
     expect(code).toBe(0);
     expect(jsonLines(stdout)[0]).toMatchObject({ event: 'decided', topic: 'ship it', value: 1 });
@@ -50,11 +54,11 @@ test('a member killed during an agreement continues it without contradicting its
   expect(jsonLines(back.stdout)[0]).toMatchObject({ state: 'open', proposal: 1 });
   const other = await to('p0', 'agree', 'deploy', '0');
   expect(other.stderr).toMatch(/^ERR_IDEMPOTENCY_CONFLICT/);
-  const waiting = begin(['agree', 'deploy', '1', '--json', '--http', http('p0')], { cwd: dir });
+  const waiting = agree('p0', 'deploy', '1');
   const third = await agree('p2', 'deploy', '1');
   const [decided] = jsonLines(third.stdout);
   expect(decided).toMatchObject({ event: 'decided' });
-  const { stdout } = await waiting.result;
+  const { stdout } = await waiting;
   expect(jsonLines(stdout)[0]).toMatchObject({ event: 'decided', value: decided?.['value'] });
   // A member killed after it decided knows what, and so does one that proposed nothing and asks late.
   await cluster.member('p0').kill9();
@@ -125,7 +129,7 @@ test('members with a common coin continue to use it after kill -9', async () => 
   try {
     await dealt.ready();
     const at = (name: string, ...args: string[]) =>
-      spawned([...args, '--json', '--http', dealt.member(name).http], { cwd: dir });
+      quorumcast([...args, '--json', '--http', dealt.member(name).http], { cwd: dir });
     expect((await at('p0', 'agree', 'x', '1', '--timeout', '200ms')).code).toBe(2);
     expect((await at('p1', 'agree', 'x', '0', '--timeout', '200ms')).code).toBe(2);
     await dealt.member('p0').kill9();

@@ -2,8 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { ProcessCluster } from './harness.ts';
 
 describe('an idempotency key', () => {
+  // Each test broadcasts through another member.
+  const sharedCluster = ProcessCluster.shared();
+
   test('broadcasts once, across kill -9, and is refused with other bytes', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
+    const before = await cluster.agreed();
     const member = cluster.member(1);
     const first = await member.broadcast('pay 10', { key: 'order-1' });
     expect(first).toMatchObject({ seq: 1, duplicate: false });
@@ -16,11 +20,12 @@ describe('an idempotency key', () => {
       message: expect.stringMatching(/^key "order-1" was used for other bytes \(message 1, /),
     });
     expect(await member.broadcast('pay 10', { key: 'order-2' })).toMatchObject({ seq: 2, duplicate: false });
-    expect(await cluster.agreed()).toBe(2);
+    expect(await cluster.agreed()).toBe(before + 2);
   });
 
   test('used by many clients at once broadcasts once; other bytes are refused', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
+    const before = await cluster.agreed();
     const member = cluster.member(0);
     const same = Array.from({ length: 8 }, () => member.broadcast('once', { key: 'k' }));
     const other = member.broadcast('something else', { key: 'k' });
@@ -28,11 +33,12 @@ describe('an idempotency key', () => {
     const sent = await Promise.all(same);
     expect(sent.map(({ seq }) => seq)).toEqual(sent.map(() => 1));
     expect(sent.filter(({ duplicate }) => !duplicate)).toHaveLength(1);
-    expect(await cluster.agreed()).toBe(1);
+    expect(await cluster.agreed()).toBe(before + 1);
   });
 
   test('can be used again if the node was killed before it answered', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
+    const before = await cluster.agreed();
     const member = cluster.member(2);
     const uses = Array.from({ length: 20 }, (_, i) =>
       member.broadcast(`payment ${i}`, { key: `payment-${i}` }),
@@ -46,7 +52,7 @@ describe('an idempotency key', () => {
       Array.from({ length: 20 }, (_, i) => member.broadcast(`payment ${i}`, { key: `payment-${i}` })),
     );
     expect(new Set(again.map(({ seq }) => seq)).size).toBe(20);
-    expect(await cluster.agreed()).toBe(20);
+    expect(await cluster.agreed()).toBe(before + 20);
   });
 });
 

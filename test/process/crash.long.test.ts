@@ -23,9 +23,11 @@ async function followed(cluster: ProcessCluster, member: Member, senders: readon
 /** What is not synced is lost with the process: as at a loss of power, which is what all the syncing is for. */
 const SETUP = { disk: 'volatile' } as const;
 
+const sharedCluster = ProcessCluster.shared({ setup: SETUP });
+
 describe('kill -9 under load', () => {
   test('of each member in turn loses no acknowledged message and causes no contradiction', async () => {
-    const cluster = await ProcessCluster.running({ setup: SETUP });
+    const cluster = await sharedCluster();
     // Hardly a moment without a message of its own under way: killed, it must have nothing said that it forgets.
     for (const member of cluster.members) await member.load(1);
     for (let round = 0; round < ROUNDS; round += 1) {
@@ -47,7 +49,7 @@ describe('kill -9 under load', () => {
   });
 
   test('of all members at once, and of two remaining ones, loses nothing either', async () => {
-    const cluster = await ProcessCluster.running({ setup: SETUP });
+    const cluster = await sharedCluster();
     for (let round = 0; round < ROUNDS; round += 1) {
       await Promise.all(cluster.members.map((member) => member.load(2)));
       for (const member of cluster.members) await atWork(cluster, member);

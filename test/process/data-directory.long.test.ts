@@ -1,9 +1,11 @@
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { jsonLines, quorumcast } from '../cli/harness.ts';
 import { ProcessCluster } from './harness.ts';
 import type { Member } from './member.ts';
+
+const sharedCluster = ProcessCluster.shared();
 
 /** Some messages from everybody, delivered everywhere. */
 async function someHistory(cluster: ProcessCluster, each = 20): Promise<void> {
@@ -63,7 +65,7 @@ async function examined(
 
 describe('a data directory', () => {
   test('belongs to one process at a time, and to one cluster and member for ever', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     await someHistory(cluster, 2);
     const other = await ProcessCluster.make();
     const [p0, p1] = cluster.members;
@@ -95,7 +97,7 @@ describe('a data directory', () => {
   });
 
   test('is refused if it is damaged in the middle, and continues after a torn end', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     await someHistory(cluster);
     const victim = cluster.member(2);
     await victim.kill();
@@ -133,7 +135,7 @@ describe('a member that lost its log', () => {
   }
 
   test('is refused by all if its data directory is gone, and closes within seconds without a vote', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     await someHistory(cluster);
     const victim = cluster.member(3);
     await victim.kill();
@@ -162,7 +164,7 @@ describe('a member that lost its log', () => {
   /** Its directory as it is now, at another place. It is closed for that, and started again. */
   async function copied(cluster: ProcessCluster, member: Member): Promise<string> {
     await member.close();
-    const copy = join(cluster.dir, 'copy');
+    const copy = mkdtempSync(join(cluster.dir, 'copy-'));
     cpSync(dataDir(member), copy, { recursive: true });
     await member.start();
     await cluster.connected();
@@ -170,7 +172,7 @@ describe('a member that lost its log', () => {
   }
 
   test('is refused with an older copy of its directory, however often it starts', async () => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     await someHistory(cluster, 2);
     const victim = cluster.member(0);
     const copy = await copied(cluster, victim);
@@ -201,7 +203,7 @@ describe('a member that lost its log', () => {
   test.each([['run on'], ['were killed too']])(
     'notices a recent copy by its own messages at the others: they %s',
     async (what) => {
-      const cluster = await ProcessCluster.running();
+      const cluster = await sharedCluster();
       await someHistory(cluster, 1);
       const victim = cluster.member(1);
       const copy = await copied(cluster, victim);

@@ -47,7 +47,7 @@ const events = (stdout: string): { event: string; [key: string]: unknown }[] =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-test('four members agree while one equivocates, and the output shows its lies', async () => {
+test('four members agree while one equivocates, the output shows its lies, and no file is left', async () => {
   const lines = Array.from({ length: 40 }, (_, i) => `line ${i}`).join('\n');
   const { code, stdout, stderr } = await demo(['-', '--json'], `${lines}\n`);
   expect(stderr).toBe('');
@@ -71,6 +71,8 @@ test('four members agree while one equivocates, and the output shows its lies', 
     }),
   );
   expect(seen.some(({ event, code: kind }) => event === 'evidence' && kind === 'equivocation')).toBe(true);
+  expect(seen[0].dir).toContain('quorumcast-demo-');
+  expect(existsSync(String(seen[0].dir))).toBe(false);
   expect(code).toBe(0);
 });
 
@@ -88,7 +90,6 @@ test('a member accepts a broadcast before it has finished starting', async () =>
 
 test.each([
   ['p3=withhold', []],
-  ['p3=silent', []],
   ['p0=equivocate,p6=withhold', ['--members', '7']],
 ])('agreement holds with %s', async (byzantine, more) => {
   const { code, stdout } = await demo(['--json', '--byzantine', byzantine, ...more]);
@@ -114,17 +115,14 @@ test('with more than f liars the demo warns that nothing is guaranteed, and repo
   expect(code).toBe(2);
 });
 
-test('--keep leaves keys, definition and logs; without it nothing is left', async () => {
+test('the lines of a file are broadcast although a member is silent, and --keep leaves its files', async () => {
   const kept = join(folder, 'kept');
   const file = join(folder, 'two.txt');
   writeFileSync(file, 'one\ntwo\n');
-  const { code } = await demo([file, '--keep', kept]);
+  const { code, stdout } = await demo([file, '--byzantine', 'p3=silent', '--keep', kept]);
+  expect(stdout).toContain('agreement holds, totality holds, validity holds');
   expect(code).toBe(0);
   expect(existsSync(join(kept, 'cluster.json'))).toBe(true);
-  const { stderr } = await demo([file]);
-  const dir = /data in (\S+)/.exec(stderr)?.[1] ?? '';
-  expect(dir).not.toBe('');
-  expect(existsSync(dir)).toBe(false);
 });
 
 test.each([['demo'], ['agree']])(

@@ -4,7 +4,16 @@ import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { freePorts } from '../../src/cli/ports.ts';
-import { alive, begin, jsonLines, type Running, spawned, temporaryFolder, until } from '../cli/harness.ts';
+import {
+  alive,
+  begin,
+  jsonLines,
+  quorumcast,
+  type Running,
+  spawned,
+  temporaryFolder,
+  until,
+} from '../cli/harness.ts';
 
 interface Ready {
   readonly event: 'ready';
@@ -49,11 +58,11 @@ test('dev starts a cluster, and Ctrl-C leaves no process and no file', async () 
   expect(readdirSync(dir)).toEqual(expect.arrayContaining(['cluster.json', 'nodes.json', 'p0', 'p3']));
   const [http = ''] = /http:\/\/127\.0\.0\.1:\d+/.exec(stderr) ?? [];
 
-  expect((await spawned(['send', 'hello', '--http', http])).code).toBe(0);
-  await until('all ready', async () => (await spawned(['status', '--all', '--http', http])).code === 0);
+  expect((await quorumcast(['send', 'hello', '--http', http])).code).toBe(0);
+  await until('all ready', async () => (await quorumcast(['status', '--all', '--http', http])).code === 0);
   // The list in the folder and the ports in a row name the same nodes; p0 may have delivered before the others.
   await until('all have delivered it', async () => {
-    const byDir = jsonLines((await spawned(['status', '--all', '--dir', dir, '--json'])).stdout);
+    const byDir = jsonLines((await quorumcast(['status', '--all', '--dir', dir, '--json'])).stdout);
     expect(byDir.map(({ name }) => name)).toEqual(['p0', 'p1', 'p2', 'p3']);
     return byDir.every(({ delivered }) => delivered === 1);
   });
@@ -76,13 +85,13 @@ async function childrenOf(dir: string): Promise<number[]> {
 
 test('members end when the process that started them is killed', async () => {
   const dir = join(temporaryFolder(), 'cluster');
-  const running = await dev('--json', '--dir', dir);
+  const running = await dev('--json', '--dir', dir, '--members', '2');
   const { members } = await ready(running);
   running.child.kill('SIGKILL');
   await gone(members.map(({ pid }) => pid));
 });
 
-test('with --dir the cluster continues where it was', async () => {
+test('with --dir the cluster continues where it was, but a member that has lost its log is not to run again', async () => {
   const dir = join(temporaryFolder(), 'cluster');
   const first = await dev('--json', '--dir', dir, '--ordered');
   const before = await ready(first);
@@ -100,7 +109,7 @@ test('with --dir the cluster continues where it was', async () => {
   expect(after.members.map(({ name, http: url }) => [name, url])).toEqual(
     before.members.map(({ name, http: url }) => [name, url]),
   );
-  const { stdout } = await spawned(['tail', '--no-follow', '--ordered', '--http', http]);
+  const { stdout } = await quorumcast(['tail', '--no-follow', '--ordered', '--http', http]);
   expect(stdout).toBe('1  p0#1  kept\n2  p0#2  too\n');
 
   const other = await spawned(['dev', '--dir', dir, '--members', '7']);
@@ -111,23 +120,15 @@ test('with --dir the cluster continues where it was', async () => {
   expect(twice.stderr).toMatch(
     /ERR_ADDRESS_IN_USE {2}port \d+ of p0 is in use.*\n {2}-> perhaps this cluster runs/,
   );
-});
 
-test('who has lost its log is not to run again', async () => {
-  const dir = join(temporaryFolder(), 'cluster');
-  const first = await dev('--json', '--dir', dir);
-  const { members } = await ready(first);
-  const sent = await spawned(['send', 'hello', '--http', members[0]?.http ?? '']);
-  expect(sent.code).toBe(0);
-  first.child.kill('SIGTERM');
-  await first.result;
-  rmSync(join(dir, 'p3', 'data'), { recursive: true });
-
-  const again = begin(['dev', '--dir', dir]);
-  begun.push(again);
-  await until('p3 is refused', () => again.output.stderr.includes('ERR_STATE_LOST'));
   again.child.kill('SIGTERM');
-  const { stderr } = await again.result;
+  await again.result;
+  rmSync(join(dir, 'p3', 'data'), { recursive: true });
+  const last = begin(['dev', '--dir', dir]);
+  begun.push(last);
+  await until('p3 is refused', () => last.output.stderr.includes('ERR_STATE_LOST'));
+  last.child.kill('SIGTERM');
+  const { stderr } = await last.result;
   expect(stderr).not.toContain('-> again:');
 });
 
@@ -154,12 +155,12 @@ test('a faulty member is detected, and the others agree', async () => {
   const { members } = await ready(running);
   const [p0, p1, p2, p3] = members.map(({ http }) => http);
   for (const text of ['one', 'two']) {
-    expect((await spawned(['send', text, '--http', p0 ?? ''])).code).toBe(0);
-    const lie = await spawned(['send', `${text}, says p3`, '--wait', 'accepted', '--http', p3 ?? '']);
+    expect((await quorumcast(['send', text, '--http', p0 ?? ''])).code).toBe(0);
+    const lie = await quorumcast(['send', `${text}, says p3`, '--wait', 'accepted', '--http', p3 ?? '']);
     expect(lie).toMatchObject({ code: 0, stderr: '' });
   }
   const tails = async (): Promise<string[]> => {
-    const results = [p0, p1, p2].map((http) => spawned(['tail', '--no-follow', '--http', http ?? '']));
+    const results = [p0, p1, p2].map((http) => quorumcast(['tail', '--no-follow', '--http', http ?? '']));
     return (await Promise.all(results)).map(({ stdout }) => stdout.split('\n').toSorted().join('\n'));
   };
   await until('the correct members delivered the same', async () => {
@@ -169,8 +170,8 @@ test('a faulty member is detected, and the others agree', async () => {
   let entries: readonly Record<string, unknown>[] = [];
   // What is told while a link is down, and delivered before it is up again, is not told over it any more: so it goes on lying.
   await until('somebody has evidence', async () => {
-    await spawned(['send', 'more of p3', '--wait', 'accepted', '--http', p3 ?? '']);
-    const results = [p0, p1, p2].map((http) => spawned(['evidence', '--json', '--http', http ?? '']));
+    await quorumcast(['send', 'more of p3', '--wait', 'accepted', '--http', p3 ?? '']);
+    const results = [p0, p1, p2].map((http) => quorumcast(['evidence', '--json', '--http', http ?? '']));
     entries = (await Promise.all(results)).flatMap(({ stdout }) => jsonLines(stdout));
     return entries.length > 0;
   });
@@ -179,7 +180,7 @@ test('a faulty member is detected, and the others agree', async () => {
 });
 
 test('a busy port is reported, with a free range of ports', async () => {
-  const running = await dev('--json');
+  const running = await dev('--json', '--members', '2');
   const { members } = await ready(running);
   const http = Number(members[1]?.http.split(':').at(-1));
   const { code, stderr } = await spawned(['dev', '--port', '23700', '--http', `${http}`]);
@@ -192,7 +193,7 @@ test('a busy port is reported, with a free range of ports', async () => {
   expect(stderr).toMatch(/these are free: --http \d+\n/);
   if (process.platform !== 'linux') return;
   // A port that does not speak HTTP: the system tells which process has it.
-  const status = await spawned(['status', '--json', '--http', members[1]?.http ?? '']);
+  const status = await quorumcast(['status', '--json', '--http', members[1]?.http ?? '']);
   const peers = Number(String(jsonLines(status.stdout)[0]?.['address']).split(':').at(-1));
   const taken = await spawned(['dev', '--port', `${peers}`, '--http', '23900']);
   expect(taken.stderr).toContain(`port ${peers} is in use by process ${members[1]?.pid} (node) (--port `);

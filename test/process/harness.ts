@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { expect, onTestFinished } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import type { Limits } from '../../src/base/committee/limits.ts';
 import { freePorts } from '../../src/cli/ports.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
@@ -21,6 +21,9 @@ import type { Setup } from './orders.ts';
 /** How long anything may take that only has to happen: a busy machine is slow, a broken cluster is slower. */
 export const DEADLINE_MS = 45_000;
 const POLL_MS = 25;
+
+/** Registers what ends a cluster. */
+type AtEnd = (end: () => Promise<void>) => void;
 
 /** What a test says of its cluster. */
 export interface ClusterOptions {
@@ -71,22 +74,40 @@ export class ProcessCluster {
     });
   }
 
-  static async make(options: ClusterOptions = {}): Promise<ProcessCluster> {
+  static async make(options: ClusterOptions = {}, atEnd: AtEnd = onTestFinished): Promise<ProcessCluster> {
     const dir = mkdtempSync(join(tmpdir(), 'quorumcast-process-'));
     const identities = Array.from({ length: options.members ?? 4 }, (_, id) => generateIdentity(`p${id}`));
     const ports = await freePorts(identities.length);
     const cluster = new ProcessCluster(dir, identities, ports, options);
-    onTestFinished(() => cluster.#end());
+    atEnd(() => cluster.#end());
     for (const identity of identities) await writeIdentity(identity, join(dir, `${identity.name}.key`));
     return cluster;
   }
 
   /** As `make`, with everybody started and connected to everybody. */
-  static async running(options: ClusterOptions = {}): Promise<ProcessCluster> {
-    const cluster = await ProcessCluster.make(options);
+  static async running(options: ClusterOptions = {}, atEnd?: AtEnd): Promise<ProcessCluster> {
+    const cluster = await ProcessCluster.make(options, atEnd);
     await Promise.all(cluster.members.map((member) => member.start()));
     await cluster.connected();
     return cluster;
+  }
+
+  /**
+   * One running cluster for the tests of a file, which is judged after the last of them. Each test must leave all members running, and
+   * gets them connected.
+   */
+  static shared(options: ClusterOptions = {}): () => Promise<ProcessCluster> {
+    let started: Promise<ProcessCluster> | undefined;
+    let end: (() => Promise<void>) | undefined;
+    afterAll(() => end?.());
+    return async () => {
+      started ??= ProcessCluster.running(options, (ending) => {
+        end = ending;
+      });
+      const cluster = await started;
+      await cluster.connected(cluster.members);
+      return cluster;
+    };
   }
 
   member(id: number): Member {

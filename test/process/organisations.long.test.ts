@@ -3,7 +3,15 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import { begin, jsonLines, type Running, spawned, temporaryFolder, until } from '../cli/harness.ts';
+import {
+  begin,
+  jsonLines,
+  quorumcast,
+  type Running,
+  spawned,
+  temporaryFolder,
+  until,
+} from '../cli/harness.ts';
 
 // Four organisations, each in its own folder, as on its own machine. What one has of another it was sent: `post`
 // is the only thing that crosses folders.
@@ -17,7 +25,9 @@ let peerPorts: readonly number[] = [];
 let httpPorts: readonly number[] = [];
 
 const home = (name: Name): string => join(root, name);
-const run = (name: Name, ...args: string[]) => spawned(args, { cwd: home(name) });
+/** Only members are processes here. The test of the tutorial starts one for every command. */
+const run = (name: Name, ...args: string[]) =>
+  (args[0] === 'run' ? spawned : quorumcast)(args, { cwd: home(name) });
 const url = (name: Name): string => `http://127.0.0.1:${httpPorts[NAMES.indexOf(name)]}`;
 
 /** One organisation sends a file to another. */

@@ -1,19 +1,11 @@
-import { spawnSync } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
-import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
+import { createNode } from '../../src/cluster/create-node.ts';
 import { ROOT, tree } from '../house/rules/tree.ts';
 
 /** Every `ts` block of the documents that imports the package is a whole program, run where it finds a cluster. */
@@ -31,7 +23,6 @@ const samples = DOCUMENTS.flatMap((path) =>
 // Inside the repository, so that `import 'quorumcast'` finds the package that is being tested.
 mkdirSync(join(ROOT, '.quorumcast'), { recursive: true });
 const folder = mkdtempSync(join(ROOT, '.quorumcast', 'samples-'));
-let cluster: ClusterProcesses | undefined;
 
 beforeAll(async () => {
   for (const { file, code } of samples) writeFileSync(join(folder, file), code);
@@ -51,8 +42,7 @@ beforeAll(async () => {
   expect(status).toBe(0);
 });
 
-afterAll(async () => {
-  await cluster?.stopAll();
+afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
   const parent = dirname(folder);
   if (readdirSync(parent).length === 0) rmdirSync(parent);
@@ -62,31 +52,24 @@ test('code samples are found in the documents', () => {
   expect(samples.length).toBeGreaterThan(6);
 });
 
+/** Starts three members in this process, and leaves the key of the fourth in the folder. */
+async function startOthers(dir: string, ordered: boolean): Promise<void> {
+  const { clusterFile, members } = await makeClusterFolder(dir, { members: 4, ordered });
+  for (const { keyFile, dataDir } of members.slice(0, 3)) {
+    const node = await createNode({ cluster: clusterFile, identity: keyFile, dataDir });
+    onTestFinished(async () => void (await node.close()));
+  }
+  writeFileSync(join(dir, 'acme.key'), readFileSync(members[3].keyFile), { mode: 0o600 });
+}
+
 // A module of rules is no program: rules-by-the-guide.long.test.ts and hostile-commands.long.test.ts run those.
-test.each(samples.filter(({ code }) => !/^export default /m.test(code)))(
-  '$name runs',
-  async ({ file, code }) => {
-    // A sample takes the place of p3: with its key, and its log, which the others know already.
-    const dir = join(folder, file.replace(/\.[jt]s$/, ''));
-    const made = await makeClusterFolder(dir, { members: 4, ordered: /ordered|replicate/.test(code) });
-    cluster = await ClusterProcesses.start(made);
-    await cluster.ready();
-    await cluster.stop('p3');
-    const { keyFile = '', dataDir = '' } = made.members[3] ?? {};
-    writeFileSync(join(dir, 'acme.key'), readFileSync(keyFile), { mode: 0o600 });
-    symlinkSync(dataDir, join(dir, '.quorumcast'));
-    const { status, stderr, stdout } = spawnSync(
-      process.execPath,
-      [join(folder, file.replace(/\.ts$/, '.js'))],
-      {
-        cwd: dir,
-        encoding: 'utf8',
-        timeout: 60_000,
-      },
-    );
-    expect(stderr).toBe('');
-    expect(status).toBe(0);
-    if (/console\.log/.test(readFileSync(join(folder, file), 'utf8'))) expect(stdout).not.toBe('');
-    await cluster.stopAll();
-  },
-);
+const programs = samples.filter(({ code }) => !/^export default /m.test(code));
+
+test.each(programs)('$name runs', async ({ file, code }) => {
+  const cwd = join(folder, file.replace(/\.[jt]s$/, ''));
+  await startOthers(cwd, /ordered|replicate/.test(code));
+  const program = join(folder, file.replace(/\.ts$/, '.js'));
+  const { stderr, stdout } = await promisify(execFile)(process.execPath, [program], { cwd, timeout: 60_000 });
+  expect(stderr).toBe('');
+  if (/console\.log/.test(code)) expect(stdout).not.toBe('');
+});

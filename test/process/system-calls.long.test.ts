@@ -11,6 +11,8 @@ const ROOT = process.getuid?.() === 0;
 
 const TITLE = 'system calls of a member';
 
+const sharedCluster = ProcessCluster.shared();
+
 /** What to run a member under so that this happens to its system calls. */
 function tampering(inject: string): readonly string[] {
   const call = inject.slice(0, inject.indexOf(':'));
@@ -48,7 +50,7 @@ describe(STRACE ? TITLE : `${TITLE} (skipped: needs strace)`, () => {
     ['fdatasync', [2, 5, 9, 14]],
     ['pwrite64', [3, 8, 13]],
   ])('that kill the member at %s number %j: it returns without contradicting itself', async (call, calls) => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     const victim = cluster.member(1);
     for (const member of cluster.members) if (member !== victim) await member.load(20);
     for (const at of calls) {
@@ -72,7 +74,7 @@ describe(STRACE ? TITLE : `${TITLE} (skipped: needs strace)`, () => {
     ['fdatasync:error=EIO:when=6', /fdatasync/],
     ['pwrite64:error=ENOSPC:when=6+', /ENOSPC/],
   ])('that fail with %s: the member stops voting and says why, the others continue', async (inject, why) => {
-    const cluster = await ProcessCluster.running();
+    const cluster = await sharedCluster();
     const victim = cluster.member(2);
     await victim.kill();
     await victim.start({}, tampering(inject));
@@ -84,11 +86,11 @@ describe(STRACE ? TITLE : `${TITLE} (skipped: needs strace)`, () => {
       code: 'ERR_STORAGE_FAILED',
       message: expect.stringMatching(why),
     });
-    await cluster.member(0).broadcast('without it');
+    const { seq } = await cluster.member(0).broadcast('without it');
     await cluster.until('the others deliver it', async () => {
       const others = cluster.members.filter((member) => member !== victim);
       const statuses = await Promise.all(others.map((member) => member.status()));
-      return statuses.every(({ streams }) => (streams[0]?.delivered ?? 0) >= 1);
+      return statuses.every(({ streams }) => (streams[0]?.delivered ?? 0) >= seq);
     });
     await victim.kill();
     await takesPart(cluster, victim);
