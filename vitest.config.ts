@@ -12,15 +12,17 @@ const isSimulation = (file: string): boolean =>
   /^(agreement|attacker|bracha87|explorer|order|simulator|subset|virtual)\//.test(file);
 const textOf = (file: string): string => readFileSync(new URL(file, TESTS), 'utf8');
 const hasRandomLoops = (file: string): boolean => textOf(file).includes("/kit/runs.ts'");
-/**
- * Loading and compiling the program takes longer than most short files do, so they share a process, unless they change or watch
- * it, or run the command line in it.
- */
-const canShareProcess = (file: string): boolean =>
-  !/^(cli|house|process)\//.test(file) &&
-  !/\b(vi|process|globalThis)\.\w|\.prototype\b|watchProcess|\/cli\/harness\.ts'|garbage\.ts'/.test(
+/** Whether a file changes or watches its process. Reading facts such as the platform does not count. */
+const needsOwnProcess = (file: string): boolean =>
+  /\b(vi|globalThis)\.\w|\bprocess\.(?!(platform|execPath|gete?uid|pid)\b|env\['\w+'\] [!=]==)\w|\.prototype\b|watchProcess|garbage\.ts'/.test(
     textOf(file),
   );
+/** The command line leaves signal handlers and loader hooks in the process that runs it. */
+const runsCommands = (file: string): boolean =>
+  /^(cli|house|process)\//.test(file) || textOf(file).includes("/cli/harness.ts'");
+
+// Node parses these certificates whenever it starts, which is most of what an empty process costs. Tests talk only to loopback.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 
 /** The files of a tier, which `--mode` names. Without one, vitest runs any file that it is asked for. */
 function filesOf(tier: string): string[] {
@@ -59,9 +61,19 @@ function builtProgram(): Plugin {
 
 export default defineConfig(({ mode }) => {
   const files = filesOf(mode);
-  const isShared = (file: string): boolean => mode === 'short' && canShareProcess(file);
+  // Loading and compiling the program takes longer than most short files do, so they share processes.
+  const isShared = (file: string): boolean => mode === 'short' && !needsOwnProcess(file);
   const paths = (wanted: (file: string) => boolean) => files.filter(wanted).map((file) => `test/${file}`);
   const those = (wanted: (file: string) => boolean) => paths((file) => wanted(file) && !isShared(file));
+  const sharing = (name: string, wanted: (file: string) => boolean) => ({
+    extends: true as const,
+    test: {
+      name,
+      include: paths((file) => isShared(file) && wanted(file)),
+      isolate: false,
+      setupFiles: ['test/house/fresh-helpers.setup.ts'],
+    },
+  });
   return {
     plugins: [builtProgram()],
     test: {
@@ -72,19 +84,14 @@ export default defineConfig(({ mode }) => {
       setupFiles: ['test/house/processor-time.setup.ts'],
       env: mode === 'short' ? { RUNS_FACTOR: process.env['RUNS_FACTOR'] ?? '0.02' } : {},
       // Two cores are the smallest machine that the tiers must pass on.
-      ...(['short', 'long', 'ci'].includes(mode) ? { maxWorkers: 2 } : {}),
+      ...(['short', 'long'].includes(mode) ? { maxWorkers: 2 } : {}),
+      // Tests of real processes spend much time waiting for timers and disks, which a third file can use.
+      ...(mode === 'ci' ? { maxWorkers: 3 } : {}),
       testTimeout: 180_000,
       hookTimeout: 120_000,
       projects: [
-        {
-          extends: true,
-          test: {
-            name: 'shared',
-            include: paths(isShared),
-            isolate: false,
-            setupFiles: ['test/house/fresh-helpers.setup.ts'],
-          },
-        },
+        sharing('shared', (file) => !runsCommands(file)),
+        sharing('commands', runsCommands),
         {
           extends: true,
           test: { name: 'others', include: those((file) => !isSimulation(file) && !isTimed(file)) },
