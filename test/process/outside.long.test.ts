@@ -114,7 +114,7 @@ test('torchwood and transparency-dev accept the receipts and the export of real 
     here.url('p2'),
   );
   await exportAt('p2', 1);
-  expect(String(read('p3.log'))).toContain('byzantine.lied');
+  expect(here.log('p3')).toContain('byzantine.lied');
 
   // It is killed while its messages are being ordered and signed.
   const underWay = Array.from({ length: 30 }, () => post('p1', '?wait=ordered').catch(() => undefined));

@@ -165,9 +165,7 @@ test('a cluster follows the guide, and its machine serves all that any other doe
   expect(await json('backup verify backup')).toMatchObject({ verified: true, states: [{ certified: true }] });
   const { rules } = await json('state');
   for (const name of NAMES) {
-    expect(readFileSync(join(cwd, `${name}.log`), 'utf8')).not.toMatch(
-      /machine-rules|machine\.(stopped|diverged)/,
-    );
+    expect(here.log(name)).not.toMatch(/machine-rules|machine\.(stopped|diverged)/);
     await here.kill(name);
     rmSync(join(cwd, `data-${name}`), { recursive: true });
   }
