@@ -178,7 +178,9 @@ function rangeOptions([unknown, limit, hasAfter, prefixLength, ...parts]: unknow
 function parsed(json: unknown): unknown {
   try {
     return JSON.parse(String(json));
-  } catch {
+  } catch (error) {
+    // Any other error is a failure of this host.
+    if (!(error instanceof SyntaxError)) throw error;
     return halt('fault');
   }
 }

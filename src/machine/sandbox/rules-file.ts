@@ -111,7 +111,8 @@ function strangerCause(bytes: Uint8Array, firstLine: string): string {
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {
     return Object(JSON.parse(json));
-  } catch {
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     return {};
   }
 }
