@@ -199,6 +199,16 @@ test('a proposer that withholds its file gets no vote, and one that stops after 
   await bank.inVersion(2, ['p1', 'p2', 'p3']);
 });
 
+test('a file that takes seconds to send is ordered once', async () => {
+  const bank = await AgreedBank.open(4, { limits: { payloadBytes: 1_000 } });
+  await bank.agree(CENTS);
+  const beganMs = bank.nowMs;
+  await bank.inVersion(1);
+  expect(bank.nowMs - beganMs).toBeGreaterThan(2_000);
+  const parts = messages.encodeRules(2, CENTS, 1_000);
+  expect(bank.status('p0').rules.index - bank.status('p0').outcomes.base).toBeLessThan(1.2 * parts.length);
+});
+
 test('a voter gets the file from one correct peer while another gives wrong pieces', async () => {
   const bank = await founded();
   await vote(bank, ['p1'], await propose(bank, 'p0', { rules: { state: CENTS } }));

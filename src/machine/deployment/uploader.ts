@@ -8,7 +8,22 @@ import { shelfOf } from './rules-shelf.ts';
 
 /** Each member leaves this much time to each member before it, so that a file is usually ordered once. */
 const TURN_MS = 1_000;
+/** Members also wait while parts keep coming, but no longer than this, since a faulty member may send them for ever. */
+const PATIENCE_MS = 30_000;
 const RETRY_MS = 2_000;
+/** So many parts are on their way at once. */
+const WINDOW = 8;
+
+/** When this member sends the file for one agreement. */
+interface Turn {
+  readonly agreement: number;
+  readonly sinceMs: number;
+  atMs: number;
+  /** The member first applies the order up to here, where the file may be already. */
+  index: number;
+  /** The machine's count of parts at the last tick. */
+  partsTaken: number;
+}
 
 export interface UploaderOptions {
   readonly node: Node;
@@ -25,8 +40,7 @@ export interface UploaderOptions {
  */
 export class Uploader {
   readonly #options: UploaderOptions;
-  /** The agreement that is awaited, the time of this member's turn, and the index that it applies before that. */
-  #turn: { readonly agreement: number; readonly atMs: number; readonly index: number } | undefined;
+  #turn: Turn | undefined;
   #isSending = false;
 
   constructor(options: UploaderOptions) {
@@ -38,19 +52,29 @@ export class Uploader {
     const agreed = this.#awaited;
     if (agreed === undefined || this.#isSending) return;
     const { clock } = node.ports;
-    const after = (ms: number): void => {
-      this.#turn = { agreement: agreed.epoch, atMs: clock.nowMs() + ms, index: order.length };
-    };
+    const nowMs = clock.nowMs();
+    const { partsTaken } = applier.machine;
+    const waitMs = TURN_MS * order.epoch.names.filter((name) => name < node.name).length;
     if (this.#turn?.agreement !== agreed.epoch)
-      after(TURN_MS * order.epoch.names.filter((name) => name < node.name).length);
-    if (this.#turn === undefined || clock.nowMs() < this.#turn.atMs || applier.index < this.#turn.index)
-      return;
+      this.#turn = {
+        agreement: agreed.epoch,
+        sinceMs: nowMs,
+        atMs: nowMs + waitMs,
+        index: order.length,
+        partsTaken,
+      };
+    const turn = this.#turn;
+    if (partsTaken !== turn.partsTaken && nowMs - turn.sinceMs < PATIENCE_MS)
+      turn.atMs = Math.max(turn.atMs, nowMs + TURN_MS + waitMs);
+    turn.partsTaken = partsTaken;
+    if (nowMs < turn.atMs || applier.index < turn.index) return;
     this.#isSending = true;
     void this.#send(agreed)
       .catch((cause: unknown) => this.#warn(agreed, cause))
       .then(() => {
         this.#isSending = false;
-        after(RETRY_MS);
+        turn.atMs = clock.nowMs() + RETRY_MS;
+        turn.index = order.length;
       });
   }
 
@@ -65,9 +89,11 @@ export class Uploader {
     // A holder cannot send the file itself while it has no state of the machine.
     const file = await shelfOf(node).find(digest);
     if (file === undefined) return;
-    for (const part of messages.binary.encodeRules(epoch, file, node.cluster.payloadBytes)) {
+    const parts = messages.binary.encodeRules(epoch, file, node.cluster.payloadBytes);
+    for (const [at, part] of parts.entries()) {
       if (this.#awaited?.epoch !== epoch) return;
-      await order.say(part);
+      const isAwaited = (at + 1) % WINDOW === 0 || at === parts.length - 1;
+      await (isAwaited ? order.say(part) : order.send([part]));
     }
   }
 

@@ -140,6 +140,7 @@ export class Machine {
   /** By digest: the agreed rules that have been loaded, which are those in force and those that are to follow them. */
   readonly #agreed = new Map<string, Transactor>();
   #deploymentError: string | undefined;
+  #partsTaken = 0;
   #revision: Revision;
   #statements: Statements;
   #steps: Step[] = [];
@@ -253,6 +254,11 @@ export class Machine {
   /** Returns why the rules that this epoch names are not in force; undefined if they are, or are about to be. */
   standing(epoch: EpochMembers): Standing | undefined {
     return this.#deployment.standing(epoch, this.version);
+  }
+
+  /** The number of parts of awaited rules that this machine has taken since it was opened. */
+  get partsTaken(): number {
+    return this.#partsTaken;
   }
 
   /** The text of the error with which agreed rules have last failed, if that was since this machine was opened. */
@@ -784,8 +790,9 @@ export class Machine {
   }
 
   #takePart(part: RulesPart, message: OrderedMessage): void {
-    if (this.#deployment.take(part, message, this.version))
-      this.#head.work += COMMAND_WORK + part.bytes.length;
+    if (!this.#deployment.take(part, message, this.version)) return;
+    this.#partsTaken += 1;
+    this.#head.work += COMMAND_WORK + part.bytes.length;
   }
 
   /** A file that is not for the engine that its definition names fails, whichever engines this release has. */
