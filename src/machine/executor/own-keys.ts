@@ -2,8 +2,13 @@ import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../proof/trie/key.ts';
 import type { PendingState } from './pending.ts';
 
-/** Long texts are stored in pieces of this many characters. Each piece fits into a value even as a JSON string. */
+/**
+ * Long texts without control characters are stored in pieces of this many characters. Each piece fits into a value even
+ * as a JSON string.
+ */
 export const PIECE_LENGTH = 16_384;
+/** The same for any text. A control character takes six bytes in JSON. */
+const ANY_PIECE_LENGTH = 8_192;
 
 /** Returns a key for the machine's own data, which the rules cannot access. */
 export function ownKey(...key: Key): ByteString {
@@ -20,8 +25,11 @@ export function readPieces(state: PendingState, prefix: ByteString): string {
 
 /** Stores a text in pieces under a prefix that has none. */
 export function writePieces(state: PendingState, prefix: Key, text: string): void {
-  for (let at = 0; at < text.length; at += PIECE_LENGTH)
-    state.set(ownKey(...prefix, at / PIECE_LENGTH), JSON.stringify(text.slice(at, at + PIECE_LENGTH)));
+  for (let at = 0; at < text.length; at += ANY_PIECE_LENGTH)
+    state.set(
+      ownKey(...prefix, at / ANY_PIECE_LENGTH),
+      JSON.stringify(text.slice(at, at + ANY_PIECE_LENGTH)),
+    );
 }
 
 export function deletePieces(state: PendingState, prefix: ByteString): void {
