@@ -7,7 +7,7 @@ import type { RulesLimits } from '../../node/loaded-rules.ts';
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };
 declare const TextDecoder: new (
   encoding: 'utf-8',
-  options: { ignoreBOM: true },
+  options: { ignoreBOM: true; fatal?: true },
 ) => { decode(bytes: Uint8Array): string };
 
 export const RULES_BYTES_MAX = 4_194_304;
@@ -89,6 +89,8 @@ export function decodeRulesFile(bytes: Uint8Array, sha256: Sha256 = portableSha2
   checkSize(bytes);
   const body = bytes.subarray(first.length + checksum.length + 2);
   if (toHex(sha256(body)) !== checksum) throw unreadable('it was edited, cut short or damaged');
+  // Members store and compare a file as text.
+  if (!isUtf8(body)) throw unreadable('it is not UTF-8');
   const { engine, limits, codeBytes } = fieldsOf(header);
   if (isWithin(engine, [ENGINE_VERSION + 1, 65_535])) throw new LaterRulesError(`engine ${engine}`);
   const rest = body.subarray(body.indexOf(NEWLINE) + 1);
@@ -147,6 +149,17 @@ function isWithin(value: unknown, [min, max]: readonly [number, number]): value 
 
 function textOf(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
+}
+
+function isUtf8(bytes: Uint8Array): boolean {
+  try {
+    new TextDecoder('utf-8', { ignoreBOM: true, fatal: true }).decode(bytes);
+    return true;
+  } catch (error) {
+    // A lack of memory is no verdict on the file.
+    if ((error as Error).name !== 'TypeError') throw error;
+    return false;
+  }
 }
 
 function unreadable(cause: string): QuorumcastError {
