@@ -51,6 +51,16 @@ export async function takeProposedRules(node: Node, next: ClusterDefinition): Pr
   await shelfOf(node).keep(files);
 }
 
+/**
+ * Returns whether this member has the files that it must have before it is ready for a proposal, and otherwise begins to
+ * get them. All who have voted for the proposal may leave with it, so every member that stays holds its files.
+ */
+export async function holdsProposedRules(node: Node, next: ClusterDefinition): Promise<boolean> {
+  const needed = next.memberNamed(node.name) === undefined ? [] : newRulesIn(next);
+  const held = await Promise.all(needed.map(({ digest }) => shelfOf(node).obtain(digest)));
+  return !held.includes(false);
+}
+
 /** Refuses a definition that begins a machine under a name that has a state here. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
 export function requireNewMachines(node: Node, next: ClusterDefinition): void {
   for (const { machine, since } of newRulesIn(next)) {

@@ -23,7 +23,7 @@ import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
-import { requireNewMachines, takeProposedRules } from './proposed-rules.ts';
+import { holdsProposedRules, requireNewMachines, takeProposedRules } from './proposed-rules.ts';
 import {
   markVotesSaved,
   NO_VOTES,
@@ -446,6 +446,7 @@ export class Voting {
     const name = this.#name;
     requireAllMachines(this.#options.node, definition);
     requireNewMachines(this.#options.node, definition);
+    if (!(await holdsProposedRules(this.#options.node, definition))) return this.retryLater();
     const key = definition.memberNamed(name) && (await this.#options.keys.require(definition));
     const own = key && signCluster(definition, key).signatures.get(name);
     const saved = this.#saved;

@@ -13,16 +13,20 @@ export function shelfOf(node: Node): RulesShelf {
 }
 
 /**
- * Holds the rules files that this member's operator has voted for or handed to the node, so that the member can give
- * them to other voters and put them into the order. Each is stored as DIGEST.rules, so its name is its checksum.
+ * Holds the rules files that this member's operator has voted for or handed to the node, or that a quorum has voted
+ * for, so that the member can give them to other voters and put them into the order. Each is stored as DIGEST.rules, so its name is its checksum.
  *
- * Only the operator adds files. What peers propose costs neither memory nor disk here.
+ * What peers merely propose costs neither memory nor disk here.
  */
 export class RulesShelf {
   readonly #node: Node;
   readonly #exchange: RulesExchange;
   /** By digest: the files that were kept or read since the node started. */
   readonly #held = new Map<string, Uint8Array>();
+  /** The digests of the files that `obtain` is getting. */
+  readonly #obtaining = new Set<string>();
+  /** Settles after the last call of `keep`. Two calls must not write one file at once. */
+  #keeping: Promise<unknown> = Promise.resolve();
 
   constructor(node: Node) {
     this.#node = node;
@@ -30,7 +34,27 @@ export class RulesShelf {
   }
 
   /** Stores files durably. `files` has them by their digests. @throws QuorumcastError ERR_STORAGE_FAILED */
-  async keep(files: ReadonlyMap<string, Uint8Array>): Promise<void> {
+  keep(files: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    const kept = this.#keeping.then(() => this.#store(files));
+    this.#keeping = kept.catch(() => undefined);
+    return kept;
+  }
+
+  /** Returns whether this member has a file. If not, it begins to get the file from its peers and to store it. */
+  async obtain(digest: string): Promise<boolean> {
+    if (this.#obtaining.has(digest)) return false;
+    if ((await this.get(digest)) !== undefined) return true;
+    this.#obtaining.add(digest);
+    void this.#exchange
+      .download(digest)
+      .then((file) => file && this.keep(new Map([[digest, file]])))
+      // The next call tries again.
+      .catch(() => undefined)
+      .then(() => this.#obtaining.delete(digest));
+    return false;
+  }
+
+  async #store(files: ReadonlyMap<string, Uint8Array>): Promise<void> {
     for (const [digest, bytes] of files) {
       if ((await this.get(digest)) !== undefined) continue;
       await this.#node.ports.storage.files?.write(fileOf(digest), decodeUtf8(bytes));
