@@ -239,6 +239,10 @@ function rulesWaits({ machine }: Applier, { epoch }: Observed): MachineWait[] {
     return [
       wait('rules', epoch.names, `${what} waits until a member that has the file has put it into the order`),
     ];
+  if (kind === 'object') {
+    const remedy = 'Change it to a version with `transact`, and propose rules as the version after that';
+    return [wait('rules', [], `${what} cannot take effect while the machine is a plain object. ${remedy}`)];
+  }
   const why =
     kind === 'misplaced'
       ? `${what} cannot take effect, since it does not follow version ${machine.version}`

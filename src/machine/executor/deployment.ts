@@ -60,6 +60,8 @@ export type Standing =
   | { readonly kind: 'awaited'; readonly agreed: AgreedRules }
   /** Its version does not follow the one in force. */
   | { readonly kind: 'misplaced'; readonly agreed: AgreedRules }
+  /** The machine is a plain object, which takes no parts. */
+  | { readonly kind: 'object'; readonly agreed: AgreedRules }
   | { readonly kind: DeploymentFailure; readonly agreed: AgreedRules };
 
 /**

@@ -103,7 +103,7 @@ const STATEMENTS = ownKey('statements');
  * The work after which a seal is due: about 100,000 small writes, or 32 MiB. Members with different values would seal
  * at different indexes.
  */
-const SEAL_WORK = 33_554_432;
+export const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
 const LOADING: MachineCondition = { kind: 'loading' };
 const NO_STEPS: readonly Step[] = [];
@@ -253,7 +253,8 @@ export class Machine {
 
   /** Returns why the rules that this epoch names are not in force; undefined if they are, or are about to be. */
   standing(epoch: EpochMembers): Standing | undefined {
-    return this.#deployment.standing(epoch, this.version);
+    const standing = this.#deployment.standing(epoch, this.version);
+    return standing && this.#head.hasObject ? { kind: 'object', agreed: standing.agreed } : standing;
   }
 
   /** The number of parts of awaited rules that this machine has taken since it was opened. */
