@@ -85,6 +85,26 @@ const lies = (about: string, lie: Bend): Bend => {
   return (answer, asked) => (asked === about ? lie(answer, asked) : answer);
 };
 
+test.each(['definition', 'manifest', 'payloads'])(
+  'a member that reconnects whenever it is asked for the %s does not keep the turn',
+  async (about) => {
+    const archive = await Archive.make(4);
+    let dodged = 0;
+    const dodge: Bend = (answer) => {
+      // It gives in at last, so that the test ends.
+      if (dodged === 20) return answer;
+      dodged += 1;
+      setImmediate(() => archive.reconnect(0));
+      return undefined;
+    };
+    archive.member(0, [FIRST, FIRST], { bend: lies(about, dodge) });
+    for (const id of [1, 2]) archive.member(id, [FIRST, FIRST]);
+    expect(await textOf(await finish(archive.download()))).toHaveLength(8);
+    expect(dodged).toBeGreaterThan(0);
+    expect(dodged).toBeLessThan(20);
+  },
+);
+
 test.each<[string, Bend, string | undefined]>([
   ['a wrong digest', lies('summary', flippedDigest), undefined],
   ['no JSON', lies('summary', flipped), undefined],

@@ -84,6 +84,11 @@ export class Archive {
     this.#client?.linkUp(member, WIRE_VERSION_MAX);
   }
 
+  /** A new link to this member replaces the old one. */
+  reconnect(id: number): void {
+    this.#client?.linkUp(this.epochs[2].committee.member(id), WIRE_VERSION_MAX);
+  }
+
   /** This member runs an earlier version, which would close the link if it were asked. */
   earlierVersion(id: number): void {
     const member = this.epochs[2].committee.member(id);

@@ -61,7 +61,7 @@ export class EpochHolders {
 
   /** Resolves to the holder to ask next, as soon as one is free. @throws the errors of `check` */
   async next(): Promise<NodeId> {
-    const free = (): NodeId | undefined => this.#client.choose(this.list())[0];
+    const free = (): NodeId | undefined => this.#client.chooseOne(this.list());
     for (;;) {
       await this.until(() => free() !== undefined);
       const holder = free();

@@ -53,6 +53,8 @@ export class HistoryClient<Peer = NodeId> {
   readonly #up = new Map<Peer, number>();
   readonly #restingUntilMs = new Map<Peer, number>();
   readonly #distrustedUntilMs = new Map<Peer, number>();
+  /** By peer: the id of the last request that it left unanswered. A new link does not clear it. */
+  readonly #lastUnanswered = new Map<Peer, number>();
   #lastId = 0;
 
   constructor(options: HistoryClientOptions<Peer>) {
@@ -79,6 +81,15 @@ export class HistoryClient<Peer = NodeId> {
       nowMs >= (this.#restingUntilMs.get(peer) ?? 0) &&
       !this.isDistrusted(peer);
     return peers.filter(isFree).sort((a, b) => this.#load(a) - this.#load(b));
+  }
+
+  /**
+   * Returns the peer to ask next; undefined if none is free. A peer that leaves a request unanswered goes behind those
+   * that are equally busy. Otherwise faulty peers could keep the turn for ever, by reconnecting or by resting in turns.
+   */
+  chooseOne(peers: readonly Peer[]): Peer | undefined {
+    const unanswered = (peer: Peer): number => this.#lastUnanswered.get(peer) ?? 0;
+    return this.choose(peers.toSorted((a, b) => unanswered(a) - unanswered(b)))[0];
   }
 
   /** Logs that a peer has sent wrong data, and stops choosing it. */
@@ -180,6 +191,7 @@ export class HistoryClient<Peer = NodeId> {
     const open = this.#open.get(id);
     open?.cancel?.();
     this.#open.delete(id);
+    if (open !== undefined && answered === 'silent') this.#lastUnanswered.set(open.peer, id);
     open?.resolve(answered);
   }
 }

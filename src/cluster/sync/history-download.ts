@@ -242,7 +242,7 @@ export class HistoryDownload {
     for (;;) {
       await holders.until(() => isUnknown() || client.choose(holders.knowing).length > 0);
       if (isUnknown()) return undefined;
-      const [peer] = client.choose(holders.knowing);
+      const peer = client.chooseOne(holders.knowing);
       if (peer === undefined) continue;
       const answered = await client.ask(
         peer,
