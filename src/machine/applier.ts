@@ -79,8 +79,8 @@ export interface ApplierOptions {
  * Applies the ordered messages to one state, starting after the index at which that state was saved. It passes results
  * to `PendingCalls`, and entries and writes to its `Committer`.
  *
- * `Replica` calls `run` once, `tick` regularly, and `end` or `crash` to stop it. An applier is never restarted: a state
- * that is fetched or begun anew gets a new one.
+ * `ApplyingPhase` calls `run` once, `tick` regularly, and `end` or `crash` to stop it. An applier is never restarted: a
+ * state that is fetched or begun anew gets a new one.
  *
  * Messages are applied in order and without gaps. The state is saved only between messages, and an index is
  * acknowledged to the log only after its commit is durable.

@@ -65,7 +65,7 @@ export interface ControlSchedulerOptions {
  * rules, the file of agreed rules, votes on the beginning of the outcome log, requests for a seal, and the end of a pause.
  *
  * Each `Applier` has its own scheduler. `Replica` calls `announce` on each tick, and sooner if `isUrgent`, but never
- * during replay. It calls `close` when the applier has ended.
+ * during replay. `ApplyingPhase` calls `close` when the applier has ended.
  */
 export class ControlScheduler {
   readonly #options: ControlSchedulerOptions;

@@ -35,8 +35,9 @@ interface Notes {
  * The proof consists of f+1 cosignatures, which count only during their epoch, or of f+1 notes in the order, which
  * outlast it.
  *
- * `Replica` calls `open` before an applier starts, `receive` for each note, `tick` regularly, `state` before an epoch
- * ends, and `close` after the last commit. The file NAME.offer.json preserves the seal and its proof across a restart.
+ * `ApplyingPhase` calls `open` before its applier starts, `receive` for each note, `tick` regularly, and `close` after
+ * the last commit. `Replica` calls `state` before an epoch ends. The file NAME.offer.json preserves the seal and its
+ * proof across a restart.
  */
 export class SealKeeper {
   readonly #options: SealKeeperOptions;

@@ -46,9 +46,9 @@ export function majorityOf({ names, f }: EpochMembers): number {
 }
 
 /**
- * Watches one outcome log for divergence, and decides whether to repair the state. `Replica` creates one for each
- * outcome log, and calls `tick` regularly. On a divergence the watch marks the applier as diverged, investigates where
- * the states differ, and then waits for a majority with one state.
+ * Watches one outcome log for divergence, and decides whether to repair the state. `ApplyingPhase` creates one for
+ * each outcome log, and calls `tick` regularly. On a divergence the watch marks the applier as diverged, investigates
+ * where the states differ, and then waits for a majority with one state.
  *
  * A diverged member answers no calls, but keeps applying and comparing. That way it notices when a majority agrees with
  * it after all, or offers another state that it can fetch.
