@@ -21,7 +21,7 @@ import { exists, pathFrom } from './files.ts';
 import { interrupted, NodeClient } from './http-client.ts';
 import { interruptSignal } from './interrupt.ts';
 import { describeProposal } from './proposal-text.ts';
-import { type Arrival, awaitRules } from './rules/arrival.ts';
+import { awaitRules, type RulesProgress } from './rules/await-rules.ts';
 import { type RulesInput, rulesOption } from './rules/input.ts';
 import { listMachines } from './state/client.ts';
 import type { ReachOptions } from './surface/client.ts';
@@ -184,18 +184,18 @@ export class Voter {
     const text = hasLeft
       ? `this member left the cluster with epoch ${epoch}: stop this node`
       : `${short} is in force: epoch ${epoch}`;
-    const arrivals = options.wait === true && !hasLeft ? await this.#awaitRules(terminal, untilMs) : [];
-    const troubles = arrivals.filter(({ code }) => code !== EXIT.ok);
+    const progress = options.wait === true && !hasLeft ? await this.#awaitRules(terminal, untilMs) : [];
+    const troubles = progress.filter(({ code }) => code !== EXIT.ok);
     const reasons = troubles.map((one) => one.text);
     terminal.emit(
       { event, ...voted, digest, shortDigest: short, epoch, state, reasons, votesNeeded },
-      [text, ...arrivals.map((one) => one.text)].join('\n'),
+      [text, ...progress.map((one) => one.text)].join('\n'),
     );
     return troubles[0]?.code ?? EXIT.ok;
   }
 
   /** Follows the rules that the epoch in force has brought. */
-  async #awaitRules(terminal: Terminal, untilMs: number): Promise<readonly Arrival[]> {
+  async #awaitRules(terminal: Terminal, untilMs: number): Promise<readonly RulesProgress[]> {
     const { present } = await presentAt(this.#client);
     return Promise.all(
       newRulesIn(present).map((rules) => awaitRules(terminal, this.#client, rules, untilMs)),

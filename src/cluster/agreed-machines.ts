@@ -1,4 +1,4 @@
-import { shelfOf } from '../machine/deployment/rules-shelf.ts';
+import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { type CheckedRules, noRules } from '../machine/executor/check-rules.ts';
 import type { Replica } from '../machine/replica.ts';
 import type { Node } from '../node/node.ts';
@@ -22,7 +22,7 @@ export class AgreedMachines {
     this.#node = node;
     this.#start = start;
     // Peers that vote may ask for a file before this member needs one.
-    shelfOf(node);
+    rulesStoreOf(node);
     node.machines.onChange = () => this.#review();
     this.#review();
   }

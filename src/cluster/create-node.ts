@@ -10,7 +10,7 @@ import { hashInThread } from '../host/platform/hash-thread.ts';
 import { requireAddress, tlsLinks } from '../host/ports/links.ts';
 import { NODE_PLATFORM } from '../host/ports/platform.ts';
 import { diskStorage, volatileStorage } from '../host/ports/storage.ts';
-import { shelfOf } from '../machine/deployment/rules-shelf.ts';
+import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { abortError } from '../node/calls/wait.ts';
 import { Node } from '../node/node.ts';
 import type { NodePlatform, Ports } from '../node/ports.ts';
@@ -133,7 +133,7 @@ export async function startNode(
       await pastLogs.begin(isNew);
       for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
     }
-    await shelfOf(node).keep(file.rulesFiles);
+    await rulesStoreOf(node).keep(file.rulesFiles);
     if (follows(now, given)) await manager.accept(given);
     else if (!isSameDefinition(given, now)) {
       logger?.info('epoch.older-file', { file: given.epoch, epoch: now.epoch });

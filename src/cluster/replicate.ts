@@ -3,7 +3,7 @@ import type { Signal } from '../base/signal.ts';
 import type { QuorumcastNode } from '../host/options/api.ts';
 import { QuorumcastError } from '../host/platform/errors.ts';
 import { MACHINE_PLATFORM } from '../host/platform/machine.ts';
-import { shelfOf } from '../machine/deployment/rules-shelf.ts';
+import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { type CheckedRules, checkRules } from '../machine/executor/check-rules.ts';
 import type {
   CommandOf,
@@ -242,7 +242,7 @@ export async function rulesFileOf(
     const inForce = isReadable ? replica.served?.machine.rulesFile(digest) : undefined;
     if (inForce !== undefined) return inForce;
   }
-  const finding = withSignal(shelfOf(node).find(digest), options.signal, 'the search for the rules');
+  const finding = withSignal(rulesStoreOf(node).find(digest), options.signal, 'the search for the rules');
   const file = await (node.ports.clock.driven?.call(finding, 'the search for the rules', () => undefined) ??
     finding);
   if (file === undefined) throw notGiven(digest);

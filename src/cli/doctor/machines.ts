@@ -2,7 +2,7 @@ import { visible } from '../../base/visible.ts';
 import type { MachineStatus } from '../../host/options/api.ts';
 import { CLOCK_HINT } from '../../node/calls/machines.ts';
 import { machineText } from '../machine-text.ts';
-import { isRulesFailure } from '../rules/arrival.ts';
+import { isRulesFailure } from '../rules/await-rules.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 
 /** Judges a state machine of a running node. */

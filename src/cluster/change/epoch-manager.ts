@@ -3,7 +3,7 @@ import { WIRE_VERSION_LIMITS } from '../../base/codec/frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import { isError } from '../../base/realm.ts';
-import type { EvidenceBook } from '../../host/evidence/evidence.ts';
+import type { EvidenceStore } from '../../host/evidence/evidence.ts';
 import { openCoin } from '../../host/membership/coin-share.ts';
 import { requireSuccessor } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
@@ -16,7 +16,7 @@ import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeProduct } from '../../host/platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
 import type { StoreNotice } from '../../host/storage/open-log.ts';
-import { shelfOf } from '../../machine/deployment/rules-shelf.ts';
+import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import type { RecoveryMark } from '../../node/calls/cursors.ts';
 import type { EpochLink, RecordedMessage, SignedRecordKey } from '../../node/calls/epochs.ts';
 import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
@@ -103,7 +103,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   readonly #outdated = new Set<string>();
   readonly #node: ClusterNode;
   /** The evidence of the present epoch. */
-  #evidence: EvidenceBook | undefined;
+  #evidence: EvidenceStore | undefined;
   readonly #options: EpochManagerOptions;
   readonly #logger: Logger | undefined;
   readonly #exchange: DefinitionExchange;
@@ -378,7 +378,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (handed && next !== file) {
       // The definition in force may be handed in again, to give its rules a holder.
       if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);
-      await shelfOf(this.#node).keep(file.rulesFiles);
+      await rulesStoreOf(this.#node).keep(file.rulesFiles);
     }
     const { directory, keys } = this.#options;
     if (directory === undefined) {

@@ -1,5 +1,5 @@
 import { PayloadHasher } from '../../base/crypto/digest.ts';
-import { EvidenceBook, ProofFolder } from '../../host/evidence/evidence.ts';
+import { EvidenceStore, ProofFolder } from '../../host/evidence/evidence.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Evidence, Logger } from '../../host/options/api.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
@@ -32,9 +32,9 @@ export class EpochEvidence {
   }
 
   /** Opens the evidence of one epoch, with the proofs that are stored for it. */
-  open(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceBook> {
+  open(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceStore> {
     const { name, directory, wallMs, logger } = this.#options;
-    return EvidenceBook.open({
+    return EvidenceStore.open({
       cluster,
       hasher,
       by: name,

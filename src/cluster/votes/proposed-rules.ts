@@ -5,7 +5,7 @@ import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
-import { shelfOf } from '../../machine/deployment/rules-shelf.ts';
+import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import { payloadBytesFor } from '../../machine/executor/messages.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import type { Node } from '../../node/node.ts';
@@ -43,12 +43,12 @@ export async function takeProposedRules(node: Node, next: ClusterDefinition): Pr
   for (const agreed of newRulesIn(next)) {
     const { digest } = agreed;
     requireNextVersion(node, agreed);
-    const file = next.rulesFiles.get(digest) ?? (await shelfOf(node).find(digest));
+    const file = next.rulesFiles.get(digest) ?? (await rulesStoreOf(node).find(digest));
     if (file === undefined) throw notGiven(digest);
     await requireRunnable(node, agreed, file, next.limits.payloadBytes);
     files.set(digest, file);
   }
-  await shelfOf(node).keep(files);
+  await rulesStoreOf(node).keep(files);
 }
 
 /**

@@ -19,8 +19,8 @@ import { filesIn } from '../storage/files.ts';
 /** Pairs of signatures checked per member: limits the work that bad signatures cause. */
 const ATTEMPTS_PER_MEMBER = 64;
 
-/** Options of `EvidenceBook`. */
-export interface EvidenceBookOptions {
+/** Options of `EvidenceStore`. */
+export interface EvidenceStoreOptions {
   readonly cluster: ClusterDefinition;
   readonly hasher: PayloadHasher;
   /** Name of this node. */
@@ -33,14 +33,14 @@ export interface EvidenceBookOptions {
 }
 
 /** Misbehaviour that this node has seen, with proofs of equivocation and of conflicting roots, which it keeps in files. */
-export class EvidenceBook extends FaultLog {
+export class EvidenceStore extends FaultLog {
   readonly #attempts: number[];
-  readonly #options: EvidenceBookOptions;
+  readonly #options: EvidenceStoreOptions;
   readonly #verify: ReturnType<typeof memberVerify>;
 
   #written: Promise<void> = Promise.resolve();
 
-  private constructor(options: EvidenceBookOptions) {
+  private constructor(options: EvidenceStoreOptions) {
     const { cluster, wallMs } = options;
     super(cluster, wallMs);
     this.#options = options;
@@ -49,21 +49,21 @@ export class EvidenceBook extends FaultLog {
   }
 
   /** Begins with the proofs in the folder. */
-  static async open(options: EvidenceBookOptions): Promise<EvidenceBook> {
+  static async open(options: EvidenceStoreOptions): Promise<EvidenceStore> {
     const { cluster, folder, onTrouble } = options;
-    const book = new EvidenceBook(options);
+    const store = new EvidenceStore(options);
     const onBad = (path: string, cause: unknown): void => onTrouble(`${path} is no evidence`, cause);
     for (const { path, document } of (await folder?.read(onBad)) ?? []) {
       const { proven, complaint } = checkProof(document, cluster);
-      if (proven) book.recall(document);
+      if (proven) store.recall(document);
       else onTrouble(`${path} proves nothing about ${document.accused.name}: ${complaint}`, undefined);
     }
     for (const { path, fork, seenMs } of (await folder?.readForks(onBad)) ?? []) {
-      const culprit = book.#culpritsOf(fork).find((peer) => basename(path) === forkName(peer));
+      const culprit = store.#culpritsOf(fork).find((peer) => basename(path) === forkName(peer));
       if (culprit === undefined) onTrouble(`${path} proves nothing about its member`, undefined);
-      else book.addFork(culprit, forkDocument(fork), seenMs);
+      else store.addFork(culprit, forkDocument(fork), seenMs);
     }
-    return book;
+    return store;
   }
 
   override noteContradiction(peer: NodeId, first: SignedCheckpoint, second: SignedCheckpoint): void {

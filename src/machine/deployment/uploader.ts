@@ -4,7 +4,7 @@ import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import type { Applier } from '../applier.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import type { OrderAccess } from '../order-access.ts';
-import { shelfOf } from './rules-shelf.ts';
+import { rulesStoreOf } from './rules-store.ts';
 
 /** Each member leaves this much time to each member before it, so that a file is usually ordered once. */
 const TURN_MS = 1_000;
@@ -87,7 +87,7 @@ export class Uploader {
   async #send({ digest, epoch }: AgreedRules): Promise<void> {
     const { node, order, messages } = this.#options;
     // A holder cannot send the file itself while it has no state of the machine.
-    const file = await shelfOf(node).find(digest);
+    const file = await rulesStoreOf(node).find(digest);
     if (file === undefined) return;
     const parts = messages.binary.encodeRules(epoch, file, node.cluster.payloadBytes);
     for (const [at, part] of parts.entries()) {

@@ -3,13 +3,13 @@ import type { Node } from '../../node/node.ts';
 import { rulesDigest } from '../sandbox/rules-file.ts';
 import { RulesExchange } from './rules-exchange.ts';
 
-const SHELVES = new WeakMap<Node, RulesShelf>();
+const STORES = new WeakMap<Node, RulesStore>();
 
-/** Returns the shelf of a node. From the first call on, the node answers peers that ask for a file. */
-export function shelfOf(node: Node): RulesShelf {
-  const shelf = SHELVES.get(node) ?? new RulesShelf(node);
-  SHELVES.set(node, shelf);
-  return shelf;
+/** Returns the rules store of a node. From the first call on, the node answers peers that ask for a file. */
+export function rulesStoreOf(node: Node): RulesStore {
+  const store = STORES.get(node) ?? new RulesStore(node);
+  STORES.set(node, store);
+  return store;
 }
 
 /**
@@ -18,7 +18,7 @@ export function shelfOf(node: Node): RulesShelf {
  *
  * What peers merely propose costs neither memory nor disk here.
  */
-export class RulesShelf {
+export class RulesStore {
   readonly #node: Node;
   readonly #exchange: RulesExchange;
   /** By digest: the files that were kept or read since the node started. */

@@ -9,7 +9,7 @@ import { listMachines } from '../state/client.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** What has become of agreed rules. The code is `unknown` while they may still take effect. */
-export interface Arrival {
+export interface RulesProgress {
   readonly code: ExitCode;
   readonly text: string;
 }
@@ -22,12 +22,12 @@ export async function awaitRules(
   node: NodeClient,
   rules: AgreedRules,
   untilMs: number,
-): Promise<Arrival> {
+): Promise<RulesProgress> {
   const signal = interruptSignal();
   for (let wasMigrating = false; ; ) {
     const status = (await listMachines(node)).find(({ name }) => name === rules.machine);
-    const arrival = arrivalOf(rules, status);
-    if (arrival.code !== EXIT.unknown || performance.now() >= untilMs) return arrival;
+    const progress = progressOf(rules, status);
+    if (progress.code !== EXIT.unknown || performance.now() >= untilMs) return progress;
     const isMigrating = status?.waitsFor.some(({ code }) => code === 'migration') === true;
     if (isMigrating && !wasMigrating) terminal.talk(`${rules.machine} migrates to version ${rules.version}`);
     wasMigrating ||= isMigrating;
@@ -36,7 +36,10 @@ export async function awaitRules(
   }
 }
 
-function arrivalOf({ machine, version, digest }: AgreedRules, status: MachineStatus | undefined): Arrival {
+function progressOf(
+  { machine, version, digest }: AgreedRules,
+  status: MachineStatus | undefined,
+): RulesProgress {
   if (status?.rules?.digest === digest && status.version === version && status.ready)
     return { code: EXIT.ok, text: `${machine} runs version ${version} of its rules` };
   const hasFailed = status?.error !== undefined || status?.waitsFor.some(isRulesFailure) === true;
