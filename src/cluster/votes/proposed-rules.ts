@@ -57,7 +57,7 @@ export async function takeProposedRules(node: Node, next: ClusterDefinition): Pr
  */
 export async function holdsProposedRules(node: Node, next: ClusterDefinition): Promise<boolean> {
   const needed = next.memberNamed(node.name) === undefined ? [] : newRulesIn(next);
-  const held = await Promise.all(needed.map(({ digest }) => shelfOf(node).obtain(digest)));
+  const held = await Promise.all(needed.map(({ digest }) => rulesStoreOf(node).obtain(digest)));
   return !held.includes(false);
 }
 
