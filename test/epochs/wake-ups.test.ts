@@ -77,3 +77,15 @@ describe('a vote goes on without any further message', () => {
     expect(shown(cluster, 'p1', digest).votes).toEqual(['p0', 'p1']);
   });
 });
+
+it('a member follows a change by a file once its full disk has room for the definition', async () => {
+  const cluster = new VirtualEpochs(4);
+  await cluster.run();
+  cluster.server('p3').fill(5_000);
+  await cluster.propose(windowOf(64));
+  await cluster.ready();
+  expect(cluster.events('process.ended')).toEqual([]);
+  const refusals = cluster.events('epoch.refused', 'p3');
+  expect(refusals[0]).toMatchObject({ peer: 'p0', code: 'ERR_STORAGE_FAILED' });
+  expect(refusals.length).toBeLessThanOrEqual(3);
+});

@@ -11,6 +11,11 @@ import {
 } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import { Alarm } from '../epochs/alarm.ts';
+
+/** The delay before a definition that could not be stored is accepted again. */
+const RETRY_MS = 2_000;
 
 /** Options of `DefinitionExchange`. */
 export interface DefinitionExchangeOptions {
@@ -19,6 +24,7 @@ export interface DefinitionExchangeOptions {
   readonly accepted: () => ClusterDefinition | undefined;
   /** Switches to this definition. Rejects if the node stays in its epoch. */
   readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly clock: NodeClock;
   readonly logger: Logger | undefined;
 }
 
@@ -30,7 +36,8 @@ export function fileFrame(next: ClusterDefinition, limits: Limits): Uint8Array |
 /**
  * Receives the definitions that peers send for the next epoch, and passes them to `accept`. Until `ready` is called,
  * the latest one of each peer is held back. Checking a definition takes two signature verifications per member, so at
- * most f+1 are checked for each peer in an epoch.
+ * most f+1 are checked for each peer in an epoch. A peer does not repeat its definition, so one that could not be stored
+ * is retried here until `stop`.
  */
 export class DefinitionExchange {
   readonly #options: DefinitionExchangeOptions;
@@ -38,10 +45,14 @@ export class DefinitionExchange {
   readonly #checked = new Map<NodeId, { readonly body: Uint8Array; readonly count: number }>();
   /** By peer: a file that arrived before this node could check it. */
   readonly #early = new Map<NodeId, Uint8Array>();
+  /** By the name of a peer: its last definition that was valid, but could not be stored. */
+  readonly #unstored = new Map<string, ClusterDefinition>();
+  readonly #alarm: Alarm;
   #ready = false;
 
   constructor(options: DefinitionExchangeOptions) {
     this.#options = options;
+    this.#alarm = new Alarm(options.clock, () => this.#retry());
   }
 
   /** Starts to check definitions, beginning with those that were held back. */
@@ -55,6 +66,11 @@ export class DefinitionExchange {
   /** Resets the limit for each peer. Call it when a new epoch has begun. */
   clear(): void {
     this.#checked.clear();
+    this.#unstored.clear();
+  }
+
+  stop(): void {
+    this.#alarm.stop();
   }
 
   take(peer: NodeId, body: Uint8Array): void {
@@ -62,7 +78,7 @@ export class DefinitionExchange {
       this.#early.set(peer, body);
       return;
     }
-    const { cluster, accepted, accept, logger } = this.#options;
+    const { cluster, accepted } = this.#options;
     const { body: last, count } = this.#checked.get(peer) ?? { body: undefined, count: 0 };
     const own = accepted();
     if (last !== undefined && bytesEqual(body, last)) return;
@@ -74,16 +90,34 @@ export class DefinitionExchange {
     if (count > committee.f) return;
     this.#checked.set(peer, { body: new Uint8Array(body), count: count + 1 });
     const { name } = cluster().member(peer);
-    const refuse = (error: unknown): void => {
-      if (!(error instanceof QuorumcastError)) throw error;
-      logger?.warn('epoch.refused', { peer: name, code: error.code, message: error.message });
-    };
     try {
       requireClusterBytes(body.length);
       const next = parseClusterDefinition(new TextDecoder().decode(body), `the definition that ${name} sent`);
-      accept(next).catch(refuse);
+      this.#accept(name, next, false);
     } catch (error) {
-      refuse(error);
+      this.#logRefusal(name, error);
     }
+  }
+
+  #accept(peer: string, next: ClusterDefinition, isRetry: boolean): void {
+    this.#options.accept(next).catch((error: unknown) => {
+      const isUnstored = error instanceof QuorumcastError && error.code === 'ERR_STORAGE_FAILED';
+      if (!isUnstored || !isRetry) this.#logRefusal(peer, error);
+      // A retry does not displace a later definition of this peer.
+      if (!isUnstored || (isRetry && this.#unstored.has(peer))) return;
+      this.#unstored.set(peer, next);
+      this.#alarm.within(RETRY_MS);
+    });
+  }
+
+  #retry(): void {
+    const unstored = [...this.#unstored];
+    this.#unstored.clear();
+    for (const [peer, next] of unstored) this.#accept(peer, next, true);
+  }
+
+  #logRefusal(peer: string, error: unknown): void {
+    if (!(error instanceof QuorumcastError)) throw error;
+    this.#options.logger?.warn('epoch.refused', { peer, code: error.code, message: error.message });
   }
 }

@@ -141,6 +141,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       cluster: () => this.#cluster,
       accepted: () => this.#accepted,
       accept: (next) => this.accept(next, false),
+      clock: options.node.ports.clock,
       logger: this.#logger,
     });
     this.#alarm = new Alarm(options.node.ports.clock, () => this.#runStep());
@@ -474,6 +475,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   stop(): Promise<void> | undefined {
     this.#closing = true;
     this.#alarm.stop();
+    this.#exchange.stop();
     this.#options.recordSync.stop();
     return this.#runningStep;
   }
