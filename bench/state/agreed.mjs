@@ -1,12 +1,14 @@
 // Transfers with agreed rules beside the same rules as functions, in interleaved rounds.
 import { join } from 'node:path';
+import { show, spread } from '../numbers.mjs';
 import { Bank } from './bank.mjs';
 import { describe } from './beside.mjs';
+import { replay } from './replay.mjs';
 import { mean, whole } from './text.mjs';
 
 const GOALS = { valibot: '≥ 0.5', zod: '≥ 0.3' };
 
-/** Returns the results of all rounds, with functions and with agreed rules. */
+/** Returns the results of all rounds, with functions, with agreed rules, and of the replay of those. */
 async function measure(dir, schema, { accounts, members, callers, rounds, warmUpMs, runMs, signal, say }) {
   const banks = { functions: new Bank(signal), 'agreed rules': new Bank(signal) };
   const results = { functions: [], 'agreed rules': [] };
@@ -34,7 +36,19 @@ async function measure(dir, schema, { accounts, members, callers, rounds, warmUp
         rounds: all,
       });
     }
-    return Object.values(results);
+    await banks.functions.stop();
+    const replays = await replay(join(dir, 'agreed rules'), banks['agreed rules'], { rounds, signal });
+    const name = `replay, ${schema}`;
+    const rate = show(spread(replays.map(({ perSecond }) => perSecond)));
+    const cpu = show(spread(replays.map(({ cpuMicros }) => cpuMicros)));
+    const text = `${rate}/s, ${cpu} µs of processor time each, ${whole(replays[0].commands)} commands`;
+    say(`${whole(accounts).padStart(10)} accounts, ${`${name}:`.padEnd(29)}${text}`, {
+      event: 'runs',
+      accounts,
+      name,
+      rounds: replays,
+    });
+    return [...Object.values(results), replays];
   } finally {
     await Promise.all(Object.values(banks).map((bank) => bank.stop()));
   }
@@ -44,12 +58,20 @@ async function measure(dir, schema, { accounts, members, callers, rounds, warmUp
 export async function compareWithFunctions(options) {
   const rows = [];
   for (const [schema, goal] of Object.entries(GOALS)) {
-    const [functions, agreed] = await options.inFolder((dir) => measure(dir, schema, options));
-    const ratios = (figure) =>
-      agreed.map((one, round) => mean([one[figure]].flat()) / mean([functions[round][figure]].flat()));
+    const [functions, agreed, replays] = await options.inFolder((dir) => measure(dir, schema, options));
+    const ratios = (figure, above = agreed, below = functions) =>
+      above.map((one, round) => mean([one[figure]].flat()) / mean([below[round][figure]].flat()));
     const what = `at ${whole(options.accounts)} with ${schema}: agreed rules ÷ functions`;
     rows.push([`agreed-${schema}`, `rate ${what}`, ratios('perSecond'), goal]);
     rows.push([`agreed-${schema}-cpu`, `all threads ${what}`, ratios('cpuMicros'), '']);
+    const replayed = `at ${whole(options.accounts)} with ${schema}: replay ÷`;
+    rows.push([`replay-${schema}`, `rate ${replayed} cluster`, ratios('perSecond', replays, agreed), '≥ 1']);
+    rows.push([
+      `replay-${schema}-cpu`,
+      `all threads ${replayed} one member`,
+      ratios('cpuMicros', replays, agreed),
+      '',
+    ]);
   }
   return rows;
 }

@@ -12,10 +12,15 @@ function read(path) {
   }
 }
 
-/** utime and stime are fields 14 and 15; the name before them may contain spaces. */
-function cpuMsIn(path) {
+/** utime and stime are fields 14 and 15, and those of ended children follow. The name before them may contain spaces. */
+function cpuMsIn(path, at = 11) {
   const fields = read(path).split(') ').at(-1).split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+  return (Number(fields[at]) + Number(fields[at + 1])) * TICK_MS;
+}
+
+/** Processor time of all children of this process that have ended. */
+export function childrenCpuMs() {
+  return cpuMsIn('/proc/self/stat', 13);
 }
 
 /** Processor time of all threads and of the first one, and the resident memory. */
