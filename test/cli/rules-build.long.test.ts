@@ -33,7 +33,7 @@ const build = (cwd: string, ...args: string[]) => quorumcast(['rules', 'build', 
 const LEDGER = `import { defineRules, Refusal, type Transaction } from 'quorumcast';
 import * as v from 'valibot';
 import rate from 'rate';
-import { feeOf } from './lib/gebühr.js';
+import { feeOf } from './lib/gebühr 2%.js';
 
 /*! A comment that is kept,
     over two lines. */
@@ -61,7 +61,7 @@ const UNIT = 'module.exports = 3;';
 describe('a build', () => {
   const cwd = folderWith({
     'ledger.ts': LEDGER,
-    'lib/gebühr.ts': FEE,
+    'lib/gebühr 2%.ts': FEE,
     ...packageAt('node_modules/rate', 'rate', RATE),
     ...packageAt('node_modules/unit', 'unit', UNIT),
   });
@@ -81,7 +81,7 @@ describe('a build', () => {
     const run = (amount) => rules.execute(callOf({ amount }), NO_STATE);
     expect(run(5).output).toBe('[90,["opened","balance"]]');
     expect(run(0).output).toBe('nothing');
-    expect(rules.explain(run(-1))).toMatch(/^negative \(lib\/gebühr\.ts:3:\d+\)$/);
+    expect(rules.explain(run(-1))).toMatch(/^negative \(lib\/gebühr 2%\.ts:3:\d+\)$/);
   });
 
   test('has the same bytes in another folder, encoding and layout of packages, under other settings', async () => {
@@ -91,7 +91,7 @@ describe('a build', () => {
       'package.json': JSON.stringify({ name: 'workspace', type: 'module', sideEffects: false }),
       'tsconfig.json': JSON.stringify({ compilerOptions: { useDefineForClassFields: false, target: 'es5' } }),
       'deep/in side/ledger.ts': `\ufeff${crlf(LEDGER)}`,
-      'deep/in side/lib/gebühr.ts': Buffer.from(`\ufeff${crlf(FEE)}`, 'utf16le'),
+      'deep/in side/lib/gebühr 2%.ts': Buffer.from(`\ufeff${crlf(FEE)}`, 'utf16le'),
       ...packageAt(`${store}/rate@1.0.0/node_modules/rate`, 'rate', RATE),
       ...packageAt(`${store}/rate@1.0.0/node_modules/unit`, 'unit', UNIT),
       ...packageAt('packages/unit', 'unit', UNIT),

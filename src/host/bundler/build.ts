@@ -114,9 +114,7 @@ async function bundle(bundler: Bundler, entry: string, graph: ModuleGraph): Prom
   const map: { sources: string[]; mappings: string } = JSON.parse(textOf('.map'));
   // The engine places an exception in the innermost file that is not under `node_modules/`.
   const sources = map.sources.map((id) =>
-    decodeURI(id)
-      .replace(/^source:/, '')
-      .replace(/^(?:package|engine):/, 'node_modules/'),
+    id.replace(/^source:/, '').replace(/^(?:package|engine):/, 'node_modules/'),
   );
   return {
     code: textOf('.js'),
