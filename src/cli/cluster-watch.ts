@@ -27,6 +27,8 @@ export class ClusterWatch {
   readonly #shown = new Map<string, number>();
   /** Members that are disconnected from others. */
   readonly #away = new Set<string>();
+  /** Members that have closed their links in good order. */
+  readonly #closed = new Set<string>();
   /** Events that were shown already. */
   readonly #said = new Set<string>();
 
@@ -124,10 +126,16 @@ export class ClusterWatch {
     // Every machine begins so.
     if (kind === 'machine:state' && detail.from === 'starting' && detail.to === 'running') return false;
     if (kind === 'peer:connect') {
-      const isBack = this.#away.delete(detail.name);
+      const hasEnded = this.#members.some(({ name, running }) => name === detail.name && !running);
+      const isBack = this.#away.delete(detail.name) || (this.#closed.delete(detail.name) && hasEnded);
       // After its return the same problems may occur again.
       if (isBack) this.#said.clear();
       return isBack;
+    }
+    // Every member does so when an epoch changes. If its process ends, `dev` says that.
+    if (kind === 'peer:disconnect' && detail.reason.startsWith('shutting-down') && !this.#terminal.json) {
+      this.#closed.add(detail.name);
+      return false;
     }
     if (kind === 'peer:disconnect') this.#away.add(detail.name);
     // Members report their own stalled instances.

@@ -562,7 +562,8 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   /** Updates its state from its links. */
   review(): void {
     const node = this.#inspectable();
-    if (node !== undefined) this.health.review(marginOf(node), peerViews(node), this.orderer?.isJoining);
+    if (node !== undefined)
+      this.health.review(marginOf(node), peerViews(node), this.orderer?.isJoining, this.member.isEnding);
   }
 
   #nameOf(id: NodeId): string {

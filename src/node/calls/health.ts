@@ -83,14 +83,20 @@ export class Health {
     return this.#awaitsOrder;
   }
 
-  /** Updates the state after a change of links, or of `awaitsOrder`. A member stays `joining` while that is true. */
-  review(margin: number, peers: readonly PeerView[], awaitsOrder = false): void {
+  /**
+   * Updates the state after a change of links, or of `awaitsOrder`. A member stays `joining` while that is true.
+   * `isEnding`: whether a change of epoch has begun.
+   */
+  review(margin: number, peers: readonly PeerView[], awaitsOrder = false, isEnding = false): void {
     this.#awaitsOrder = awaitsOrder;
     const had = this.#quorum;
     this.#quorum = margin >= 0;
     const missing = peers.filter(({ connected }) => !connected).map(({ name }) => name);
     this.#missing = missing;
-    if (had && !this.#quorum && this.refusal() === undefined) this.#reporter.warn(quorumLost(missing));
+    // Peers that are the first in the next epoch close their links in this one, which is no cause for alarm.
+    const isLeftBehind = isEnding && peers.some(({ reasonCode }) => reasonCode === 'shutting-down');
+    if (had && !this.#quorum && !isLeftBehind && this.refusal() === undefined)
+      this.#reporter.warn(quorumLost(missing));
     if (awaitsOrder) return;
     if (missing.length === 0) this.set('ready', 'all members connected');
     else if (this.#quorum || this.#state !== 'joining') this.set('degraded', `missing ${missing.join(', ')}`);
