@@ -88,7 +88,7 @@ export class Uploader {
     const { node, order, messages } = this.#options;
     // A holder cannot send the file itself while it has no state of the machine.
     const file = await rulesStoreOf(node).find(digest);
-    if (file === undefined) return;
+    if (file === undefined) throw new Error(`no member gives the file ${digest}`);
     const parts = messages.binary.encodeRules(epoch, file, node.cluster.payloadBytes);
     for (const [at, part] of parts.entries()) {
       if (this.#awaited?.epoch !== epoch) return;
@@ -103,7 +103,7 @@ export class Uploader {
     node.reporter.warn({
       code: 'machine-rules',
       message: `version ${version} of the rules of "${machine}" could not be put into the order: ${reasonOf(cause)}`,
-      hint: 'this member tries again, and so do the others',
+      hint: 'all members try again; if that lasts, start one that has voted for the rules, or propose the file again',
     });
   }
 }
