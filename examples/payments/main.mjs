@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { buildRules, openMachine, serializeClusterDefinition, serveHttp, servePublic } from 'quorumcast';
+import { buildRules, openMachine, serveHttp, servePublic } from 'quorumcast';
 import { fourMembers } from '../four-members.mjs';
 import { liarBefore } from './liar.mjs';
 import { siteFor } from './site.mjs';
@@ -60,9 +60,10 @@ async function main() {
   const [acme, globex, initech, umbrella] = listeners.map(({ address }) => `http://${address}`);
   const [{ definition }] = nodes[0].chain();
   const digest = Buffer.from(definition.digest).toString('hex');
-  // With this file a receipt can be checked also when the members are gone.
+  // With this file a receipt can be checked, and the rules can be read, also when the members are gone.
   const clusterFile = resolve(`payments-${digest.slice(0, 8)}.cluster.json`);
-  await writeFile(clusterFile, serializeClusterDefinition(definition));
+  const rulesFiles = [new TextDecoder().decode(rules.file)];
+  await writeFile(clusterFile, JSON.stringify({ ...definition.toJSON(), rulesFiles }, undefined, 2));
 
   // Users reach umbrella only through a proxy that lies.
   const liar = liarBefore(umbrella);

@@ -2,6 +2,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { bankRules, digestOf } from '../deployment/kit.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { four } from '../http/four.ts';
 import { ask, serve, stand, until } from '../http/harness.ts';
@@ -40,6 +41,15 @@ async function amend(page, path, change): Promise<void> {
 
 describe('the page of a node', () => {
   const open = useBrowser();
+
+  test('shows which rules are in force', async () => {
+    const node = await (await EpochCluster.make(['p0'], true)).start('p0');
+    await node.propose({ rules: { ledger: bankRules() } });
+    const { page } = await open(`http://127.0.0.1:${(await serve(node)).port}`);
+    const machine = page.locator('li', { hasText: 'version 1 of the agreed rules' });
+    expect(await machine.locator('code').textContent()).toBe(digestOf(bankRules()));
+    await expectNoSidewaysScrolling(page);
+  });
 
   test('shows messages as text, as they come, and broadcasts', async () => {
     const { node, url } = await stand();

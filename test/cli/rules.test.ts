@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { machineFinding } from '../../src/cli/doctor/machines.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
 import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
@@ -11,6 +12,7 @@ import { bankRules, digestOf, toCents } from '../deployment/kit.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { ask, serve } from '../http/harness.ts';
 import { fileOf } from '../machine/sandbox/kit.ts';
+import { bank } from '../machine/scene.ts';
 import { jsonLines, quorumcast, temporaryFolder, until } from './harness.ts';
 
 // The files here are built already. test/process/rules-by-the-guide.long.test.ts gives the same commands sources.
@@ -154,6 +156,15 @@ describe('at a node', () => {
     expect(mended.rules).toMatchObject([{ version: 2 }]);
     expect((await vote(mended)).code).toBe(0);
     expect((await p1.typed('state query balance ann')).stdout).toBe('200\n');
+  });
+
+  test('a machine of functions moves over with its state', async () => {
+    const stage = await EpochCluster.make(['p0'], true);
+    const { node, typed } = await member(stage, 'p0', { 'cents.rules': bankRules(100, toCents()) });
+    await (await replicate(node, bank())).submit({ to: 'ann', amount: 2 });
+    const { stdout } = await typed('rules propose cents.rules --key p0.key --wait');
+    expect(stdout).toContain('state runs version 2');
+    expect((await typed('state query balance ann')).stdout).toBe('200\n');
   });
 
   test('rules whose file nobody has are reported, and proposing the file helps', async () => {

@@ -160,6 +160,10 @@ test('a cluster follows the guide, and its machine serves all that any other doe
   await client.submit({ seat: 14 });
   expect((await client.get(['seat', 14])).value.holder).toBe(key.publicKey);
 
+  const [exporting, auditing] = commandsUnder('Check the history');
+  await typed(exporting.line);
+  expect(await typed(auditing.line)).toMatch(/replayed/);
+
   // All members are lost. The rules come back from the backup, with the state.
   await typed('backup backup --timeout 60s');
   expect(await json('backup verify backup')).toMatchObject({ verified: true, states: [{ certified: true }] });
