@@ -265,7 +265,7 @@ interface RecoveredCluster {
 }
 declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
 
-// cluster/create-node
+// cluster/create-node/create-node
 declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
 
 // cluster/epochs/changing-node

@@ -5,7 +5,7 @@ export {
   type RecoverySource,
   recoverCluster,
 } from './cluster/backup/recover.ts';
-export { createNode } from './cluster/create-node.ts';
+export { createNode } from './cluster/create-node/create-node.ts';
 export type {
   ChangingNode,
   EpochLink,

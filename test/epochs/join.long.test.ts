@@ -4,7 +4,7 @@ import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
 import type { MemberMessage } from '../../src/base/codec/message.ts';
 import { encodeFrame, frameBytesMax } from '../../src/base/codec/message-codec.ts';
 import type { NodeId } from '../../src/base/committee/committee.ts';
-import { startNode } from '../../src/cluster/create-node.ts';
+import { startNode } from '../../src/cluster/create-node/create-node.ts';
 import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import {
   type ClusterDefinition,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import { startNode } from '../../src/cluster/create-node.ts';
+import { startNode } from '../../src/cluster/create-node/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../src/cluster/epochs/internals.ts';
 import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { startNode } from '../../src/cluster/create-node.ts';
+import { startNode } from '../../src/cluster/create-node/create-node.ts';
 import { errorOf, turns, until, watchProcess } from '../node/kit.ts';
 import { EpochCluster, freePorts, LINK_TIMES, moved, NAMES } from './kit.ts';
 

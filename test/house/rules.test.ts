@@ -142,7 +142,7 @@ describe('language', () => {
   });
 
   test('lets `createNode` choose the real clock, but not read the time past it', () => {
-    const path = 'src/cluster/create-node.ts';
+    const path = 'src/cluster/create-node/create-node.ts';
     expect(language(path, 'const { clock = HOST.clock } = x; new Date(clock.wallMs());')).toEqual([]);
     expect(language(path, 'const x = Date.now();')).toHaveLength(1);
   });

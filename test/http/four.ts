@@ -1,4 +1,4 @@
-import { startNode } from '../../src/cluster/create-node.ts';
+import { startNode } from '../../src/cluster/create-node/create-node.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';

@@ -3,7 +3,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:ht
 import { connect, type Socket } from 'node:net';
 import * as v from 'valibot';
 import { afterEach, expect } from 'vitest';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { examineStates } from '../../src/cli/doctor/local.ts';
 import { machineFinding } from '../../src/cli/doctor/machines.ts';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import { replicate } from '../../src/cluster/replicate.ts';
 import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';

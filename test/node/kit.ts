@@ -4,7 +4,7 @@ import { afterEach, expect } from 'vitest';
 import { frameBytesMax } from '../../src/base/codec/message-codec.ts';
 import type { Limits } from '../../src/base/committee/limits.ts';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
-import { startNode } from '../../src/cluster/create-node.ts';
+import { startNode } from '../../src/cluster/create-node/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../src/cluster/epochs/internals.ts';
 import { dealCoin, writeCoinKeyShare } from '../../src/host/membership/coin-share.ts';
 import {

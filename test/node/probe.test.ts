@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';

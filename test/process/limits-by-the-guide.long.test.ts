@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import { serveHttp } from '../../src/server/serve.ts';
 import { begin, jsonLines, quorumcast, until } from '../cli/harness.ts';
 import { freePorts } from '../epochs/kit.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PayloadHasher } from '../../dist/base/crypto/digest.js';
-import { startNode } from '../../dist/cluster/create-node.js';
+import { startNode } from '../../dist/cluster/create-node/create-node.js';
 import { loadClusterDefinition } from '../../dist/host/membership/definition/definition.js';
 import { QuorumcastError } from '../../dist/host/platform/errors.js';
 import { nativeSha256 } from '../../dist/host/platform/sha256.js';

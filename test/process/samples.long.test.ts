@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import { ROOT, tree } from '../house/rules/tree.ts';
 
 /** Every `ts` block of the documents that imports the package is a whole program, run where it finds a cluster. */

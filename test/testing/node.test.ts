@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createNode } from '../../src/cluster/create-node.ts';
+import { createNode } from '../../src/cluster/create-node/create-node.ts';
 import type { QuorumcastNode } from '../../src/host/options/api.ts';
 import { createTestCluster } from '../../src/testing.ts';
 import { TestCluster } from '../node/kit.ts';

@@ -1,4 +1,4 @@
-import { startNode } from '../../cluster/create-node.ts';
+import { startNode } from '../../cluster/create-node/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
 import { hostMachine, openMachine } from '../../cluster/replicate.ts';
 import type { ClosableLogger } from '../../host/logging/logger.ts';

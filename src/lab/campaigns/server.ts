@@ -1,5 +1,5 @@
 import type { Prng } from '../../base/prng.ts';
-import { startNode } from '../../cluster/create-node.ts';
+import { startNode } from '../../cluster/create-node/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
 import type { NodeClock } from '../../node/clock.ts';

@@ -2,7 +2,7 @@
 
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { startNode } from '../../cluster/create-node.ts';
+import { startNode } from '../../cluster/create-node/create-node.ts';
 import type { ClusterNode } from '../../cluster/epochs/internals.ts';
 import { replicate } from '../../cluster/replicate.ts';
 import {

@@ -79,7 +79,7 @@ const REAL_TIME: Ban = {
 
 /** These files give the real clock to callers who pass none. No other file may name it. */
 const CHOOSES_REAL_CLOCK = [
-  'src/cluster/create-node.ts',
+  'src/cluster/create-node/create-node.ts',
   'src/cluster/epochs/epochs-on-disk.ts',
   'src/cluster/epochs/internals.ts',
   'src/cluster/backup/stopped-member.ts',

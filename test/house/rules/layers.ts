@@ -27,7 +27,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
     ['lmdb', 'options', 'evidence', 'rules', 'bundler'],
     ['logging', 'ports'],
   ],
-  cluster: [['epochs'], ['sync'], ['change', 'backup'], ['votes'], ['.']],
+  cluster: [['epochs'], ['sync'], ['change', 'backup'], ['votes'], ['.'], ['create-node']],
   client: [['requests'], ['.', 'bridges']],
   server: [],
   cli: [],

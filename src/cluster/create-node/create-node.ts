@@ -1,45 +1,45 @@
-import { ClusterDefinition, loadClusterDefinition } from '../host/membership/definition/definition.ts';
-import { requireSignatures } from '../host/membership/definition/signatures.ts';
-import { verifyInPool } from '../host/membership/identity/signature.ts';
-import { agreementJson } from '../host/options/agreement-json.ts';
-import type { NodeOptions, QuorumcastNode } from '../host/options/api.ts';
-import { checkOptions, limitsOf, loggerOf, pathOf } from '../host/options/options.ts';
-import { retentionOf } from '../host/options/store-notices.ts';
-import { QuorumcastError } from '../host/platform/errors.ts';
-import { hashInThread } from '../host/platform/hash-thread.ts';
-import { requireAddress, tlsLinks } from '../host/ports/links.ts';
-import { NODE_PLATFORM } from '../host/ports/platform.ts';
-import { diskStorage, volatileStorage } from '../host/ports/storage.ts';
-import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
-import { abortError } from '../node/calls/wait.ts';
-import { Node } from '../node/node.ts';
-import type { NodePlatform, Ports } from '../node/ports.ts';
-import { follows } from '../proof/definition.ts';
-import { FolderArchive } from './backup/folder-archive.ts';
-import { startFromBackup } from './backup/from-backup.ts';
-import { EpochManager } from './change/epoch-manager.ts';
-import { beginRecovered, join } from './change/join.ts';
-import type { ChangingNode } from './epochs/changing-node.ts';
-import type { EpochDirectory } from './epochs/epoch-directory.ts';
-import { EpochEvidence } from './epochs/epoch-evidence.ts';
-import { EpochKeys } from './epochs/epoch-keys.ts';
-import { type ClusterNode, HOST, type Host, type NodeInternals } from './epochs/internals.ts';
-import { openAndRepair } from './epochs/missing-files.ts';
-import { PastLogStore, SHORT_LOG_BYTES } from './epochs/past-log-store.ts';
-import { givenUpError, refuseJoiningInMemory } from './epochs/refusals.ts';
-import { isSameDefinition, startPointOf } from './epochs/start-point.ts';
-import { hostAgreedMachines } from './replicate.ts';
-import { HistoryServer, type HistoryServerOptions } from './sync/history-server.ts';
-import { RecordKeyExchange } from './sync/record-keys.ts';
-import { RecordServer } from './sync/record-server.ts';
-import { chainIn, RecordSync } from './sync/record-sync.ts';
-import { Governance } from './votes/governance.ts';
+import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { requireSignatures } from '../../host/membership/definition/signatures.ts';
+import { verifyInPool } from '../../host/membership/identity/signature.ts';
+import { agreementJson } from '../../host/options/agreement-json.ts';
+import type { NodeOptions, QuorumcastNode } from '../../host/options/api.ts';
+import { checkOptions, limitsOf, loggerOf, pathOf } from '../../host/options/options.ts';
+import { retentionOf } from '../../host/options/store-notices.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { hashInThread } from '../../host/platform/hash-thread.ts';
+import { requireAddress, tlsLinks } from '../../host/ports/links.ts';
+import { NODE_PLATFORM } from '../../host/ports/platform.ts';
+import { diskStorage, volatileStorage } from '../../host/ports/storage.ts';
+import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
+import { abortError } from '../../node/calls/wait.ts';
+import { Node } from '../../node/node.ts';
+import type { NodePlatform, Ports } from '../../node/ports.ts';
+import { follows } from '../../proof/definition.ts';
+import { FolderArchive } from '../backup/folder-archive.ts';
+import { startFromBackup } from '../backup/from-backup.ts';
+import { EpochManager } from '../change/epoch-manager.ts';
+import { beginRecovered, join } from '../change/join.ts';
+import type { ChangingNode } from '../epochs/changing-node.ts';
+import type { EpochDirectory } from '../epochs/epoch-directory.ts';
+import { EpochEvidence } from '../epochs/epoch-evidence.ts';
+import { EpochKeys } from '../epochs/epoch-keys.ts';
+import { type ClusterNode, HOST, type Host, type NodeInternals } from '../epochs/internals.ts';
+import { openAndRepair } from '../epochs/missing-files.ts';
+import { PastLogStore, SHORT_LOG_BYTES } from '../epochs/past-log-store.ts';
+import { givenUpError, refuseJoiningInMemory } from '../epochs/refusals.ts';
+import { isSameDefinition, startPointOf } from '../epochs/start-point.ts';
+import { hostAgreedMachines } from '../replicate.ts';
+import { HistoryServer, type HistoryServerOptions } from '../sync/history-server.ts';
+import { RecordKeyExchange } from '../sync/record-keys.ts';
+import { RecordServer } from '../sync/record-server.ts';
+import { chainIn, RecordSync } from '../sync/record-sync.ts';
+import { Governance } from '../votes/governance.ts';
 
 const THREADS: Partial<NodePlatform> = { verifyInPool, hashInThread };
 /** Virtual time would not wait for a thread. */
 const NO_THREADS: Partial<NodePlatform> = {
   loadRules: async (bytes) =>
-    (await import('../machine/sandbox/load.ts')).loadRulesNow(bytes, NODE_PLATFORM.sha256),
+    (await import('../../machine/sandbox/load.ts')).loadRulesNow(bytes, NODE_PLATFORM.sha256),
 };
 
 /**
