@@ -24,7 +24,7 @@ import { abortError, withSignal } from '../node/calls/wait.ts';
 import { pause } from '../node/clock.ts';
 import { type Node, nodeBehind } from '../node/node.ts';
 import { agreedRulesOf } from '../proof/agreed-rules.ts';
-import { AgreedMachines } from './create-node/agreed-machines.ts';
+import { AgreedMachines } from './agreed-machines.ts';
 import { notGiven } from './votes/proposed-rules.ts';
 
 const PLATFORM: ReplicaPlatform = {

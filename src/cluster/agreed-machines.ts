@@ -1,8 +1,8 @@
-import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
-import { type CheckedRules, noRules } from '../../machine/executor/check-rules.ts';
-import type { Replica } from '../../machine/replica.ts';
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
+import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
+import { type CheckedRules, noRules } from '../machine/executor/check-rules.ts';
+import type { Replica } from '../machine/replica.ts';
+import type { Node } from '../node/node.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
 
 /**
  * Runs the state machines for which the definition in force names rules, at one node and for as long as that runs.
