@@ -298,7 +298,12 @@ function portsOf(resources: Resources, onVisit: Governance['visit']): Ports<Clus
     clock,
     links,
     storage,
-    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock ? THREADS : NO_THREADS) },
+    platform: {
+      ...NODE_PLATFORM,
+      random,
+      ...(clock === HOST.clock ? THREADS : NO_THREADS),
+      ...(internals.loadRules && { loadRules: internals.loadRules }),
+    },
   };
 }
 

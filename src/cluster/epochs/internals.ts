@@ -29,6 +29,8 @@ export interface NodeInternals extends Omit<EpochHooks, 'recorder'>, Partial<Hos
   readonly recorder?: (member: Member, cluster: ClusterDefinition) => Participant;
   /** Replaces TLS. */
   readonly links?: LinkPort<ClusterDefinition>;
+  /** Replaces the import of the engine of agreed rules, for which virtual time would not wait. */
+  readonly loadRules?: NodePlatform['loadRules'];
   readonly linkTimes?: Partial<LinkTimes>;
   /** By member name: addresses to dial instead of the definition's. */
   readonly addressOverrides?: ReadonlyMap<string, readonly string[]>;
