@@ -4,13 +4,13 @@ import { runLedger } from '../dist/lab/campaigns/ledger/run.js';
 import { ledgerSweep, SWEEPS } from '../dist/lab/campaigns/ledger/sweep.js';
 import { refuse } from './lab-run.mjs';
 
-const USAGE = `usage: node scripts/lab-ledger.mjs SEED [MEMBERS]
+const USAGE = `usage: node scripts/lab-ledger.mjs [--agreed] SEED [MEMBERS]
        node scripts/lab-ledger.mjs --sweep [${Object.keys(SWEEPS).join('|')} [TURN]]`;
 
 const numberOf = (/** @type {string | undefined} */ text) =>
   /^\d{1,9}$/.test(text ?? '') ? Number(text) : refuse(USAGE);
 
-/** @param {number} seed @param {{ n?: number }} fixed */
+/** @param {number} seed @param {{ n?: number, agreed?: {} }} fixed */
 async function repeat(seed, fixed) {
   console.log(ledgerPlan(seed, fixed));
   const { violations, ms } = await runLedger({ ...fixed, seed, log: console.log });
@@ -33,8 +33,9 @@ async function sweep(name, turn) {
   if (wrong > 0) process.exitCode = 1;
 }
 
-const [first, second, third, more] = process.argv.slice(2);
-if (first === '--sweep') {
+const isAgreed = process.argv[2] === '--agreed';
+const [first, second, third, more] = process.argv.slice(isAgreed ? 3 : 2);
+if (first === '--sweep' && !isAgreed) {
   const names = /** @type {(keyof typeof SWEEPS)[]} */ (Object.keys(SWEEPS)).filter(
     (name) => name === (second ?? name),
   );
@@ -42,5 +43,8 @@ if (first === '--sweep') {
   for (const name of names) await sweep(name, numberOf(third ?? '0'));
 } else {
   if (third !== undefined || numberOf(second ?? '4') < 4) refuse(USAGE);
-  await repeat(numberOf(first), second === undefined ? {} : { n: numberOf(second) });
+  await repeat(numberOf(first), {
+    ...(second !== undefined && { n: numberOf(second) }),
+    ...(isAgreed && { agreed: {} }),
+  });
 }

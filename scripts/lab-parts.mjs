@@ -5,7 +5,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { table } from '../dist/cli/terminal.js';
 import { nativeSha256 } from '../dist/host/platform/sha256.js';
-import { LEDGER_PATHS, runLedger } from '../dist/lab/campaigns/ledger/run.js';
+import { AGREED_PATHS, LEDGER_PATHS, runLedger } from '../dist/lab/campaigns/ledger/run.js';
 import { exploreInThread } from '../dist/lab/sim/explore.js';
 import { SIMULATOR_URL, sweep } from '../dist/lab/sim/sweep.js';
 import { RECORDED_EVERY } from '../dist/lab/sim/worker.js';
@@ -238,24 +238,41 @@ function attacks(runs, each) {
 /** So many runs of the ledger must take each of its rare paths. */
 const LEDGERS_FOR_PATHS = 500;
 
-/** A replicated ledger on whole nodes, through a change of epoch. @param {number} runs */
-function ledgers(runs) {
-  return part({
-    name: 'ledger',
+/** The campaigns of the ledger: with functions, and with agreed rules. */
+const LEDGERS = {
+  ledger: {
     title: 'A replicated ledger with liars, failing disks, short retention, joiners, an upgrade and a repair',
+    rare: LEDGER_PATHS,
+    fixed: {},
+    command: 'node scripts/lab-ledger.mjs',
+  },
+  rules: {
+    title: 'The ledger with agreed rules: votes, lying proposers, failed migrations, joiners and recoveries',
+    rare: AGREED_PATHS,
+    fixed: { agreed: {} },
+    command: 'node scripts/lab-ledger.mjs --agreed',
+  },
+};
+
+/** A replicated ledger on whole nodes, through a change of epoch. @param {keyof typeof LEDGERS} name @param {number} runs */
+function ledgers(name, runs) {
+  const { title, rare, fixed, command } = LEDGERS[name];
+  return part({
+    name,
+    title,
     units: Array.from({ length: runs }, (_, unit) => {
       const seed = unit + 1;
       const name = `seed ${seed}`;
       const run = async () => {
-        const { violations, seen } = await runLedger({ seed });
-        const bad = violations.map((one) => `${name}: ${one} (node scripts/lab-ledger.mjs ${seed})`);
-        return { bad, paths: LEDGER_PATHS.filter((path) => path in seen) };
+        const { violations, seen } = await runLedger({ ...fixed, seed });
+        const bad = violations.map((one) => `${name}: ${one} (${command} ${seed})`);
+        return { bad, paths: rare.filter((path) => path in seen) };
       };
       return { name, runs: 1, run };
     }),
     report: (results) => {
       const wrong = results.filter(({ bad }) => bad.length > 0).length;
-      const taken = LEDGER_PATHS.map((path) => ({
+      const taken = rare.map((path) => ({
         path,
         runs: results.filter(({ paths }) => paths.includes(path)).length,
       }));
@@ -457,7 +474,8 @@ export function partsOf(quick) {
     // A short sweep has to look at more of its runs.
     sweeps(sweepings, { chunk: 2_500, recordEvery: quick ? 4 : RECORDED_EVERY }),
     sweeps(ofNodes, { chunk: 2_500, recordEvery: quick ? 4 : RECORDED_EVERY, nodes: true }),
-    ledgers(quick ? 5 : 2_000),
+    ledgers('ledger', quick ? 5 : 2_000),
+    ledgers('rules', quick ? 1 : 500),
     fuzz(quick ? 4_000_000 : 50_000_000, quick ? 2_000_000 : 2_500_000),
     attacks(quick ? 1_000 : 500_000, quick ? 500 : 5_000),
     explorations(!quick),

@@ -29,6 +29,21 @@ const QUIET = {
 /** A correct member joins after a liar, which has the state by then. */
 const FETCHING = { changeMs: 400, lyingJoiners: 1, joinDelayMs: 4_000 };
 const HALF = { ...SITUATIONS.half, form: 'object', changeMs: 400, patienceMs: 20_000 };
+/** Agreed rules come with the founding, and change once. */
+const agreed = (plan) => ({
+  recordFrom: 1,
+  patienceMs: 30_000,
+  agreed: {
+    beginning: 'founding',
+    lastVersion: 2,
+    flaw: 'none',
+    isLong: false,
+    lies: [],
+    change: 'after',
+    changeVersion: 2,
+    ...plan,
+  },
+});
 
 const MUTANTS = [
   {
@@ -103,6 +118,38 @@ const MUTANTS = [
     replace: 'this.#markSaving(index); void this.#options.order.acknowledge(index);',
     plan: {},
     checker: /^commit:/,
+  },
+  {
+    name: 'voters take rules that do not load',
+    file: 'cluster/votes/proposed-rules.js',
+    find: 'throw failure;',
+    replace: 'return;',
+    plan: agreed({ lies: ['broken rules'] }),
+    checker: /^votes:/,
+  },
+  {
+    name: 'the parts of rules are not held against their digest',
+    file: 'machine/executor/uploads.js',
+    find: 'this.#platform.hexDigest(text) === digest',
+    replace: 'true',
+    plan: agreed({ lies: ['false parts'] }),
+    checker: /^rules: the file in force/,
+  },
+  {
+    name: 'a failed migration leaves the keys that it has added',
+    file: 'machine/executor/undo-log.js',
+    find: 'value ?? undefined',
+    replace: 'value ?? this.#state.get(key)',
+    plan: agreed({ flaw: 'throws' }),
+    checker: /^sum:/,
+  },
+  {
+    name: 'a restart forgets the deployment that is under way',
+    file: 'machine/executor/deployment.js',
+    find: 'JSON.parse(saved)',
+    replace: '{ ...JSON.parse(saved), attempt: null }',
+    plan: { ...agreed({ isLong: true }), faultsMs: 200, writesPerFault: 100 },
+    checker: /^(seals|rules|divergence|outcomes|confirmed|errors|calls):/,
   },
 ];
 

@@ -22,3 +22,12 @@ test('seeds choose among all sizes and both forms, and never among more than f f
     expect(n - f + joiners + lyingJoiners).toBeGreaterThan(3 * faulty);
   }
 });
+
+test('seeds choose among all beginnings, flaws and changes of agreed rules, and only if they are asked to', () => {
+  const seeds = Array.from({ length: 500 }, (_, seed) => seed);
+  const plans = seeds.map((seed) => ledgerPlan(seed, { agreed: {} }).agreed);
+  expect(new Set(plans.map(({ beginning, change }) => `${beginning} ${change}`)).size).toBe(12);
+  expect(new Set(plans.map(({ flaw }) => flaw)).size).toBe(5);
+  expect(plans.filter(({ flaw, change }) => flaw === 'load' && change !== 'with')).toEqual([]);
+  expect(seeds.filter((seed) => 'agreed' in ledgerPlan(seed))).toEqual([]);
+});

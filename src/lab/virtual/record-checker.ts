@@ -35,6 +35,12 @@ export class RecordChecker {
     return this.#roots.size;
   }
 
+  /** A recovery has made all after this size void. */
+  forgetAfter(kept: number): void {
+    for (const size of this.#roots.keys()) if (size > kept) this.#roots.delete(size);
+    for (const [epoch, size] of this.#largest) this.#largest.set(epoch, Math.min(size, kept));
+  }
+
   /** Returns the hook for one life of a correct member. `node` gives undefined until that has started. */
   watch(name: string, node: () => CheckedNode | undefined): CosigningHook {
     let last: Uint8Array | undefined;

@@ -11,7 +11,7 @@ const FORMAT = 1;
 const KINDS = { ask: 1, piece: 2 } as const;
 const DIGEST_BYTES = 32;
 /** Every piece but the last has exactly this length, so no peer can draw a download out by short ones. */
-const PIECE_BYTES = 57_344;
+export const PIECE_BYTES = 57_344;
 /** A peer may ask for four times as many at once, which is more than the longest file has. */
 const ASKS_PER_SECOND = 20;
 /** A question is not answered while so much waits for the link to the peer. */

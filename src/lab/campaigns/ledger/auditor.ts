@@ -36,6 +36,7 @@ export class Auditor {
   }
 
   confirmed(payment: string, paid: Paid): void {
+    if (paid.times > 1) this.report(`once: ${payment} is applied again at index ${paid.index}`);
     this.#confirmed.set(payment, paid);
     this.confirmedIndex = Math.max(this.confirmedIndex, paid.index);
   }
@@ -43,6 +44,13 @@ export class Auditor {
   /** The only call for this payment was rejected with `definite: true`. */
   denied(payment: string, code: string): void {
     this.#denied.set(payment, code);
+  }
+
+  /** A recovery has made all after this index void. */
+  forgetAfter(index: number): void {
+    for (const results of [this.#computed, this.#confirmed])
+      for (const [payment, paid] of results) if (paid.index > index) results.delete(payment);
+    this.confirmedIndex = Math.min(this.confirmedIndex, index);
   }
 
   /** Checks a state that a member shows to its program. It must have all that was confirmed up to `indexMin`. */

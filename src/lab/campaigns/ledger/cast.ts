@@ -5,34 +5,38 @@ import { initCluster } from '../../../host/membership/definition/init.ts';
 import { nextCluster } from '../../../host/membership/definition/next.ts';
 import { signCluster } from '../../../host/membership/definition/signatures.ts';
 import { Identity } from '../../../host/membership/identity/identity.ts';
+import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
 import { cardOf } from '../cluster.ts';
+import { editionOf } from './agreed/editions.ts';
 import { type LedgerPlan, namesMachine } from './plan.ts';
 
 /** One member of a run. */
 export interface Role {
   readonly identity: Identity;
   readonly lies: boolean;
-  /** It is a member of the second epoch only. */
+  /** It is a member only after the change. */
   readonly joins: boolean;
-  /** It is a member of the first epoch only. */
+  /** It is a member only until the change. */
   readonly leaves: boolean;
 }
 
-/** The members of a run and its two epochs. The second gives up the liars that leave. */
+/** The members of a run, and the definitions that begin it and that change them. */
 export interface Cast {
   readonly roles: readonly Role[];
   readonly first: ClusterDefinition;
-  readonly next: ClusterDefinition;
+  /** Makes the signed successor of a definition that has the joiners, and gives up the liars that leave. */
+  readonly changeOf: (before: ClusterDefinition, rules?: RulesFiles) => ClusterDefinition;
 }
 
 export function castOf(plan: LedgerPlan, prng: Prng): Cast {
-  const { n, change, joiners, lyingJoiners, recordFrom } = plan;
+  const { n, change, joiners, lyingJoiners, recordFrom, agreed, isLarge } = plan;
   const f = Math.floor((n - 1) / 3);
   const leavers = {
     liars: Array.from({ length: f }, (_, at) => n - f + at),
     half: [1, 2],
     grow: [],
     shrink: [3, 4, 5],
+    recovery: Array.from({ length: n }, (_, at) => at),
   }[change] as readonly number[];
   const roles = Array.from({ length: n + joiners + lyingJoiners }, (_, at) => ({
     identity: new Identity(`p${at}`, prng.bytes(32)),
@@ -47,16 +51,24 @@ export function castOf(plan: LedgerPlan, prng: Prng): Cast {
   const sign = (cluster: ClusterDefinition, key: Identity): ClusterDefinition => signCluster(cluster, key);
   const founders = keysOf(({ joins }) => !joins);
   const cards = founders.map((key) => cardOf(key, recordFrom === 1));
-  const first = founders.reduce(sign, initCluster(cards, { name: 'ledger', ordered: true }));
-  const unsigned = nextCluster(first, {
+  const accounts = roles.map(({ identity }) => identity.name);
+  const founding = agreed?.beginning === 'founding' && {
+    rules: { state: editionOf({ ...agreed, accounts, isLarge }, 1).file },
+  };
+  const first = founders.reduce(sign, initCluster(cards, { name: 'ledger', ordered: true, ...founding }));
+  const changes = {
     cards: [...(recordFrom === 2 ? staying : []), ...joining].map((key) =>
       cardOf(key, recordFrom !== 'never'),
     ),
     ...(namesMachine(plan) && { machines: ['state'] }),
     without: keysOf(({ leaves }) => leaves).map(({ name }) => name),
     givenUp: keysOf(({ leaves, lies }) => leaves && lies).map(({ name }) => name),
-  });
-  const signed = [...staying, ...joining].reduce(sign, unsigned);
+  };
   const approving = keysOf(({ joins, lies }) => !joins && !lies);
-  return { roles, first, next: approving.reduce((next, key) => approveCluster(first, next, key), signed) };
+  const changeOf: Cast['changeOf'] = (before, rules) => {
+    const unsigned = nextCluster(before, { ...changes, ...(rules && { rules }) });
+    const signed = [...staying, ...joining].reduce(sign, unsigned);
+    return approving.reduce((next, key) => approveCluster(before, next, key), signed);
+  };
+  return { roles, first, changeOf };
 }

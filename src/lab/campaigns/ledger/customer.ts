@@ -37,7 +37,7 @@ export interface CustomerOptions {
   readonly isOver: () => boolean;
   readonly auditor: Auditor;
   /** The cluster files of the epochs with a record. */
-  readonly trusted: readonly string[];
+  readonly trusted: () => readonly string[];
 }
 
 /** One process of a member, with its machine. */
@@ -192,7 +192,7 @@ export class Customer {
   #verify(what: 'receipt' | 'proof', verify: (trust: MachineTrust) => unknown): void {
     const { name, auditor, trusted } = this.#options;
     const reasons = [];
-    for (const cluster of trusted) {
+    for (const cluster of trusted()) {
       try {
         verify({ cluster, machine: 'state' });
         auditor.note(`${what} verified`);

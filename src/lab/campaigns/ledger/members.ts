@@ -1,24 +1,33 @@
 // The servers of a run of the ledger, each with its operator.
 
+import { channelFrame } from '../../../base/codec/channel-frame.ts';
 import { PayloadHasher } from '../../../base/crypto/digest.ts';
 import type { Prng } from '../../../base/prng.ts';
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { ClusterNode, NodeInternals } from '../../../cluster/epochs/internals.ts';
-import { type AnyMachine, replicate } from '../../../cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import { type AnyMachine, openMachine, replicate } from '../../../cluster/replicate.ts';
+import {
+  type ClusterDefinition,
+  serializeClusterDefinition,
+} from '../../../host/membership/definition/definition.ts';
 import type { Logger } from '../../../host/options/api.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { checkRules } from '../../../machine/executor/check-rules.ts';
 import { Replica } from '../../../machine/replica.ts';
+import type { MachineWait } from '../../../node/calls/machines.ts';
 import { pause } from '../../../node/clock.ts';
 import { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/adversaries.ts';
 import { CRASH_WAYS } from '../../virtual/disk.ts';
 import { falseRoots } from '../../virtual/false-roots.ts';
 import { RecordChecker } from '../../virtual/record-checker.ts';
 import type { VirtualCluster } from '../cluster.ts';
-import { DISK_ERRORS, type Fault, type ServerProcess, type VirtualServer } from '../server.ts';
+import { DISK_ERRORS, FAULTS, type Fault, type ServerProcess, type VirtualServer } from '../server.ts';
+import type { Agenda } from './agreed/agenda.ts';
+import { RULES_TOPIC, RulesLiar } from './agreed/liar.ts';
+import { BACKUP_DIR } from './agreed/recovery.ts';
 import type { Auditor } from './auditor.ts';
 import type { Cast, Role } from './cast.ts';
 import { booksOf, Customer, MEMO, type Session } from './customer.ts';
@@ -60,6 +69,9 @@ export interface Stage {
   readonly log: ((line: string) => void) | undefined;
   readonly correct: () => readonly CorrectMember[];
   readonly operator: Operator;
+  /** Present if the members agree on the rules. */
+  readonly agenda: Agenda | undefined;
+  readonly loadRules: NonNullable<NodeInternals['loadRules']>;
 }
 
 /** Logs keep eight messages. If one member may have to prove a seal, they must reach back to that until it is fetched. */
@@ -90,14 +102,20 @@ abstract class Member {
     return node instanceof Node && node.hasBegun ? node : undefined;
   }
 
+  get replica(): Replica | undefined {
+    const replica = this.node?.machines.all[0];
+    return replica instanceof Replica ? replica : undefined;
+  }
+
   protected get isStormy(): boolean {
     const { plan, planMs } = this.stage;
     return planMs() >= 0 && planMs() < plan.faultsMs;
   }
 
   protected get isStartDue(): boolean {
-    const { plan, prng, planMs, operator } = this.stage;
+    const { plan, prng, planMs, operator, agenda } = this.stage;
     const { joins, lies } = this.role;
+    if (!joins && agenda?.isRecovered) return false;
     const dueMs = joins ? (operator.changeMs ?? ALL) + (lies ? 0 : plan.joinDelayMs) : -ALL;
     return !this.server.isRunning && planMs() >= dueMs && prng.chance(1, 2);
   }
@@ -107,23 +125,31 @@ abstract class Member {
     internals: NodeInternals,
     logger?: Logger,
   ): Promise<ClusterNode> {
-    const { first, next } = this.stage.cast;
-    const { identity, joins } = this.role;
+    const { plan, loadRules } = this.stage;
+    const { identity } = this.role;
+    const backup = this.server.disk.names.has(`${BACKUP_DIR}/backup.json`) && { fromBackup: BACKUP_DIR };
     return process.createNode(
-      { cluster: joins ? next : first, identity, dataDir: `/${this.name}`, ...(logger && { logger }) },
-      { sizes: { segmentBytes: SEGMENT_BYTES, retention: retentionOf(this.stage.plan) }, ...internals },
+      { cluster: this.clusterFile, identity, dataDir: `/${this.name}`, ...backup, ...(logger && { logger }) },
+      { sizes: { segmentBytes: SEGMENT_BYTES, retention: retentionOf(plan) }, loadRules, ...internals },
     );
+  }
+
+  /** The definition with which its program starts. */
+  protected get clusterFile(): ClusterDefinition {
+    return this.role.joins ? (this.stage.operator.next as ClusterDefinition) : this.stage.cast.first;
   }
 }
 
 /** A faulty member. Its process and its disk never fail. */
 export class LyingMember extends Member {
   readonly liar: MachineLiar;
+  /** Present if the members agree on the rules. */
+  readonly rulesLiar: RulesLiar | undefined;
   readonly #ending = new AbortController();
 
   constructor(stage: Stage, role: Role) {
     super(stage, role);
-    const { plan, prng, cluster, auditor } = stage;
+    const { plan, prng, cluster, auditor, agenda } = stage;
     this.liar = new MachineLiar({
       lies: plan.lies,
       hides: plan.hides,
@@ -132,6 +158,15 @@ export class LyingMember extends Member {
       inject: (frame, to) => cluster.network.inject(frame, this.name, to),
       onLie: (lie) => auditor.note(lie),
     });
+    this.rulesLiar =
+      agenda &&
+      new RulesLiar({
+        agenda,
+        prng,
+        send: (body, to) =>
+          cluster.network.inject(channelFrame({ topic: RULES_TOPIC, body }, nativeSha256), this.name, to),
+        onLie: (lie) => auditor.note(lie),
+      });
   }
 
   look(): void {
@@ -140,11 +175,13 @@ export class LyingMember extends Member {
     const { node } = this.server;
     if (node !== undefined && this.node !== undefined && this.isStormy)
       this.liar.act(node, this.stage.nowMs());
+    if (this.node !== undefined) this.rulesLiar?.act(this.node);
   }
 
   step(): void {
-    const replica = this.node?.machines.all[0];
-    if (replica instanceof Replica && this.stage.nowMs() % RUSH_MS === 0)
+    const { replica } = this;
+    this.rulesLiar?.step();
+    if (replica !== undefined && this.stage.nowMs() % RUSH_MS === 0)
       for (const { name, isFetching } of this.stage.correct())
         if (isFetching) this.liar.offer(replica.sources?.sealStore.offers ?? [], name);
     this.server.step();
@@ -168,15 +205,16 @@ export class LyingMember extends Member {
       ...(plan.attacksBroadcast && this.#adversary()),
     });
     while (this.stage.planMs() < 0) await pause(process.clock, WAIT_MS);
-    replicate(node, this.#rules(plan.upgrade !== 'none'), { signal }).catch(() => undefined);
+    if (this.stage.agenda?.needsFunctions ?? true)
+      replicate(node, this.#rules(plan.upgrade !== 'none'), { signal }).catch(() => undefined);
     for await (const { payload, index } of node.ordered({ from: 'now', signal }))
       this.liar.hear(payload, index);
   }
 
   #adversary(): NodeInternals {
-    const { prng, cast, auditor } = this.stage;
+    const { prng, auditor } = this.stage;
     const { make } = ADVERSARIES[prng.pick(Object.keys(ADVERSARIES) as AdversaryName[])];
-    const { committee, digest } = this.role.joins ? cast.next : cast.first;
+    const { committee, digest } = this.clusterFile;
     const hasher = new PayloadHasher(nativeSha256, digest);
     const report = (): void => auditor.note('lie in the broadcast');
     return { participant: (honest) => make({ committee, self: honest.self, hasher, honest, report }) };
@@ -209,6 +247,8 @@ export class CorrectMember extends Member {
   #machineWrites = 0;
   #agreedMs = 0;
   #acknowledged = 0;
+  /** The phases of deployments in which it has failed outside the storm. */
+  readonly #struck = new Set<string>();
   /** Whether one of its processes has had the second version. */
   hasUpgraded = false;
   /** Whether its log has lost its beginning, or never had it. */
@@ -216,15 +256,14 @@ export class CorrectMember extends Member {
 
   constructor(stage: Stage, role: Role) {
     super(stage, role);
-    const { plan, prng, auditor, cast } = stage;
-    const trusted = [cast.next, cast.first].filter(({ record }) => record).map(serializeClusterDefinition);
+    const { plan, prng, auditor, operator, agenda } = stage;
     this.#customer = new Customer({
       name: this.name,
       accounts: this.accounts,
       prng,
       auditor,
-      trusted,
-      isOver: () => stage.planMs() >= plan.faultsMs,
+      trusted: () => operator.definitions.filter(({ record }) => record).map(serializeClusterDefinition),
+      isOver: () => stage.planMs() >= plan.faultsMs && (agenda?.isOver ?? true),
     });
     this.#upgradeMs = plan.upgrade === 'none' ? ALL : role.joins ? 0 : prng.below((3 * plan.faultsMs) / 4);
     this.isTrimmed = role.joins;
@@ -243,9 +282,9 @@ export class CorrectMember extends Member {
   /** Whether it is in the last epoch and version, and all its calls have settled. */
   get isDone(): boolean {
     const session = this.#session;
-    if (!this.#customer.isDone || session?.calls.size !== 0 || session.node.cluster.epoch !== 2) return false;
+    if (!this.#customer.isDone || session?.calls.size !== 0) return false;
     const { ready, version } = session.ledger.status();
-    return ready && version === (this.stage.plan.upgrade === 'none' ? 1 : 2);
+    return ready && this.stage.operator.isLast(session.node.cluster.epoch, version);
   }
 
   get isFetching(): boolean {
@@ -259,15 +298,16 @@ export class CorrectMember extends Member {
 
   /** Starts it if it does not run, and hands it the next definition and the next program when they are due. */
   look(): void {
-    const { prng, cast, auditor, operator } = this.stage;
+    const { prng, auditor, operator } = this.stage;
     const planMs = this.stage.planMs();
     if (operator.isAway(this)) this.server.kill('before', false);
     else if (this.isStartDue) this.#start(planMs);
     const [{ node }, life] = [this.server, this.#life];
     if (node === undefined || life === undefined || this.node === undefined) return;
     this.isTrimmed ||= (this.node.readers.order?.store.log.first ?? 1) > 1;
-    if (planMs >= (operator.changeMs ?? ALL) && node.cluster.epoch === 1 && prng.chance(1, 5))
-      node.changeEpoch(cast.next).catch(() => auditor.note('change refused'));
+    const { next, changeMs = ALL } = operator;
+    if (planMs >= changeMs && node.cluster.epoch + 1 === next?.epoch && prng.chance(1, 5))
+      node.changeEpoch(next).catch(() => auditor.note('change refused'));
     if (planMs >= this.#upgradeMs && !life.isUpgraded && !life.isClosing) void this.#close(life, node);
     this.#checkAccusations(node);
     const failed = life.session?.ledger.failed;
@@ -278,6 +318,7 @@ export class CorrectMember extends Member {
     if (this.server.isWriting) {
       this.#checkAcknowledged();
       if (this.isStormy && !this.stage.operator.isSpared(this)) this.#strike();
+      else if (this.stage.agenda !== undefined) this.#strikeDeployment();
     }
     this.server.step();
   }
@@ -300,10 +341,11 @@ export class CorrectMember extends Member {
 
   /** Checks its final state, its time and its files. */
   judge(liarBytes: number): void {
-    const { auditor, nowMs } = this.stage;
+    const { auditor, nowMs, agenda } = this.stage;
     const ledger = this.ledger as AnyMachine;
     auditor.judge(this.name, booksOf(ledger) ?? {}, this.accounts.length, ALL);
-    if (ledger.status().form === 'keys' && this.#agreedMs < nowMs() - CLOCK_LAG_MS)
+    if (agenda !== undefined) agenda.history.judge(this.name, this.replica as Replica);
+    else if (ledger.status().form === 'keys' && this.#agreedMs < nowMs() - CLOCK_LAG_MS)
       auditor.report(`time: at ${nowMs()} ms it is ${this.#agreedMs} ms at ${this.name}`);
     const files = [...this.server.disk.names].filter(([path]) => path.startsWith(`/${this.name}/state.`));
     const saved = files.reduce((sum, [, file]) => sum + file.content.whole().length, 0);
@@ -369,28 +411,41 @@ export class CorrectMember extends Member {
     }
     if (this.#isMachineOver) return;
     node.addEventListener('machine:state', ({ detail }) => process.isAlive() && this.#changed(detail));
-    const ledger = await replicate(
-      node,
-      ledgerRules(plan, this.accounts, life.isUpgraded, this.#observer(life)),
-      {
-        onProgress: () => {
-          auditor.note(this.role.joins ? 'joiner fetched' : 'founder fetched');
-          const givers = node.status().machines?.[0]?.waitsFor.find(({ code }) => code === 'pieces')?.members;
-          if (givers?.length === 1) auditor.note('fetched from one holder');
-        },
-      },
-    );
+    const hasFunctions = this.stage.agenda?.needsFunctions ?? true;
+    const ledger = await (hasFunctions ? this.#replicate(life, node) : this.#open(life, node));
     if (!process.isAlive()) return;
     if (plan.startsLate) auditor.note('begun late');
-    life.session = { process, node, ledger: ledger as unknown as AnyMachine, calls: new Set() };
+    life.session = { process, node, ledger, calls: new Set() };
     await this.#customer.run(life.session);
   }
 
-  #logger({ process }: Life): Logger {
+  async #replicate(life: Life, node: ClusterNode): Promise<AnyMachine> {
+    const { plan, auditor } = this.stage;
+    const rules = ledgerRules(plan, this.accounts, life.isUpgraded, this.#observer(life));
+    const onProgress = (): void => {
+      auditor.note(this.role.joins ? 'joiner fetched' : 'founder fetched');
+      const givers = node.status().machines?.[0]?.waitsFor.find(({ code }) => code === 'pieces')?.members;
+      if (givers?.length === 1) auditor.note('fetched from one holder');
+    };
+    return (await replicate(node, rules, { onProgress })) as unknown as AnyMachine;
+  }
+
+  async #open({ process }: Life, node: ClusterNode): Promise<AnyMachine> {
+    while (agreedRulesOf(node.current.definition, 'state') === undefined) await pause(process.clock, WAIT_MS);
+    return openMachine(node);
+  }
+
+  #logger(life: Life): Logger {
     const note = (event: string, fields?: unknown): void => {
       const { auditor, log, nowMs } = this.stage;
-      if (!process.isAlive()) return;
+      if (!life.process.isAlive()) return;
       auditor.note(event);
+      // Agreed rules log the number of each step of a migration, and nothing else.
+      if (event === 'machine.log') {
+        const step = Number((fields as { readonly text: string }).text.split(' ')[1]);
+        if (life.step === undefined && step > 0) auditor.note('deployment resumed');
+        life.step = step;
+      }
       if (event === 'channel.failed') auditor.report(`errors: a listener of ${this.name} throws`);
       log?.(`${nowMs()} ${this.name} ${event} ${JSON.stringify(fields)}`);
     };
@@ -428,6 +483,7 @@ export class CorrectMember extends Member {
     const { auditor } = this.stage;
     const life = this.#life as Life;
     if (life.state === 'diverged' && to === 'fetching') auditor.note('repaired');
+    if (life.state === 'fetching' && this.replica?.status().rules) auditor.note('rules fetched');
     // Between two states a machine may be `starting` for a moment.
     if (to !== 'starting' || life.state !== 'diverged') life.state = to;
     if (to === 'diverged' && !this.#hasGlitched) auditor.report(`divergence: ${this.name}: ${reason}`);
@@ -448,9 +504,30 @@ export class CorrectMember extends Member {
     this.#fail(how, () => Math.min(prng.below(2_000), plan.faultsMs - this.stage.planMs()));
   }
 
+  /** A vote needs every member, so many deployments begin only after the storm. Each of their phases may still have one fault. */
+  #strikeDeployment(): void {
+    const { plan, prng } = this.stage;
+    if (prng.below(plan.writesPerFault) >= RARE_WRITES_FACTOR || this.#deployment === undefined) return;
+    const phase = `${this.node?.cluster.epoch} ${this.#deployment.code}`;
+    if (this.#struck.has(phase)) return;
+    this.#struck.add(phase);
+    this.#fail(prng.pick(FAULTS));
+  }
+
+  /** Present while its machine awaits a file of agreed rules, or migrates to them. */
+  get #deployment(): MachineWait | undefined {
+    const { waitsFor = [] } = (this.stage.agenda && this.replica?.status()) ?? {};
+    return waitsFor.find(
+      ({ code, members }) => code === 'migration' || (code === 'rules' && members.length > 0),
+    );
+  }
+
   #strikeAt({ write, fault }: Strike, path: string): boolean {
+    const { agenda, isEnding } = this.stage;
+    const isCounted =
+      agenda === undefined ? path.startsWith(`/${this.name}/state.`) : agenda.next === undefined;
     // The last calls of a run expect every process to stay.
-    if (!path.startsWith(`/${this.name}/state.`) || this.stage.isEnding()) return false;
+    if (!isCounted || isEnding()) return false;
     this.stage.auditor.note('write of the struck machine');
     if (++this.#machineWrites !== write) return false;
     this.#fail(fault);
@@ -461,6 +538,7 @@ export class CorrectMember extends Member {
     const { auditor } = this.stage;
     auditor.note(how);
     if (this.#waitsFor('pieces')) auditor.note('fault in a fetch');
+    if (this.#deployment !== undefined) auditor.note('fault in a deployment');
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} fault: ${how}`);
     this.server.fail(how, fullMs);
   }

@@ -1,3 +1,4 @@
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { MEMO } from './customer.ts';
 import type { CorrectMember, Stage } from './members.ts';
 import { namesMachine } from './plan.ts';
@@ -14,6 +15,8 @@ type Rota = 'not begun' | 'p1 away' | 'p1 back' | 'p2 away' | 'over';
  */
 export class Operator {
   readonly #stage: Omit<Stage, 'operator'>;
+  /** Undefined if the agenda makes the definition that changes the members. */
+  readonly #next: ClusterDefinition | undefined;
   #rota: Rota;
   /** What was ordered when the member that is away left. */
   #leftAt = 0;
@@ -24,13 +27,34 @@ export class Operator {
   constructor(stage: Omit<Stage, 'operator'>) {
     this.#stage = stage;
     this.#rota = stage.plan.awayInTurn ? 'not begun' : 'over';
+    if (stage.agenda !== undefined) return;
+    this.#next = stage.cast.changeOf(stage.cast.first);
     if (!namesMachine(stage.plan)) this.changeMs = stage.plan.changeMs;
+  }
+
+  /** The definition that changes the members. It is there by `changeMs`. */
+  get next(): ClusterDefinition | undefined {
+    return this.#next ?? this.#stage.agenda?.next;
+  }
+
+  /** The definitions that a stranger may trust. */
+  get definitions(): readonly ClusterDefinition[] {
+    return this.#stage.agenda?.definitions ?? [this.#next as ClusterDefinition, this.#stage.cast.first];
+  }
+
+  /** Whether the run ends in this epoch and with this version of the rules. */
+  isLast(epoch: number, version: number): boolean {
+    const { agenda, plan } = this.#stage;
+    if (agenda === undefined) return epoch === 2 && version === (plan.upgrade === 'none' ? 1 : 2);
+    return agenda.isOver && epoch === agenda.newest.epoch && version === agenda.plan.lastVersion;
   }
 
   /** Whether this member must not run now. */
   isAway({ name, role }: CorrectMember): boolean {
     const { plan, planMs } = this.#stage;
-    if (role.leaves && this.#staying.every(({ node }) => node?.cluster.epoch === 2)) return true;
+    const { next } = this;
+    const hasChanged = next && this.#staying.every(({ node }) => (node?.cluster.epoch ?? 0) >= next.epoch);
+    if (role.leaves && hasChanged) return true;
     if (this.#rota === `${name} away`) return true;
     const { fromMs, ms } = plan.absence;
     return name === 'p1' && !this.#isCareful && planMs() >= fromMs && planMs() < fromMs + ms;
@@ -64,7 +88,11 @@ export class Operator {
   }
 
   look(): void {
-    const { plan, planMs, correct } = this.#stage;
+    const { plan, planMs, correct, agenda } = this.#stage;
+    if (agenda !== undefined) {
+      if (agenda.next !== undefined) this.changeMs ??= planMs();
+      return;
+    }
     if (this.#rota === 'not begun' && this.#isWell) this.#send('p1');
     else if (this.#rota === 'p1 away' && this.#hasLeftBehind()) this.#rota = 'p1 back';
     // Until p1 has the state again, p0 is the only correct member that can give it.

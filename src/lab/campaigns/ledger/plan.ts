@@ -1,5 +1,6 @@
 import { Prng } from '../../../base/prng.ts';
 import type { Fault } from '../server.ts';
+import { type AgreedPlan, agreedPlan } from './agreed/plan.ts';
 
 /** What a liar does to its answers on the channels of a machine. */
 const BENDS = [
@@ -28,7 +29,10 @@ export type Lie = (typeof LIES)[number];
 /** One fault at a chosen place. */
 export interface Strike {
   readonly member: string;
-  /** It hits this call of those that change the files of the member's machine. They count from 1. */
+  /**
+   * It hits this call of those that change the files of the member's machine, or with agreed rules any of its files until
+   * the members change. They count from 1.
+   */
   readonly write: number;
   readonly fault: Fault;
 }
@@ -39,9 +43,9 @@ export interface LedgerPlan {
   readonly n: number;
   /**
    * How the members change. Joiners replace the `liars`; or two joiners replace `half` of four; or four `grow` to ten; or seven
-   * `shrink` to four. In the last three a liar stays.
+   * `shrink` to four. In the last three a liar stays. In a `recovery` joiners replace all.
    */
-  readonly change: 'liars' | 'half' | 'grow' | 'shrink';
+  readonly change: 'liars' | 'half' | 'grow' | 'shrink' | 'recovery';
   /** Whether the liars say that they have no state, and neither offer nor cosign a true one. */
   readonly hides: boolean;
   /** Whether p1 and then p2 are away for longer than the logs reach, before the change. p2 leaves when p1 begins to fetch. */
@@ -78,7 +82,22 @@ export interface LedgerPlan {
   /** One step of so many in which a correct member writes ends in a fault. */
   readonly writesPerFault: number;
   readonly strike?: Strike | undefined;
+  /** Present if the members agree on the rules. It then decides when they change, in the place of `changeMs`. */
+  readonly agreed?: AgreedPlan | undefined;
 }
+
+/** What a caller fixes of a plan. With `agreed`, even an empty one, the members agree on the rules. */
+export type GivenPlan = Partial<Omit<LedgerPlan, 'agreed'>> & { readonly agreed?: Partial<AgreedPlan> };
+
+/** What every plan with agreed rules needs. They cannot err at one member, and a vote waits for the liars' broadcasts too. */
+const AGREED_RULES = {
+  form: 'keys',
+  recordFrom: 1,
+  glitch: 'none',
+  attacksBroadcast: false,
+  upgrade: 'none',
+  startsLate: false,
+} as const;
 
 /** What every plan needs in which one correct member may have to give the state. Its proof rests on the record. */
 const FEW_HOLDERS = {
@@ -116,11 +135,14 @@ export function namesMachine({ change, awayInTurn, startsLate, lyingJoiners }: L
 }
 
 /** Draws the plan of a seed. What is `given` changes none of the independent draws. */
-export function ledgerPlan(seed: number, given: Partial<LedgerPlan> = {}): LedgerPlan {
+export function ledgerPlan(seed: number, { agreed: ofRules, ...given }: GivenPlan = {}): LedgerPlan {
+  const agreed = ofRules && agreedPlan(seed, ofRules);
+  const isRecovery = agreed?.change === 'recovery';
   const { usual, ...rare } = SITUATIONS;
   const situations: Partial<LedgerPlan>[] = Object.values(rare).flatMap((one) => [usual, one]);
   const fixed: Partial<LedgerPlan> = {
-    ...(given.n === undefined && situations[seed % situations.length]),
+    ...(agreed ? AGREED_RULES : given.n === undefined && situations[seed % situations.length]),
+    ...(isRecovery && { change: 'recovery' }),
     ...given,
   };
   const prng = new Prng(seed);
@@ -145,7 +167,7 @@ export function ledgerPlan(seed: number, given: Partial<LedgerPlan> = {}): Ledge
     faultsMs,
     glitch,
     lyingJoiners,
-    joiners: draw('joiners', [f - lyingJoiners, f - lyingJoiners + 1]),
+    joiners: draw('joiners', isRecovery ? [n - lyingJoiners] : [f - lyingJoiners, f - lyingJoiners + 1]),
     form: draw('form', ['object', 'keys']),
     recordFrom: draw('recordFrom', [1, 1, 2, 'never']),
     lies: draw('lies', [LIES.filter(() => prng.chance(1, 2)), [prng.pick(LIES), prng.pick(LIES)]]),
@@ -160,5 +182,6 @@ export function ledgerPlan(seed: number, given: Partial<LedgerPlan> = {}): Ledge
     joinDelayMs: draw('joinDelayMs', [0, 3_000, 3_000]),
     writesPerFault: draw('writesPerFault', [100, 400, 1_600]),
     ...(fixed.strike && { strike: fixed.strike }),
+    ...(agreed && { agreed }),
   };
 }

@@ -15,10 +15,10 @@ import type { LedgerPlan } from './plan.ts';
 export const BALANCE = 100;
 export const TICK_MS = 1_000;
 /** Ticks write only until this time, so that the state comes to rest. */
-const TICKS_WRITE_MS = 6_000;
+export const TICKS_WRITE_MS = 6_000;
 export const FINGERPRINT = 'cents';
 /** A large state has so many entries of this text besides its accounts. */
-const BALLAST = { entries: 160, text: 'b'.repeat(1_000) };
+export const BALLAST = { entries: 160, text: 'b'.repeat(1_000) };
 /** So many steps that write this text are more work than fits between two seals. */
 const LONG_MIGRATION = { steps: 80, text: 's'.repeat(60_000) };
 
@@ -52,10 +52,10 @@ export interface Observer {
 
 type Entries = Pick<Transaction, 'get' | 'put'>;
 
-/** Version 1 keeps whole units under `balance`, version 2 hundredths under `cents`. */
-const UNITS = { balance: 1, cents: 100 } as const;
+/** Version 1 keeps whole units under `balance`, version 2 hundredths under `cents`. Only agreed rules have a version 3. */
+export const UNITS = { balance: 1, cents: 100, mills: 1_000 } as const;
 
-/** The sum of all accounts of either version, in whole units. */
+/** The sum of all accounts of any version, in whole units. */
 export function sumOf(books: Books): number {
   return Object.entries(UNITS)
     .flatMap(([kind, unit]) => Object.values(books[kind] ?? {}).map((value) => Number(value) / unit))

@@ -5,12 +5,16 @@ import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { RecordChecker } from '../../virtual/record-checker.ts';
 import { VirtualCluster } from '../cluster.ts';
+import { Agenda } from './agreed/agenda.ts';
+import { RULES_TOPIC, VOTES_TOPIC } from './agreed/liar.ts';
+import { sharedLoader } from './agreed/loader.ts';
+import { FLAWS, RULES_LIES } from './agreed/plan.ts';
 import { Auditor } from './auditor.ts';
 import { castOf } from './cast.ts';
 import { booksOf } from './customer.ts';
 import { CorrectMember, LyingMember, type Stage } from './members.ts';
 import { Operator } from './operator.ts';
-import { type LedgerPlan, LIES, ledgerPlan } from './plan.ts';
+import { type GivenPlan, LIES, ledgerPlan } from './plan.ts';
 
 const STEP_MS = 5;
 /** Members dial this often, and operators look at their servers. */
@@ -44,8 +48,27 @@ export const LEDGER_PATHS: readonly string[] = [
   'proof verified',
 ];
 
+/** The same for runs with agreed rules. */
+export const AGREED_PATHS: readonly string[] = [
+  ...RULES_LIES,
+  ...FLAWS.map((flaw) => `flaw: ${flaw}`),
+  'bad rules refused: ERR_USAGE',
+  'bad rules refused: ERR_NOT_FOUND',
+  'rival has won',
+  'moved over',
+  'rules fetched',
+  'fault in a deployment',
+  'deployment resumed',
+  'change with rules',
+  'change during a deployment',
+  'recovery during a deployment',
+  'change: recovery',
+  'receipt verified',
+  'proof verified',
+];
+
 /** Options of `runLedger`. The seed draws what they leave open. */
-export interface LedgerOptions extends Partial<LedgerPlan> {
+export interface LedgerOptions extends GivenPlan {
   readonly seed: number;
   /** What has not happened after so much virtual time counts as never. Default: four minutes. */
   readonly patienceMs?: number;
@@ -114,8 +137,10 @@ class LedgerRun {
       record,
       log,
       correct: () => this.#correct,
+      loadRules: sharedLoader(plan.agreed?.isLong === true),
     };
-    const stage = { ...shared, operator: new Operator(shared) };
+    const agenda = plan.agreed && new Agenda(shared, plan.agreed);
+    const stage = { ...shared, agenda, operator: new Operator({ ...shared, agenda }) };
     const members = cast.roles.map((role) =>
       role.lies ? new LyingMember(stage, role) : new CorrectMember(stage, role),
     );
@@ -136,7 +161,7 @@ class LedgerRun {
     if (auditor.violations.size === 0) for (const member of correct) member.judge(this.#liarBytes());
     // Machines with a clock never let the record come to rest.
     for (const member of this.#members.values()) member.endMachine();
-    if (this.#stage.cast.next.record !== undefined) {
+    if (this.#stage.operator.next?.record !== undefined) {
       await this.#await('a whole record with receipts', (member) => member.judgeRecord());
       auditor.seen['sizes signed'] = this.#stage.record.signed;
     }
@@ -149,7 +174,7 @@ class LedgerRun {
   }
 
   async #runUntil(what: string, isDone: () => boolean): Promise<void> {
-    const { plan, auditor, cluster, operator } = this.#stage;
+    const { plan, auditor, cluster, operator, agenda } = this.#stage;
     while (auditor.violations.size === 0) {
       if (cluster.nowMs % LOOK_MS === 0) {
         if (isDone()) return;
@@ -159,6 +184,7 @@ class LedgerRun {
           auditor.report(
             `progress: in vain for ${what}: ${this.#correct.map((member) => member.describe()).join(' | ')}`,
           );
+        if (agenda !== undefined) await agenda.look();
         operator.look();
         for (const member of this.#members.values()) member.look();
       }
@@ -186,14 +212,21 @@ class LedgerRun {
     if (message === undefined) return [bytes];
     const { topic } = message;
     if (sender instanceof CorrectMember) sender.sentToLiar(to, topic, bytes.length);
+    if (topic === RULES_TOPIC && receiver instanceof LyingMember)
+      receiver.rulesLiar?.hear(from, message.body);
     if (!(sender instanceof LyingMember)) return [bytes];
-    const body = sender.liar.bend(topic, message.body);
+    // Garbage in the place of its votes would hold up every change, as any member can until it is given up.
+    const bent = topic === VOTES_TOPIC ? message.body : sender.liar.bend(topic, message.body);
+    const body = bent && (sender.rulesLiar === undefined ? bent : sender.rulesLiar.bend(topic, bent));
     return body === undefined ? [] : [channelFrame({ topic, body }, nativeSha256)];
   }
 
   #liarBytes(): number {
     const liars = [...this.#members.values()].filter((member) => member instanceof LyingMember);
-    return liars.reduce((sum, { liar }) => sum + liar.broadcastBytes, 0);
+    return liars.reduce(
+      (sum, { liar, rulesLiar }) => sum + liar.broadcastBytes + (rulesLiar?.broadcastBytes ?? 0),
+      0,
+    );
   }
 
   /** Whether all correct members stand at one index, with one state and one outcome log that a quorum has signed. */

@@ -1,5 +1,5 @@
 import { FAULTS } from '../server.ts';
-import type { LedgerPlan, Strike } from './plan.ts';
+import type { GivenPlan, Strike } from './plan.ts';
 import { type LedgerOptions, runLedger } from './run.ts';
 
 const CALM = {
@@ -19,7 +19,17 @@ const CALM = {
   joinDelayMs: 0,
   writesPerFault: 2 ** 30,
   absence: { fromMs: 0, ms: 0 },
-} as const satisfies Partial<LedgerPlan>;
+} as const satisfies GivenPlan;
+
+const { recordFrom: _, ...CALM_WITH_RECORD } = CALM;
+const DEPLOYMENT = {
+  lastVersion: 2,
+  flaw: 'none',
+  isLong: true,
+  lies: [],
+  change: 'after',
+  changeVersion: 2,
+} as const;
 
 /** Short runs without random faults, and the member of each whose writes are struck. Together they have every kind of write. */
 export const SWEEPS = {
@@ -27,10 +37,15 @@ export const SWEEPS = {
   fetch: { member: 'p4', plan: { ...CALM, form: 'keys', recordFrom: 1, isLarge: true } },
   beginning: { member: 'p0', plan: { ...CALM, form: 'keys', startsLate: true } },
   repair: { member: 'p2', plan: { ...CALM, form: 'keys', glitch: 'state', changeMs: 200 } },
-} as const satisfies Record<string, { readonly member: string; readonly plan: Partial<LedgerPlan> }>;
+  deployment: { member: 'p0', plan: { ...CALM_WITH_RECORD, agreed: { ...DEPLOYMENT, beginning: 'vote' } } },
+  undoing: {
+    member: 'p1',
+    plan: { ...CALM_WITH_RECORD, agreed: { ...DEPLOYMENT, beginning: 'functions', flaw: 'throws' } },
+  },
+} as const satisfies Record<string, { readonly member: string; readonly plan: GivenPlan }>;
 
 /**
- * Lists a run for each call by which one member changes the files of its machine. Up to that call it is the same as the run without
+ * Lists a run for each call by which one member changes the files of its machine, or any file while rules are deployed. Up to that call it is the same as the run without
  * a fault. The calls take turns with the ways to fail, and `turn` moves them on: `FAULTS.length` turns have every pair.
  */
 export async function ledgerSweep(name: keyof typeof SWEEPS, turn = 0): Promise<LedgerOptions[]> {

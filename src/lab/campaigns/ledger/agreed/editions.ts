@@ -1,0 +1,115 @@
+// The rules of the laboratory's ledger as files that members can agree on. They do what the functions in ../rules.ts do.
+
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { encodeRulesFile, rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
+import { BALANCE, BALLAST, TICK_MS, TICKS_WRITE_MS, UNITS } from '../rules.ts';
+import type { AgreedPlan, Flaw } from './plan.ts';
+
+/** Low limits make it cheap to exceed them. */
+const LIMITS = { commandFuel: 400_000, migrationFuel: 20_000_000, memoryMiB: 8 };
+/** With this comment a file takes several pieces and parts, which end in the middle of characters. */
+const PADDING = 'é🙂'.repeat(11_000);
+/** A liar chooses the characters that take most room in JSON. */
+const RIVAL_PADDING = '\x01'.repeat(40_000);
+/** A flawed migration moves so many accounts before it fails. */
+const ACCOUNTS_BEFORE_FAILURE = 2;
+
+/** By the field `burn` of a command: code that exceeds a limit, or throws. */
+export const BURNS = {
+  loop: 'for (;;);',
+  caught: 'for (;;) try { for (;;); } catch {}',
+  recursion: 'const down = () => down() + 1; down();',
+  memory: 'const held = []; for (;;) held.push(new ArrayBuffer(2 ** 22));',
+  pattern: "/^(a+)+$/.test('a'.repeat(64) + 'b');",
+  clock: 'new Date();',
+} as const;
+
+const FAILURES: Readonly<Record<Exclude<Flaw, 'load'>, string>> = {
+  throws: "throw new Error('flawed');",
+  burns: BURNS.loop,
+  stalls: 'return step;',
+};
+
+/** One file of rules. */
+export interface Edition {
+  readonly version: number;
+  readonly flaw: Flaw | 'none';
+  readonly file: Uint8Array;
+  readonly digest: string;
+}
+
+/** Makes a file of this code, which must define the rules. */
+export function fileOf(code: string): Uint8Array {
+  return encodeRulesFile({ code: `"use strict";\n${code}`, limits: LIMITS }, nativeSha256);
+}
+
+/** Rules that keep the accounts in the unit of their version. A `rival` has another file for the same sound rules. */
+export function editionOf(
+  plan: AgreedPlan & { readonly accounts: readonly string[]; readonly isLarge: boolean },
+  version: number,
+  variant: Flaw | 'none' | 'rival' = 'none',
+): Edition {
+  const flaw = variant === 'rival' ? 'none' : variant;
+  const [kind, unit] = Object.entries(UNITS)[version - 1] as [string, number];
+  const file = fileOf(`
+    const KIND = '${kind}', UNIT = ${unit};
+    ${flaw === 'load' ? "throw new Error('flawed');" : ''}
+    var quorumcastRules = { default: {
+      ${version === 1 ? initial(plan.accounts, plan.isLarge) : migrate(version, flaw)},
+      ${TRANSACT},
+      ${version < plan.lastVersion ? ON_TICK : ''}
+    } };
+    // ${variant === 'rival' ? RIVAL_PADDING : PADDING}`);
+  return { version, flaw, file, digest: rulesDigest(file, nativeSha256) };
+}
+
+/** A command that burns makes money first, so a trace of it shows in the sum. */
+const TRANSACT = `transact(tx, command, context) {
+  const { from, index } = context;
+  const { to, id, amount = 0, burn } = command ?? {};
+  const add = (name, units) => tx.put([KIND, name], tx.get([KIND, name]) + units * UNIT);
+  tx.put(['last', 'id'], context.id());
+  ${Object.entries(BURNS)
+    .map(([name, code]) => `if (burn === '${name}') { add(from, 1); ${code} }`)
+    .join('\n')}
+  const isWellFormed = typeof to === 'string' && typeof id === 'string' && Number.isSafeInteger(amount);
+  if (!isWellFormed || amount <= 0 || tx.get([KIND, to]) === undefined) throw new quorumcast.Refusal('no-payment');
+  const isMade = tx.get([KIND, from]) >= amount * UNIT;
+  if (isMade) {
+    add(from, -amount);
+    add(to, amount);
+  }
+  const key = ['paid', from + '/' + id];
+  const paid = { index, isMade, times: 1 + (tx.get(key)?.times ?? 0) };
+  tx.put(key, paid);
+  return paid;
+}`;
+
+/** The last version has no clock, so that the record comes to rest. */
+const ON_TICK = `tickMs: ${TICK_MS}, onTick(tx, now) { if (now < ${TICKS_WRITE_MS}) tx.put(['last', 'tick'], now); }`;
+
+function initial(accounts: readonly string[], isLarge: boolean): string {
+  return `initial(tx) {
+    for (const name of ${JSON.stringify(accounts)}) tx.put([KIND, name], ${BALANCE});
+    for (let at = 0; at < ${isLarge ? BALLAST.entries : 0}; at += 1) tx.put(['ballast', 'b' + at], '${BALLAST.text}');
+  }`;
+}
+
+/** Moves one account in each step. A flawed one makes money in every step, by a new key and by one that it writes again and again. */
+function migrate(version: number, flaw: Flaw | 'none'): string {
+  const [former, unit] = Object.entries(UNITS)[version - 2] as [string, number];
+  const flawed = (failure: string): string => `
+    if (step === ${ACCOUNTS_BEFORE_FAILURE}) { ${failure} }
+    tx.put([KIND, 'nobody' + step], UNIT);
+    const [first] = tx.range({ prefix: ['${former}'], limit: 1 });
+    tx.put(first.key, first.value + ${unit});`;
+  return `migrate(tx, step = 0, context) {
+    context.log('step ' + step);
+    ${flaw === 'none' || flaw === 'load' ? '' : flawed(FAILURES[flaw])}
+    const [account] = tx.range({ prefix: ['${former}'], limit: 1 });
+    if (account === undefined) return undefined;
+    tx.put([KIND, account.key[1]], (account.value / ${unit}) * UNIT);
+    tx.delete(account.key);
+    return step + 1;
+  }`;
+}

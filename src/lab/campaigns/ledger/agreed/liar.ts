@@ -1,0 +1,192 @@
+import { concatBytes, toHex } from '../../../../base/bytes.ts';
+import { ByteReader } from '../../../../base/codec/byte-reader.ts';
+import type { Prng } from '../../../../base/prng.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../../base/utf8.ts';
+import { proposalText } from '../../../../cluster/votes/stance.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+} from '../../../../host/membership/definition/definition.ts';
+import { nextCluster } from '../../../../host/membership/definition/next.ts';
+import { MACHINE_PLATFORM } from '../../../../host/platform/machine.ts';
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { PIECE_BYTES } from '../../../../machine/deployment/rules-exchange.ts';
+import { noRules } from '../../../../machine/executor/check-rules.ts';
+import { MachineMessages } from '../../../../machine/executor/outgoing.ts';
+import { RULES_BYTES_MAX, rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
+import type { Node } from '../../../../node/node.ts';
+import { agreedRulesOf } from '../../../../proof/agreed-rules.ts';
+import type { Agenda, Item } from './agenda.ts';
+import { BURNS, fileOf } from './editions.ts';
+import type { RulesLie } from './plan.ts';
+
+export const RULES_TOPIC = 'rules';
+export const VOTES_TOPIC = 'votes';
+/** In a message on that channel: where its kind, digest and number of a piece lie, and the kinds. */
+const EXCHANGE = { kindAt: 1, digestAt: 2, numberAt: 34, headBytes: 36, ask: 1, piece: 2 };
+/** It sends false parts at one look in so many while no file is awaited. */
+const IDLE_LOOKS = 12;
+/** The messages in which it sends a file. */
+const PART_BYTES = 16_384;
+
+export interface RulesLiarOptions {
+  readonly agenda: Agenda;
+  readonly prng: Prng;
+  /** Sends a message on the channel `rules` past its own node. */
+  readonly send: (body: Uint8Array, to: string) => void;
+  readonly onLie: (lie: RulesLie) => void;
+}
+
+/**
+ * A member with valid keys that attacks the deployment of rules. Its own node is true and would refuse bad rules, so it
+ * proposes and serves those past that node. It lets every sound proposal pass, since any member can hold up a vote until
+ * it is given up.
+ */
+export class RulesLiar {
+  readonly #options: RulesLiarOptions;
+  readonly #messages = new MachineMessages(noRules('state'), MACHINE_PLATFORM);
+  /** By digest: the bad files that it gives to voters. */
+  readonly #served = new Map<string, Uint8Array>();
+  /** The answers that it has yet to send. */
+  readonly #answers: { readonly to: string; readonly body: Uint8Array }[] = [];
+  /** The last epoch in which it has proposed. */
+  #proposedIn = 0;
+  /** The last bad proposal that it has made. */
+  #bad: ClusterDefinition | undefined;
+  #isBroadcasting = false;
+  /** The bytes of all that it has broadcast. */
+  broadcastBytes = 0;
+
+  constructor(options: RulesLiarOptions) {
+    this.#options = options;
+  }
+
+  /** Returns what it sends in the place of a true message; undefined for nothing. */
+  bend(topic: string, body: Uint8Array): Uint8Array | undefined {
+    const { prng } = this.#options;
+    if (topic === VOTES_TOPIC && body.length > 0) return this.#withBadProposal(body);
+    if (topic !== RULES_TOPIC || body[EXCHANGE.kindAt] !== EXCHANGE.piece || !this.#tells('false file'))
+      return body;
+    return prng.chance(1, 3) ? undefined : prng.pick([body.subarray(0, -1), body.with(-1, 0x37)]);
+  }
+
+  /** Hears a message on the channel `rules`. */
+  hear(from: string, body: Uint8Array): void {
+    const { kindAt, digestAt, numberAt, headBytes } = EXCHANGE;
+    const file = this.#served.get(toHex(body.subarray(digestAt, numberAt)));
+    if (body[kindAt] !== EXCHANGE.ask || file === undefined) return;
+    const at = new ByteReader(body, numberAt).u16() * PIECE_BYTES;
+    const head = body.slice(0, headBytes).with(kindAt, EXCHANGE.piece);
+    this.#answers.push({ to: from, body: concatBytes(head, file.subarray(at, at + PIECE_BYTES)) });
+  }
+
+  step(): void {
+    for (const { to, body } of this.#answers.splice(0)) this.#options.send(body, to);
+  }
+
+  /** Sends one round of all that nobody has asked for. */
+  act(node: Node): void {
+    const { agenda } = this.#options;
+    const { item, newest } = agenda;
+    if (item === undefined || node.cluster.epoch !== newest.epoch) return;
+    if (agenda.isVoting && this.#proposedIn < newest.epoch) this.#propose(node, item, newest);
+    if (this.#isBroadcasting) return;
+    const payloads = [...this.#falseParts(item, newest), ...this.#burning(node)];
+    if (payloads.length === 0) return;
+    this.#isBroadcasting = true;
+    for (const { length } of payloads) this.broadcastBytes += length;
+    const done = (): void => {
+      this.#isBroadcasting = false;
+    };
+    node.broadcastMany(payloads).then(done, done);
+  }
+
+  #tells(lie: RulesLie): boolean {
+    const { agenda, prng, onLie } = this.#options;
+    const tells = agenda.plan.lies.includes(lie) && prng.chance(2, 3);
+    if (tells) onLie(lie);
+    return tells;
+  }
+
+  /** A member has one proposal at a time. */
+  #propose(node: Node, { rival }: Item, present: ClusterDefinition): void {
+    const { agenda, prng, onLie } = this.#options;
+    const lies = agenda.plan.lies.filter((lie) => lie.endsWith(' rules'));
+    if (lies.length === 0) return;
+    const lie = prng.pick(lies);
+    const rules = { state: { file: rival.file, version: rival.version } };
+    this.#proposedIn = present.epoch;
+    onLie(lie);
+    if (lie === 'rival rules') {
+      node.propose({ rules }).catch(() => undefined);
+      return;
+    }
+    const file = this.#badFile(lie, rival.file);
+    const digest = rulesDigest(file, nativeSha256);
+    if (lie !== 'withheld rules') this.#served.set(digest, file);
+    const text = proposalText(nextCluster(present, { rules }));
+    this.#bad = parseClusterDefinition(text.replaceAll(rival.digest, digest), 'the proposal');
+  }
+
+  /** Adds its bad proposal, and its vote for that, to a stance of its node. */
+  #withBadProposal(body: Uint8Array): Uint8Array {
+    const stance: { readonly epoch: string; readonly votes: string[] } = JSON.parse(decodeUtf8(body));
+    const bad = this.#bad;
+    if (bad?.previous === undefined || toHex(bad.previous) !== stance.epoch) return body;
+    const votes = [...stance.votes, toHex(bad.digest)];
+    return encodeUtf8(JSON.stringify({ ...stance, proposal: proposalText(bad), votes }));
+  }
+
+  #badFile(lie: RulesLie, sound: Uint8Array): Uint8Array {
+    const rules = (fields: string): Uint8Array => fileOf(`var quorumcastRules = { default: { ${fields} } };`);
+    if (lie === 'withheld rules') return rules('transact() {}');
+    if (lie === 'huge rules') return extended(sound, new Uint8Array(RULES_BYTES_MAX + 1 - sound.length));
+    return this.#options.prng.pick([
+      () => rules('transact( {}'),
+      () => rules('async transact() {}'),
+      () => rules(`transact() {}, initial() { ${BURNS.loop} }`),
+      () => rules("transact() {}, name: 'other'"),
+      () => sound.subarray(0, -1),
+      // These bytes are no UTF-8.
+      () => extended(sound, Uint8Array.of(0xff, 0xc3)),
+    ])();
+  }
+
+  /** Parts of the agreed file or of another, whole or with one missing, doubled, changed or out of turn. */
+  #falseParts({ own, rival }: Item, present: ClusterDefinition): Uint8Array[] {
+    const { prng, agenda } = this.#options;
+    const { epoch = 0, version = 0 } = agreedRulesOf(present, 'state') ?? {};
+    const isAwaited = version > agenda.history.version;
+    if ((!isAwaited && !prng.chance(1, IDLE_LOOKS)) || !this.#tells('false parts')) return [];
+    const agreement = prng.pick([epoch, epoch, epoch, epoch + 1, 0]);
+    const parts = this.#messages.binary.encodeRules(
+      agreement,
+      prng.pick([own, rival, rival]).file,
+      PART_BYTES,
+    );
+    const at = prng.below(parts.length);
+    return prng.pick([
+      parts,
+      parts.slice(0, -1),
+      parts.toSpliced(at, 1),
+      parts.toSpliced(at, 0, parts[at] as Uint8Array),
+      parts.toReversed(),
+    ]);
+  }
+
+  #burning(node: Node): Uint8Array[] {
+    const { prng } = this.#options;
+    if (!prng.chance(1, 2) || !this.#tells('burnt fuel')) return [];
+    const version = Math.max(1, node.status().machines?.[0]?.version ?? 1);
+    const command = { burn: prng.pick(Object.keys(BURNS)) };
+    const prepared = this.#messages.prepare(command, `${prng.uint32()}`, version, () => undefined);
+    return [this.#messages.pack([prepared], '0'.repeat(32), PART_BYTES).payload];
+  }
+}
+
+/** Appends bytes to the source map of a file, and mends its checksum. */
+function extended(file: Uint8Array, more: Uint8Array): Uint8Array {
+  const [first = '', checksum = ''] = decodeUtf8(file.subarray(0, 128)).split('\n');
+  const body = concatBytes(file.subarray(first.length + checksum.length + 2), more);
+  return concatBytes(encodeUtf8(`${first}\n${toHex(nativeSha256(body))}\n`), body);
+}

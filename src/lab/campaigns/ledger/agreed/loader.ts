@@ -1,0 +1,29 @@
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { SEAL_WORK } from '../../../../machine/executor/machine.ts';
+import { loadRulesNow } from '../../../../machine/sandbox/load.ts';
+import { rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
+import type { LoadedRules, Loading } from '../../../../node/loaded-rules.ts';
+
+/**
+ * Returns the `loadRules` of all members of a run. Loaded rules have no state, so it loads each file once. With `isLong`
+ * it overstates the work of migrations, since a run that did so much would take many seconds.
+ */
+export function sharedLoader(isLong: boolean): (file: Uint8Array) => Promise<Loading> {
+  const loaded = new Map<string, Loading>();
+  return async (file) => {
+    const digest = rulesDigest(file, nativeSha256);
+    const loading = loaded.get(digest) ?? loadRulesNow(file, nativeSha256);
+    loaded.set(digest, loading);
+    return isLong && loading.rules !== undefined ? { rules: withLongSteps(loading.rules) } : loading;
+  };
+}
+
+function withLongSteps(rules: LoadedRules): LoadedRules {
+  return {
+    ...rules,
+    attempt: (call, state) => {
+      const execution = rules.execute(call, state);
+      return call.text.startsWith('["migrate"') ? { ...execution, work: SEAL_WORK } : execution;
+    },
+  };
+}

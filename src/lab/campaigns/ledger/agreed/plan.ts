@@ -1,0 +1,67 @@
+import { Prng } from '../../../../base/prng.ts';
+
+/** What a liar does to a deployment. Correct members must refuse to vote for the first three. */
+export const RULES_LIES = [
+  'huge rules',
+  'broken rules',
+  'withheld rules',
+  'rival rules',
+  'false file',
+  'false parts',
+  'burnt fuel',
+] as const;
+export type RulesLie = (typeof RULES_LIES)[number];
+
+/**
+ * How rules fail. A step of their migration `throws`, `burns` all its fuel, or `stalls` at one cursor; or they do not
+ * `load`, which only a change with files lets through.
+ */
+export const FLAWS = ['throws', 'burns', 'stalls', 'load'] as const;
+export type Flaw = (typeof FLAWS)[number];
+
+/** What is decided before a run in which the members agree on the rules. */
+export interface AgreedPlan {
+  /** Version 1 comes with the `founding` or by a `vote`, or it has `functions` and the machine moves over. */
+  readonly beginning: 'founding' | 'vote' | 'functions';
+  readonly lastVersion: 2 | 3;
+  /** The flaw of a first attempt at version 2, which the next vote mends. */
+  readonly flaw: Flaw | 'none';
+  /** Whether each step of a migration counts as so much work that members save after it. */
+  readonly isLong: boolean;
+  readonly lies: readonly RulesLie[];
+  /**
+   * The members change in the same definition `with` new rules, `during` their deployment, or `after` it. Or all are
+   * lost during it, and others go on after a `recovery`.
+   */
+  readonly change: 'with' | 'during' | 'after' | 'recovery';
+  /** The version whose first deployment that refers to. */
+  readonly changeVersion: number;
+}
+
+/** Keeps these draws apart from the others of the same seed. */
+const STREAM = 0x7275_6c65;
+
+/** Draws the plan of a seed. What is `given` changes none of the independent draws. */
+export function agreedPlan(seed: number, given: Partial<AgreedPlan>): AgreedPlan {
+  const prng = new Prng(seed ^ STREAM);
+  const draw = <Name extends keyof AgreedPlan>(
+    name: Name,
+    choices: readonly AgreedPlan[Name][],
+  ): AgreedPlan[Name] => {
+    const drawn = prng.pick(choices);
+    return given[name] ?? drawn;
+  };
+  const beginning = draw('beginning', ['founding', 'vote', 'functions']);
+  const lastVersion = draw('lastVersion', [2, 3]);
+  const flaw = draw('flaw', ['none', 'none', ...FLAWS]);
+  const versions = [beginning === 'functions' ? 2 : 1, 2, lastVersion];
+  return {
+    beginning,
+    lastVersion,
+    flaw,
+    isLong: draw('isLong', [false, true]),
+    lies: draw('lies', [RULES_LIES, RULES_LIES.filter(() => prng.chance(1, 2))]),
+    change: draw('change', flaw === 'load' ? ['with'] : ['with', 'during', 'after', 'recovery']),
+    changeVersion: draw('changeVersion', flaw === 'load' ? [2] : versions),
+  };
+}
