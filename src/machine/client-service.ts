@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import { toBase64 } from '../base/base64.ts';
 import { checkCall } from '../base/call-options.ts';
 import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
+import { parseJson } from '../base/parse-json.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { reasonOf } from '../base/reason.ts';
 import type { Signal } from '../base/signal.ts';
@@ -100,7 +101,7 @@ export class ClientService implements ClientAccess {
         continue;
       }
       verdict.isAnswered = true;
-      const command = JSON.parse(json);
+      const command = parseJson(json);
       return {
         index: verdict.index,
         log,
@@ -206,7 +207,7 @@ export class ClientService implements ClientAccess {
         throw hiddenNeighbour();
       return {
         key: [...key],
-        ...(text !== undefined && { value: JSON.parse(text) }),
+        ...(text !== undefined && { value: parseJson(text) }),
         proof: toBase64(state.prove(encoded)),
       };
     });

@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { toBase64 } from '../base/base64.ts';
 import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { parseJson } from '../base/parse-json.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../base/signal.ts';
 import type { StateChanges } from '../node/calls/feed.ts';
@@ -216,7 +217,7 @@ export class MachineHandle
         }
       }));
     const receipt = await log.receipt(offer.base, offer.size, signal);
-    return { key: [...key], ...(text !== undefined && { value: JSON.parse(text) }), proof: path, receipt };
+    return { key: [...key], ...(text !== undefined && { value: parseJson(text) }), proof: path, receipt };
   }
 
   diff(member: string, options: WithSignal & { readonly limit?: number } = {}): Promise<StateDifference> {
@@ -353,7 +354,7 @@ function resultOf({ outcome }: Answer): unknown {
 /** Returns a copy of the value after a round trip through JSON. */
 function copyOf(value: unknown): unknown {
   const text = JSON.stringify(value);
-  return text === undefined ? undefined : JSON.parse(text);
+  return text === undefined ? undefined : parseJson(text);
 }
 
 function usage(message: string, hint: string): QuorumcastError {

@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/parse-json.ts';
 import { classOf, isHeir, partsOfHeir } from './json-losses.ts';
 
 // A text format for values that JSON would damage: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, data as
@@ -43,7 +44,7 @@ export function writeFlat(value: unknown): string {
 
 /** Decodes JSON or the output of `writeFlat`. The empty text decodes to undefined. */
 export function readText(text: string): unknown {
-  if (!isFlat(text)) return text === '' ? undefined : JSON.parse(text);
+  if (!isFlat(text)) return text === '' ? undefined : parseJson(text);
   const rows: Row[] = JSON.parse(text.slice(MARK.length));
   const built = new Array<unknown>(rows.length);
   const partOf = (cell: Cell): unknown => {

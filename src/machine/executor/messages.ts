@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { bytesEqualAt, concatBytes, fromHex, toHex } from '../../base/bytes.ts';
 import { ByteReader } from '../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { parseJson } from '../../base/parse-json.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { SIGNER_BYTES } from '../../proof/outcome.ts';
 import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../proof/trie/value.ts';
@@ -260,7 +261,7 @@ function commandsIn(text: string, countMax: number): ListedCommand[] | undefined
 
 function parsed(json: string): unknown {
   try {
-    return JSON.parse(json);
+    return parseJson(json);
   } catch {
     return undefined;
   }

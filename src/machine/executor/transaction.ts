@@ -1,3 +1,4 @@
+import { parseJson } from '../../base/parse-json.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { isError } from '../../base/realm.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
@@ -119,11 +120,17 @@ export class Session {
   }
 
   #get(key: Key): unknown {
+    const text = this.getJson(key);
+    return text === undefined ? undefined : parseJson(text);
+  }
+
+  /** `tx.get` for a caller that needs the value as it is stored. */
+  getJson(key: Key): string | undefined {
     const encoded = encodeKey(key);
     const text = this.#read(() => this.#state.get(encoded));
     this.#count(encoded, text);
     this.#checkReads();
-    return text === undefined ? undefined : JSON.parse(text);
+    return text;
   }
 
   #count(key = '', text = ''): void {
@@ -146,7 +153,12 @@ export class Session {
     throw this.excess;
   }
 
-  #range(options: RangeOptions = {}): StateEntry[] {
+  #range(options?: RangeOptions): StateEntry[] {
+    return this.rangeJson(options).map(([key, text]) => ({ key: decodeKey(key), value: parseJson(text) }));
+  }
+
+  /** `tx.range` for a caller that needs the keys and values as they are stored. */
+  rangeJson(options: RangeOptions = {}): [key: ByteString, value: string][] {
     const { prefix = [], after, limit } = options;
     const unknown = Object.keys(options).find((name) => !['prefix', 'after', 'limit'].includes(name));
     if (unknown !== undefined)
@@ -167,7 +179,7 @@ export class Session {
     if (entries.length > RANGE_MAX) throw usage(`the range has more than ${RANGE_MAX} entries`, PAGES_HINT);
     if (this.#readLength - lengthBefore > rangeParts && countParts(entries) > rangeParts)
       this.#exceed(`the values of one range have at most ${rangeParts} objects, lists and commas`);
-    return entries.map(([key, text]) => ({ key: decodeKey(key), value: JSON.parse(text) }));
+    return entries;
   }
 
   #read<Value>(read: () => Value): Value {

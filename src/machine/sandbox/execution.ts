@@ -1,7 +1,8 @@
+import { parseJson } from '../../base/parse-json.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
 import { StateInputError } from '../../proof/trie/errors.ts';
-import type { Key } from '../../proof/trie/key.ts';
+import { decodeKey, type Key } from '../../proof/trie/key.ts';
 import { encodeValue } from '../../proof/trie/value.ts';
 import { LogBuffer } from '../executor/log-buffer.ts';
 import { PendingState } from '../executor/pending.ts';
@@ -24,6 +25,7 @@ const READ_LIMITS: ReadLimits = {
 /** Less than with functions: the main thread applies and hashes the writes of a call in one go. */
 const WRITTEN_LENGTH_MAX = 4 * MIB;
 const ID_DIGITS = 32;
+const BEGINS_NUMBER = /^[-\d]/;
 export const MESSAGE_LENGTH_MAX = 4_096;
 /** Nothing that a guard would forbid exists in the engine. */
 const NO_GUARD: Guard = { during: (run) => run(), lifted: false, objections: 0 };
@@ -41,9 +43,10 @@ type Ending = Pick<Execution, 'ending' | 'output' | 'message' | 'stack'>;
 /**
  * Executes one call of the rules. It reads `state`, and leaves that and the engine unchanged. So a call can be abandoned
  * at any point and repeated anywhere, with the same result.
- * @throws what the state throws, and a RangeError if the host's own stack is exhausted
+ * @param watch is called whenever the engine calls the host, and may abandon the call by throwing
+ * @throws what the state or `watch` throws, and a RangeError if the host's own stack is exhausted
  */
-export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState): Execution {
+export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, watch?: () => void): Execution {
   const session = new Session(
     new PendingState(state),
     NO_GUARD,
@@ -51,7 +54,7 @@ export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState): E
     sandbox.allowsFractions,
     WRITTEN_LENGTH_MAX,
   );
-  const host = new CallHost(session.tx(), call, sandbox.hexDigest);
+  const host = new CallHost(session, call, sandbox.hexDigest, watch);
   const ran = sandbox.instance.run(call.text, call.fuel, host.answer);
   session.close(true);
   const { ending, output, message, stack } =
@@ -98,18 +101,23 @@ function threw(message: string, stack: string): Ending {
 class CallHost {
   readonly logged = new LogBuffer();
   ending: Ending | undefined;
+  readonly #session: Session;
   readonly #tx: Transaction;
   readonly #call: RulesCall;
   readonly #hexDigest: Sandbox['hexDigest'];
+  readonly #watch: (() => void) | undefined;
   #ids = 0;
 
-  constructor(tx: Transaction, call: RulesCall, hexDigest: Sandbox['hexDigest']) {
-    this.#tx = tx;
+  constructor(session: Session, call: RulesCall, hexDigest: Sandbox['hexDigest'], watch?: () => void) {
+    this.#session = session;
+    this.#tx = session.tx();
+    this.#watch = watch;
     this.#call = call;
     this.#hexDigest = hexDigest;
   }
 
   readonly answer: Host = (name, self, args) => {
+    this.#watch?.();
     try {
       return this.#answer(name, self, args);
     } catch (error) {
@@ -125,11 +133,11 @@ class CallHost {
     const key = args as unknown as Key;
     switch (name) {
       case 'get': {
-        const value = tx.get(key);
-        return typeof value === 'number' ? value : JSON.stringify(value);
+        const json = this.#session.getJson(key);
+        return json !== undefined && BEGINS_NUMBER.test(json) ? Number(json) : json;
       }
       case 'range':
-        return JSON.stringify(tx.range(rangeOptions(args)));
+        return `[${this.#session.rangeJson(rangeOptions(args)).map(entryJson).join()}]`;
       case 'put':
         return void tx.put(key, self);
       case 'putJson':
@@ -169,6 +177,10 @@ function thrown(reason: string | null, message: string, hint: string): Thrown {
   return { call: JSON.stringify(['error', reason, message, hint]) };
 }
 
+function entryJson([key, value]: readonly [string, string]): string {
+  return `{"key":${JSON.stringify(decodeKey(key))},"value":${value}}`;
+}
+
 function rangeOptions([unknown, limit, hasAfter, prefixLength, ...parts]: unknown[]): RangeOptions {
   const prefix = parts.splice(0, Number(prefixLength));
   const options = { prefix, after: hasAfter === true ? parts : undefined, limit };
@@ -177,7 +189,7 @@ function rangeOptions([unknown, limit, hasAfter, prefixLength, ...parts]: unknow
 
 function parsed(json: unknown): unknown {
   try {
-    return JSON.parse(String(json));
+    return parseJson(String(json));
   } catch (error) {
     // Any other error is a failure of this host.
     if (!(error instanceof SyntaxError)) throw error;

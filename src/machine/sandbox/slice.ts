@@ -5,18 +5,20 @@ import { execute, type Sandbox } from './execution.ts';
 
 /** A few milliseconds, or about forty transfers. */
 const SLICE_FUEL = 300_000;
-/** What the ranges of a slice may read. A single `get` is bounded by the fuel that it costs. */
+/** What the ranges of a slice may read. */
 const SLICE_ENTRIES = 2_048;
 const SLICE_LENGTH = 1_048_576;
-/** A range that finds little may still pass many deleted keys. */
+/** Fuel does not bound the time of the host: a read may wait for the disk, and a range may pass many deleted keys. */
 const SLICE_MS = 10;
+/** The clock is read for each page of a range, and after this many calls of the host. A transfer makes fewer. */
+const CALLS_PER_CHECK = 16;
 /** The main thread reads at most this many entries of a range at once. They have at most 4 MiB. */
 export const PAGE_ENTRIES = 64;
 
 type Range = Parameters<RulesState['range']>[0];
 type Entries = ReturnType<RulesState['range']>;
 
-/** Thrown through the engine when the ranges of a slice have read enough. */
+/** Thrown through the engine when a slice has read enough or taken its time. */
 const SLICE_IS_OVER = Symbol('the slice is over');
 
 /** Executes a call if that takes little time. Otherwise returns undefined. */
@@ -29,18 +31,28 @@ export function executeSlice(
   let entries = 0;
   let length = 0;
   let endMs: number | undefined;
+  let calls = 0;
+  const checkTime = (): void => {
+    endMs ??= nowMs() + SLICE_MS;
+    if (nowMs() > endMs) throw SLICE_IS_OVER;
+  };
+  const watch = (): void => {
+    calls += 1;
+    if (calls % CALLS_PER_CHECK === 0) checkTime();
+  };
   const readPage = (page: Range): Entries => {
     endMs ??= nowMs() + SLICE_MS;
     const found = state.range(page);
     entries += found.length;
     for (const [key, value] of found) length += key.length + value.length;
-    if (entries > SLICE_ENTRIES || length > SLICE_LENGTH || nowMs() > endMs) throw SLICE_IS_OVER;
+    if (entries > SLICE_ENTRIES || length > SLICE_LENGTH) throw SLICE_IS_OVER;
+    checkTime();
     return found;
   };
   const limited: RulesState = { get: (key) => state.get(key), range: (range) => inPages(range, readPage) };
   const fuel = Math.min(call.fuel, SLICE_FUEL);
   try {
-    const execution = execute(sandbox, { ...call, fuel }, limited);
+    const execution = execute(sandbox, { ...call, fuel }, limited, watch);
     return fuel < call.fuel && execution.fuel === fuel ? undefined : execution;
   } catch (thrown) {
     // This thread may have been given a small stack, or be deep in it. The other has enough.

@@ -1,5 +1,5 @@
 // The same source runs as functions and in the engine. Entries, roots and answers must be equal.
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Refusal } from '../../../src/machine/executor/refusal.ts';
 import { Member, Order, thrownBy } from '../executor/kit.ts';
 import { loaded } from './kit.ts';
@@ -116,6 +116,24 @@ test('refusals, exceptions, caught errors and the context are alike', async () =
     },
   }`);
   for (const i of cases.keys()) for (const key of [undefined, `k${i}`, `k${i}`]) order.submit(i, key);
+  await expectEqual(order);
+});
+
+test('names with escapes survive a `JSON.parse` that misreads them, as that of some releases of Node does', async () => {
+  const { parse } = JSON;
+  const misreading = vi
+    .spyOn(JSON, 'parse')
+    .mockImplementation((text) => parse(text.replaceAll('"\\n":', '"\\\\":')));
+  onTestFinished(() => misreading.mockRestore());
+  const order = pair(`{
+    transact(tx, command) { tx.put(['a'], command); return [tx.get(['a']), tx.range()[0].value]; },
+  }`);
+  const command = { '\n': 1, '\\': 2 };
+  expect(order.submit(command).result).toEqual([command, command]);
+  // If the second name replaced the first, this member would not see the number that makes the message invalid.
+  const payload = Buffer.from(order.packed('x'.repeat(17))).toString('latin1');
+  const lie = Buffer.from(payload.replace(/"x+"/, '{"\\\\":1e999,"\\n":1}'), 'latin1');
+  expect(order.send('p1', lie)).toEqual([]);
   await expectEqual(order);
 });
 

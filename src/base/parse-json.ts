@@ -1,0 +1,43 @@
+/** Matches the end of every name that has an escape. */
+const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
+const SCALAR = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+/y;
+
+/**
+ * `JSON.parse` for texts that all members must read alike. Some releases of Node 24 and 26 misread a name with an escape,
+ * depending on what the process has parsed before (https://github.com/nodejs/node/issues/63785).
+ * @throws SyntaxError
+ */
+export function parseJson(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  return text.includes('\\') && ESCAPED_NAME.test(text) ? assemble(text) : value;
+}
+
+/** Builds the value of valid JSON without recursion. It must be fast, since a faulty member can send long texts. */
+function assemble(text: string): unknown {
+  const parts: unknown[] = [];
+  /** Where the parts of each open list or object begin. */
+  const starts: number[] = [];
+  for (let at = 0; at < text.length; at += 1) {
+    const first = text[at] as string;
+    if (first === '[' || first === '{') starts.push(parts.length);
+    else if (first === ']') parts.push(parts.splice(starts.pop() as number));
+    else if (first === '}') parts.push(takeObject(parts, starts.pop() as number));
+    else if (first !== ',' && first !== ':' && first > ' ') {
+      SCALAR.lastIndex = at;
+      SCALAR.test(text);
+      const token = text.slice(at, SCALAR.lastIndex);
+      parts.push(first >= '-' && first <= '9' ? Number(token) : JSON.parse(token));
+      at += token.length - 1;
+    }
+  }
+  return parts[0];
+}
+
+/** Removes the parts from `start` on, which are names and values in turn. */
+function takeObject(parts: unknown[], start: number): object {
+  if (start === parts.length) return {};
+  const fields: [string, unknown][] = [];
+  for (let i = start; i < parts.length; i += 2) fields.push([parts[i] as string, parts[i + 1]]);
+  parts.length = start;
+  return Object.fromEntries(fields);
+}
