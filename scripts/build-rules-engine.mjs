@@ -12,6 +12,12 @@ import { meter } from './rules-engine/meter.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = join(root, 'dist/bundled');
 const QUICKJS = '@jitl/quickjs-wasmfile-release-sync';
+/** The WebAssembly also has parts of the compiler's C library, which the licence file of its package does not name. */
+const C_LIBRARY_NOTICE = `It was compiled with parts of Emscripten and musl, which are under the same MIT licence:
+
+Copyright (c) 2010-2014 Emscripten authors
+Copyright (c) 2005-2020 Rich Felker, et al.
+`;
 const INPUTS = '// Made of: ';
 
 /** Replaces it at once: tests run beside each other. @param {string} file @param {string} content */
@@ -36,7 +42,7 @@ function buildEngine() {
   if (firstLineOf(file) === banner) return;
   const lines = [
     banner,
-    `/*! QuickJS from ${QUICKJS}\n\n${readFileSync(join(quickjs, 'LICENSE'), 'utf8')}*/`,
+    `/*! QuickJS from ${QUICKJS}\n\n${readFileSync(join(quickjs, 'LICENSE'), 'utf8')}\n${C_LIBRARY_NOTICE}*/`,
     `const BASE64 = '${meter(wasm).toString('base64')}';`,
     'export function engineBytes() {',
     "  return globalThis.Buffer?.from(BASE64, 'base64') ?? Uint8Array.from(atob(BASE64), (c) => c.charCodeAt(0));",
