@@ -8,6 +8,8 @@ import { type Places, placesOf, withPlace } from './source-map.ts';
 const LOAD_FUEL = 500_000_000;
 /** The most characters in the names of all queries together. */
 const QUERY_NAMES_MAX = 65_536;
+/** The prelude checks the name too, but with built-in functions that the rules may have replaced. */
+const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 const EMPTY: RulesState = { get: () => undefined, range: () => [] };
 
 /** What is needed to load rules. */
@@ -43,6 +45,8 @@ export function prepare(source: Source, { engine, hexDigest, allocate }: Worksho
   loader.instance.collectSoon();
   if (!loader.call('collect')) return loader.failure as string;
   const { settings } = loader;
+  if (settings.name !== undefined && !NAME.test(settings.name))
+    return '"name" has 1 to 32 of a-z, 0-9 and "-"';
   if (settings.queries.reduce((sum, name) => sum + name.length, 0) > QUERY_NAMES_MAX)
     return `the names of the queries have more than ${QUERY_NAMES_MAX} characters`;
   const image = loader.instance.takeImage(allocate);
@@ -68,7 +72,9 @@ class Loader {
     this.instance = Instance.blank(engine, limits.memoryMiB);
     if (this.#check(this.instance.boot(code, LOAD_FUEL, this.#answer))) this.call('settings');
     const [name, tickMs, ...rest] = this.#results;
-    const [clients, resetTime, fractions, hasInitial, hasTick, hasMigrate] = rest.splice(0, 6);
+    const [clients, resetTime, fractions, hasInitial, hasTick, hasMigrate] = rest
+      .splice(0, 6)
+      .map((flag) => flag === true);
     const flags = { clients, resetTime, fractions, hasInitial, hasTick, hasMigrate };
     this.settings = { name, tickMs, ...flags, queries: rest.map(String) } as RulesSettings;
   }

@@ -66,6 +66,13 @@ describe('the file', () => {
   );
 });
 
+test('the ranges of the limits are part of the verdict', () => {
+  const refusalOf = (limits: object) => thrownBy(() => encodeRulesFile({ code: '', limits })).message;
+  expect(refusalOf({ tickFuel: 0 })).toMatch(/from 10000 to 2000000000$/);
+  expect(refusalOf({ memoryMiB: 0 })).toMatch(/from 8 to 256$/);
+  expect(RULES_BYTES_MAX).toBe(4_194_304);
+});
+
 test('loaded rules tell their settings', () => {
   const rules = loaded(
     "{ name: 'bank', transact() {}, onTick() {}, clients: true, queries: { a() {}, b() {} } }",
@@ -80,7 +87,7 @@ test.each([
   ['{ at: Date.now(), transact() {} }', /cannot use Date\.now/],
   ['(function f() { f(); })()', /stack/],
   ['new ArrayBuffer(1e8)', /memory/],
-  ['(() => { for (;;) new ArrayBuffer(6e7); })()', /fuel/],
+  ['(() => { for (;;) new ArrayBuffer(6e7); })()', /fuel of 500000000;/],
   ['undefined', /no default export/],
   ['{ versions: {} }', /one version/],
   ['{ initial() {}, apply() {} }', /need "transact"/],
@@ -90,6 +97,8 @@ test.each([
   ['{ transact() {}, tickMs: 1 }', /"tickMs"/],
   ['{ transact() {}, clients: true }', /need "tickMs"/],
   ["{ transact() {}, name: 'My Bank' }", /"name"/],
+  ["(RegExp.prototype.test = () => true, { transact() {}, name: '../bank' })", /"name"/],
+  ["{ transact() {}, queries: { ['a'.repeat(65537)]() {} } }", /more than 65536 characters/],
   ['{ transact() {}, initial: () => ({}) }', /`initial` returns a value/],
   ["{ transact() {}, initial: (tx) => tx.put(['a'], 0.5) }", /`initial`: value is no safe integer/],
 ])('%s does not load', (rules, why) => {
