@@ -20,6 +20,15 @@ export const PROGRAMS: Record<string, string> = {
     "tx.put([], 'x'.repeat(70000))",
   ),
   'errors of ranges': caught('tx.range({ from: 1 })', 'tx.range({ limit: -1 })'),
+  'errors that only the host finds': caught(
+    "tx.put([], Object.defineProperty({}, 'toJSON', { value: () => Array(65).fill().reduce((a) => [a], 1) }))",
+    "tx.put([], ['€'.repeat(22000)])",
+    'tx.get([NaN])',
+    'tx.get([[]])',
+    'tx.get(Array(512).fill(true))',
+  ),
+  'odd values':
+    'tx.put([-0, \'\\0\\x01\'], JSON.parse(\'{"b":-0,"__proto__":1,"10":"\\\\ud800\\\\u0000\\\\u2028","9":[],"\\\\n":null}\')); [tx.get([0, \'\\0\\x01\']), tx.range(), 1e21, 1e-7, 2 ** -1074]',
   'error of too many writes':
     caught("{ for (const text = 'x'.repeat(65000); ; ) tx.put([], text); }") +
     '.forEach((found) => { throw found.join(); })',

@@ -5,13 +5,45 @@ import { fileURLToPath } from 'node:url';
 import { engineBytes } from '#rules-engine';
 import { loadRulesNow } from '../../../dist/machine/sandbox/load.js';
 import { PRELUDE } from '../../../dist/machine/sandbox/prelude.js';
+import { prepare } from '../../../dist/machine/sandbox/program.js';
+import { compileEngine } from '../../../dist/machine/sandbox/quickjs.js';
+import { decodeRulesFile } from '../../../dist/machine/sandbox/rules-file.js';
+import { encodeKey } from '../../../dist/proof/trie/key.js';
 
-const EMPTY = { get: () => undefined, range: () => [] };
+/** A state with the keys [0] to [count - 1]. Each has the JSON `head`, then `times` times `body`, and then `tail`. */
+function stateOf({ count = 0, head = '', body = '', times = 0, tail = '' } = {}) {
+  const json = head + body.repeat(times) + tail;
+  const entries = Array.from({ length: count }, (_, i) => [encodeKey([i]), json]);
+  const places = new Map(entries.map(([key], i) => [key, i]));
+  return {
+    get: (key) => entries[places.get(key)]?.[1],
+    range: ({ after, limit }) => {
+      const first = (places.get(after) ?? -1) + 1;
+      return entries.slice(first, first + limit);
+    },
+  };
+}
+
+/** The image shows any change in the steps of loading, which could move a later collection of garbage. */
+function imageOf(file) {
+  const workshop = { engine: compileEngine(engineBytes()), allocate: (length) => new Uint8Array(length) };
+  return hash('sha256', prepare(decodeRulesFile(Buffer.from(file)), workshop).image.bytes);
+}
 
 function outcomeOf(execution) {
-  const { ending, output, message, writes, work, readWork, fuel, logged } = execution;
+  const { ending, output, message, writes, work, readWork, isCut, fuel, logged } = execution;
   const log = logged && `${logged.lines.slice(0, 2).join('|')} +${logged.lines.length + logged.dropped}`;
-  return { ending, output, message, writes, work, readWork, fuel, ...(log && { log }) };
+  return {
+    ending,
+    output,
+    message,
+    writes,
+    work,
+    readWork,
+    fuel,
+    ...(isCut && { isCut }),
+    ...(log && { log }),
+  };
 }
 
 export function outcomesOf({ machines }) {
@@ -24,10 +56,11 @@ export function outcomesOf({ machines }) {
       return {
         file,
         digest: rules.digest,
+        image: imageOf(file),
         initial: outcomeOf(rules.initial),
-        calls: calls.map(({ name, text }) => {
+        calls: calls.map(({ name, text, state }) => {
           const call = { isQuery: text.startsWith('["query"'), text, fuel: 6_000_000, idPrefix: 'vector' };
-          return { name, text, ...outcomeOf(rules.execute(call, EMPTY)) };
+          return { name, text, ...(state && { state }), ...outcomeOf(rules.execute(call, stateOf(state))) };
         }),
       };
     }),

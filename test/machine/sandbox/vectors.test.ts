@@ -1,9 +1,15 @@
 // Pins engine 1. Members of different releases must compute exactly this, so a difference is never mended by changing
 // `vectors.json`: it needs a new engine version beside this one. `npm run test:node24` runs this file too.
 import { spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { ownKey } from '../../../src/machine/executor/own-keys.ts';
+import { PendingState } from '../../../src/machine/executor/pending.ts';
+import { SandboxExecutor } from '../../../src/machine/executor/sandbox-executor.ts';
+import { alone } from '../executor/kit.ts';
+import { loaded, NO_STATE } from './kit.ts';
 import { PROGRAMS } from './programs.ts';
 import { outcomesOf } from './run-vectors.mjs';
 
@@ -11,7 +17,52 @@ const VECTORS = JSON.parse(readFileSync(new URL('vectors.json', import.meta.url)
 
 test('the engine and its prelude have their pinned bytes, and give the pinned outputs and fuel', () => {
   expect(outcomesOf(VECTORS)).toEqual(VECTORS);
-  expect(VECTORS.machines[0].calls.map(({ name }) => name)).toEqual(Object.keys(PROGRAMS));
+  const stateless = VECTORS.machines[0].calls.filter(({ state }) => state === undefined);
+  expect(stateless.map(({ name }) => name)).toEqual(Object.keys(PROGRAMS));
+});
+
+test('the executor gives the engine the pinned texts and fuel', () => {
+  const limits = { commandFuel: 100_001, tickFuel: 100_002, migrationFuel: 100_003, queryFuel: 100_004 };
+  const rules = loaded('{ transact() {} }', { limits });
+  const calls: string[] = [];
+  const attempt = (call, state) => {
+    calls.push(`${call.text} ${call.fuel}`);
+    return rules.attempt(call, state);
+  };
+  const executor = new SandboxExecutor({ ...rules, attempt }, { state: new PendingState(NO_STATE) });
+  const call = { from: 'p1', index: 7 };
+  executor.command({ json: '{ "a": 1.0 }' }, { call, now: undefined });
+  executor.command({ json: '2' }, { call: { ...call, signed: { client: 'c1' } }, now: 1000 });
+  executor.tick(2000);
+  executor.migrate('');
+  executor.migrate('{"step":1}');
+  expect(calls).toEqual([
+    '["command",{ "a": 1.0 },"p1",null,null,7,null] 100001',
+    '["command",2,"c1","c1","p1",7,1000] 100001',
+    '["tick",2000] 100002',
+    '["migrate"] 100003',
+    '["migrate",{"step":1}] 100003',
+  ]);
+});
+
+test('a machine turns calls into the pinned entries and debts', async () => {
+  const { member, order } = alone(loaded('{ transact: (tx, source, context) => eval(source) }'));
+  order.revise();
+  const sources = {
+    p0: "tx.put([context.id()], 'a'.repeat(9000)); tx.range().length",
+    p1: 'for (let i = 0; i < 20000; i++);',
+    p2: "for (const text = 'x'.repeat(65000); ; ) tx.put([], text);",
+    p3: "tx.put(['a'], 1); (function f() { f(); })()",
+  };
+  for (const [from, source] of Object.entries(sources)) order.submit(source, 'key', from);
+  await member.save();
+  expect(JSON.parse(member.store.get(ownKey('statements'))).debts).toEqual([
+    ['p0', 15_939],
+    ['p1', 30_325],
+    ['p2', 2_641_252],
+  ]);
+  const [log] = await order.seal();
+  expect(hash('sha256', log.join())).toBe('334f28a0e8d0ca57ec7e9a43e839f2f6f65e32d95d0ea7dd9a5fa5d353d6c069');
 });
 
 test.each([
