@@ -20,6 +20,10 @@ const PAGE_MAX = 1_024;
 /** A range that skips at least this many deleted keys before its first entry records a `Gap`. */
 const GAP_KEYS_MIN = 8;
 const GAPS_MAX = 16;
+/** One read through `reader` skips at most this many deleted keys, which takes about two milliseconds. */
+const SKIPS_MAX = 2_048;
+/** The value of a deleted key that was not skipped. No JSON is empty. */
+const DELETED = '';
 
 /** The writes between two calls of `freeze`. */
 class Layer implements Batch {
@@ -97,13 +101,21 @@ export class PendingState {
 
   /** Sets a key, or deletes it if `value` is undefined. */
   set(key: ByteString, value: string | undefined): void {
-    for (const snapshot of this.#snapshots)
-      if (snapshot.before(key) === UNWRITTEN) snapshot.set(key, this.get(key));
+    if (this.#snapshots.length > 0) this.#keepForSnapshots(key);
     if (this.#former?.has(key) === false) this.#former.set(key, this.get(key));
     const { writes } = this.#top;
     const { size } = writes;
     if (writes.set(key, value).size > size) this.#top.add(key);
     if (value !== undefined) this.#fill(key);
+  }
+
+  #keepForSnapshots(key: ByteString): void {
+    let old: Before = UNWRITTEN;
+    for (const snapshot of this.#snapshots) {
+      if (snapshot.before(key) !== UNWRITTEN) continue;
+      if (old === UNWRITTEN) old = this.get(key);
+      snapshot.set(key, old);
+    }
   }
 
   /** Calls `write`, and puts the former value of each key that it sets into `former`. */
@@ -125,19 +137,21 @@ export class PendingState {
 
   /**
    * Returns, in order, the entries whose keys begin with `prefix` and are greater than `after`. The list ends early
-   * with the entry that takes the total length of keys and values beyond `lengthMax`.
+   * with the entry that takes the total length of keys and values beyond `lengthMax`. Deleted keys beyond the first
+   * `skipsMax` are listed too, with an empty value.
    */
   range(
     prefix: ByteString,
     after: ByteString | undefined,
     limit: number,
     lengthMax = Number.POSITIVE_INFINITY,
+    skipsMax = Number.POSITIVE_INFINITY,
   ): [ByteString, string][] {
     const found: [ByteString, string][] = [];
     const own = (after === undefined || after < prefix) && limit > 0 ? this.get(prefix) : undefined;
     if (own !== undefined) found.push([prefix, own]);
     const start = after === undefined || after < prefix ? prefix : after;
-    const gap = this.#gaps.find((one) => one.after === start);
+    const gap = this.#gaps.find((one) => one.after === start || one.last === start);
     let last = gap?.last ?? start;
     let passed = 0;
     let isLeading = true;
@@ -150,13 +164,13 @@ export class PendingState {
     let length = own === undefined ? 0 : prefix.length + own.length;
     if (found.length >= limit || length > lengthMax) return found;
     for (const [key, value] of this.#merged(prefix, last, limit)) {
-      if (value !== undefined) {
-        noteGap();
-        length += key.length + value.length;
-        if (found.push([key, value]) >= limit || length > lengthMax) break;
-      }
+      if (value === undefined) passed += 1;
+      else noteGap();
       last = key;
-      passed += 1;
+      if (value === undefined && passed <= skipsMax) continue;
+      const text = value ?? DELETED;
+      length += key.length + text.length;
+      if (found.push([key, text]) >= limit || length > lengthMax) break;
     }
     noteGap();
     return found;
@@ -188,11 +202,14 @@ export class PendingState {
     this.#snapshots = this.#snapshots.filter((other) => other !== snapshot);
   }
 
-  /** Returns this state in the form of a store, on which another can be laid. */
+  /**
+   * Returns this state in the form of a store, on which another can be laid. Each read takes little time: after many
+   * deleted keys it lists the following ones, and the other state skips them.
+   */
   reader(): StoreReader {
     return {
       get: (key) => this.get(key),
-      range: ({ prefix = '', after, limit }) => this.range(prefix, after, limit),
+      range: ({ prefix = '', after, limit }) => this.range(prefix, after, limit, undefined, SKIPS_MAX),
     };
   }
 
@@ -232,7 +249,8 @@ export class PendingState {
       const isStored = stored?.[0] === last;
       if (isStored) inPage += 1;
       const layer = this.#layers.find(({ writes }) => writes.has(last));
-      yield [last, layer !== undefined ? layer.writes.get(last) : isStored ? stored[1] : undefined];
+      const below = isStored && stored[1] !== DELETED ? stored[1] : undefined;
+      yield [last, layer === undefined ? below : layer.writes.get(last)];
     }
   }
 }

@@ -1,8 +1,12 @@
 // A member in real time repeats long calls in a thread. That must not show in any outcome.
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
-import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
+import { PendingState } from '../../../src/machine/executor/pending.ts';
+import { loadRulesBeside, loadRulesNow } from '../../../src/machine/sandbox/load.ts';
+import { prepare } from '../../../src/machine/sandbox/program.ts';
+import { encodeKey } from '../../../src/proof/trie/key.ts';
 import { alone, ID, Member, Order } from '../executor/kit.ts';
 import { callOf, EVALUATING, fileOf, NO_STATE, rulesIn } from './kit.ts';
 import { TOO_DEEP } from './nesting.ts';
@@ -131,6 +135,62 @@ test('a failure of the store during a call in the thread stops the machine, and 
   order.submit(`${LONG} try { tx.get(['damaged']); } catch {}`);
   await expect(follow(member, order)).rejects.toBe(broken);
   expect(member.of('outcome')).toEqual([]);
+});
+
+test('a call whose reads are slow leaves the main thread, however little fuel it takes', async () => {
+  let ms = 0;
+  const allocate = (length: number) => new Uint8Array(length);
+  const threads = {
+    pause: async () => {},
+    nowMs: () => ms,
+    prepare: async (engine, source) => prepare(source, { engine, allocate }),
+  };
+  const rules = rulesIn(await loadRulesBeside(threads, file, nativeSha256));
+  const call = callOf('for (let i = 0; i < 200; i++) try { tx.get([i]); } catch {}');
+  expect(rules.attempt(call, NO_STATE).ending).toBe('returned');
+  const get = () => {
+    ms += 1;
+  };
+  expect(rules.attempt(call, { ...NO_STATE, get })).toBeUndefined();
+  expect(ms).toBeLessThan(50);
+});
+
+test('a range over many deleted keys is read in short pieces, and passes them only once', async () => {
+  const keyOf = (i: number) => encodeKey(['queue', i]);
+  const state = new PendingState(NO_STATE);
+  for (let i = 0; i <= 15_000; i += 1) state.set(keyOf(i), i % 5_000 === 0 && i > 0 ? String(i) : undefined);
+  const snapshot = state.snapshot();
+  state.set(keyOf(10_000), undefined);
+  state.set(keyOf(12_000), '1');
+  const valuesIn = async (read: PendingState, limit: number) => {
+    let reads = 0;
+    const range = (page) => {
+      reads += 1;
+      return read.reader().range(page);
+    };
+    const call = callOf(`tx.range({ limit: ${limit} }).map(({ value }) => value)`);
+    const { output } = await threaded.executeInThread(
+      call,
+      { ...NO_STATE, range },
+      new AbortController().signal,
+    );
+    return { output, reads };
+  };
+  expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 3 });
+  expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 1 });
+  expect((await valuesIn(state, 9)).output).toBe('[5000,1,15000]');
+  expect((await valuesIn(snapshot, 9)).output).toBe('[5000,10000,15000]');
+});
+
+test('a write reads the old value once, however many long queries need it', () => {
+  let reads = 0;
+  const get = () => String(++reads);
+  const state = new PendingState({ ...NO_STATE, get });
+  const snapshots = [state.snapshot(), state.snapshot(), state.snapshot()];
+  state.set('a', 'new');
+  state.set('a', 'newer');
+  expect(snapshots.map((snapshot) => snapshot.get('a'))).toEqual(['1', '1', '1']);
+  expect(reads).toBe(1);
 });
 
 test('a main thread without enough stack leaves the call to the thread', () => {
