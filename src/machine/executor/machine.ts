@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { visible } from '../../base/visible.ts';
 import type { Loading } from '../../node/loaded-rules.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { aborter } from '../abort.ts';
@@ -771,7 +772,7 @@ export class Machine {
     if (done.accepted) return;
     this.#warn('tick', {
       code: 'QUORUMCAST_RULES',
-      message: `\`onTick\` of the state machine "${this.#parts.name}" threw: ${textOf(done.thrown)}`,
+      message: `\`onTick\` of the state machine "${this.#parts.name}" threw: ${visible(textOf(done.thrown))}`,
       hint: 'its writes were discarded, and it is called again at the next tick',
     });
   }

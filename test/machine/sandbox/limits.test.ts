@@ -58,6 +58,12 @@ test('ticks and queries have fuel of their own', () => {
   expect(order.submit(null).accepted).toBe(true);
 });
 
+test('the warning about a tick, which Node prints as it is, has no control characters', () => {
+  const { member, order } = alone(loaded("{ transact() {}, onTick() { throw 'a\\x1b[2J\\nb'; } }"));
+  order.tick(1000, 'p1', 'p2');
+  expect(member.warnings).toEqual([expect.stringMatching(/^[ -~]+ threw: a[ -~]+b$/)]);
+});
+
 test('reads and writes are limited too', () => {
   const writes = "for (const text = 'x'.repeat(60000); ; ) tx.put(['a'], text)";
   expect(run(writes, 5e7)).toMatchObject({ output: 'exception', isCut: true, writes: '' });
