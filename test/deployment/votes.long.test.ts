@@ -46,9 +46,9 @@ test.each([4, 5, 6])(
     expect(bank.names.map((name) => bank.status(name).rules)).toEqual(Array(n).fill(rules));
     expect(bank.events('machine.rules', 'p3').map(({ version }) => version)).toEqual([1, 2]);
     expect(bank.events('node.warning').filter(({ code }) => code !== 'quorum-lost')).toEqual([]);
-    // The last member has not voted, and has the file from the order alone.
+    // The last member has not voted. It holds the file all the same, since it has stayed.
     const last = bank.names.at(-1);
-    expect(bank.file(last, `${digestOf(CENTS)}.rules`)).toBeUndefined();
+    expect(bank.file(last, `${digestOf(CENTS)}.rules`)).toBeDefined();
     expect(digestOf(await rulesFileOf(bank.node(last), digestOf(CENTS)))).toBe(digestOf(CENTS));
     await bank.equal();
   },
