@@ -1,6 +1,7 @@
 /** Matches the end of every name that has an escape. */
 const ESCAPED_NAME = /\\.[^"\\]*"\s*:/;
-const SCALAR = /"[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+/y;
+/** Matches a number, true, false or null. */
+const WORD = /[\w.+-]+/y;
 
 /**
  * `JSON.parse` for texts that all members must read alike. Some releases of Node 24 and 26 misread a name with an escape,
@@ -23,14 +24,24 @@ function assemble(text: string): unknown {
     else if (first === ']') parts.push(parts.splice(starts.pop() as number));
     else if (first === '}') parts.push(takeObject(parts, starts.pop() as number));
     else if (first !== ',' && first !== ':' && first > ' ') {
-      SCALAR.lastIndex = at;
-      SCALAR.test(text);
-      const token = text.slice(at, SCALAR.lastIndex);
+      const token = text.slice(at, endOfScalar(text, at));
       parts.push(first >= '-' && first <= '9' ? Number(token) : JSON.parse(token));
       at += token.length - 1;
     }
   }
   return parts[0];
+}
+
+/** A regular expression would exhaust its stack on a string with millions of escapes. */
+function endOfScalar(text: string, start: number): number {
+  if (text[start] !== '"') {
+    WORD.lastIndex = start;
+    WORD.test(text);
+    return WORD.lastIndex;
+  }
+  let at = start + 1;
+  while (text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
+  return at + 1;
 }
 
 /** Removes the parts from `start` on, which are names and values in turn. */

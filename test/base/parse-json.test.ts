@@ -20,3 +20,8 @@ test('deep nesting needs no stack, and invalid JSON is refused', () => {
   expect(parseJson(`${'['.repeat(30_000)}{"\\n":1}${']'.repeat(30_000)}`)).toHaveLength(1);
   expect(() => parseJson(String.raw`{"\n":1,}`)).toThrow(SyntaxError);
 });
+
+test('millions of escapes in one string need no stack', () => {
+  const value = { '\n': '\n'.repeat(4_000_000) };
+  expect(parseJson(JSON.stringify(value))).toEqual(value);
+});
