@@ -15,6 +15,8 @@ export const UNWRITTEN = null;
  * Up to this many new keys are inserted one by one into a separate sorted list. Beyond that, all keys are sorted again.
  */
 const INSERTS_MAX = 1_024;
+/** `sortAhead` sorts new keys once there are this many, which takes about ten milliseconds. */
+const RUN_KEYS = 16_384;
 /** The maximum number of entries in one read from the store. */
 const PAGE_MAX = 1_024;
 /** A range that skips at least this many deleted keys before its first entry records a `Gap`. */
@@ -35,16 +37,32 @@ class Layer implements Batch {
   #sorted: ByteString[] | undefined;
   #inserted: ByteString[] = [];
   #unsorted: ByteString[] = [];
+  /** Sorted lists of earlier keys, which are never sorted again. */
+  readonly #runs: (readonly ByteString[])[] = [];
 
   add(key: ByteString): void {
     if (this.#sorted !== undefined) this.#unsorted.push(key);
   }
 
-  /** Returns the layer's keys as two sorted lists. */
+  /** Moves the keys that are in no run into a new one, if they are many. */
+  sortAhead(): void {
+    const count = this.#sorted === undefined ? this.writes.size : this.#sorted.length + this.#unsorted.length;
+    if (count < RUN_KEYS) return;
+    this.#runs.push(this.#sortAll());
+    this.#sorted = [];
+    this.#inserted = [];
+    this.#unsorted.length = 0;
+  }
+
+  #sortAll(): ByteString[] {
+    return (this.#sorted?.concat(this.#inserted, this.#unsorted) ?? [...this.writes.keys()]).sort();
+  }
+
+  /** Returns the layer's keys as a few sorted lists. */
   sorted(): (readonly ByteString[])[] {
     const inserted = this.#inserted;
     if (this.#sorted === undefined || inserted.length + this.#unsorted.length > INSERTS_MAX) {
-      this.#sorted = (this.#sorted?.concat(inserted, this.#unsorted) ?? [...this.writes.keys()]).sort();
+      this.#sorted = this.#sortAll();
       this.#inserted = [];
     } else
       for (const key of this.#unsorted) {
@@ -52,7 +70,7 @@ class Layer implements Batch {
         if (inserted[at - 1] !== key) inserted.splice(at, 0, key);
       }
     this.#unsorted.length = 0;
-    return [this.#sorted, this.#inserted];
+    return [...this.#runs, this.#sorted, this.#inserted];
   }
 }
 
@@ -91,6 +109,11 @@ export class PendingState {
       if (value !== undefined || writes.has(key)) return value;
     }
     return this.#store.get(key);
+  }
+
+  /** Sorts recent keys in advance. If this is called between all calls of the rules, no range has to sort many at once. */
+  sortAhead(): void {
+    this.#top.sortAhead();
   }
 
   /** Returns what `restore` needs to undo the next write of this key. */

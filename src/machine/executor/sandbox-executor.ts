@@ -127,6 +127,7 @@ export class SandboxExecutor implements Executor {
       this.#deferred = undefined;
       return earlier.result();
     }
+    this.#parts.state.sortAhead();
     const call = { isQuery: false, text, fuel, idPrefix };
     const execution = this.settings.attempt(call, this.#state);
     if (execution !== undefined) return execution;

@@ -1,6 +1,6 @@
 // A member in real time repeats long calls in a thread. That must not show in any outcome.
 import { setImmediate } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
 import { PendingState } from '../../../src/machine/executor/pending.ts';
@@ -202,4 +202,21 @@ test('a main thread without enough stack leaves the call to the thread', () => {
 test('rules that do not load get the same verdict from the thread', async () => {
   const broken = fileOf('null.a');
   expect((await NODE_PLATFORM.loadRules(broken)).failure.message).toBe(loadRulesNow(broken).failure.message);
+});
+
+test('a range after many writes does not sort all their keys at once', () => {
+  const { member, order } = alone(rulesIn(loadRulesNow(fileOf(EVALUATING))));
+  const sort = vi.spyOn(Array.prototype, 'sort');
+  onTestFinished(() => sort.mockRestore());
+  // Each member sends one command, since a second would wait for its debt.
+  for (const rest of [2, 0, 1])
+    order.submit(`for (let i = 0; i < 17000; i++) tx.put([3 * i + ${rest}], 1)`, undefined, `p${rest}`);
+  order.submit('tx.put([1], 2); tx.delete([2])', undefined, 'p3');
+  expect(member.machine.query('evaluate', ['tx.range({ limit: 4 })'])).toEqual([
+    { key: [0], value: 1 },
+    { key: [1], value: 2 },
+    { key: [3], value: 1 },
+    { key: [4], value: 1 },
+  ]);
+  expect(Math.max(...sort.mock.contexts.map(({ length }) => length))).toBeLessThan(18_000);
 });
