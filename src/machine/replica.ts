@@ -639,16 +639,15 @@ export class Replica implements HostedMachine {
     if (failed !== undefined) this.calls.rejectAll(failed);
     this.node.machines.release();
     this.changed.notify();
-    this.#report(
-      state,
-      state === 'running' ? 'it is current' : (waitsOf(observed)[0]?.text ?? 'it opens its state'),
-    );
+    const [wait] = state === 'running' ? [] : waitsOf(observed);
+    const reason = state === 'running' ? 'it is current' : (wait?.text ?? 'it opens its state');
+    this.#report(state, reason, wait?.code === 'migration');
   }
 
-  #report(to: MachineState, reason: string): void {
+  #report(to: MachineState, reason: string, isPlanned = false): void {
     const from = this.#reported;
     this.#reported = to;
-    this.node.reporter.machine({ name: this.name, from, to, reason }, this.failed?.hint);
+    this.node.reporter.machine({ name: this.name, from, to, reason }, this.failed?.hint, isPlanned);
   }
 
   status(): MachineStatus {

@@ -180,7 +180,11 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
   const waits: MachineWait[] = applier.recoveryWait ? [applier.recoveryWait] : [];
   if (condition.kind === 'migrating')
     waits.push(
-      wait('migration', [], `it migrates to version ${condition.version}: ${condition.steps} steps are done`),
+      wait(
+        'migration',
+        [],
+        `it migrates to version ${condition.version}, and is at step ${condition.steps + 1}`,
+      ),
     );
   if (index < ordered && ['starting', 'lagging'].includes(stateOf(observed)))
     waits.push(wait('backlog', [], `it has ${ordered - index} ordered messages to apply`));

@@ -105,12 +105,14 @@ export class EventReporter {
     this.#logger?.warn('consumer.lost', { ...lost });
   }
 
-  machine(change: NodeEvents['machine:state'], hint: string | undefined): void {
+  /** `isPlanned`: whether the machine waits only for its own migration, which is no cause for a warning. */
+  machine(change: NodeEvents['machine:state'], hint: string | undefined, isPlanned: boolean): void {
     this.events.emit('machine:state', change);
     const { name: machine, to, reason } = change;
     const fields = { machine, reason, hint };
     if (to === 'diverged' || to === 'stopped') this.#logger?.error(`machine.${to}`, fields);
-    else if (to === 'waiting' || to === 'lagging') this.#logger?.warn(`machine.${to}`, fields);
+    else if ((to === 'waiting' && !isPlanned) || to === 'lagging')
+      this.#logger?.warn(`machine.${to}`, fields);
     else this.#logger?.info(`machine.${to}`, fields);
   }
 
