@@ -112,6 +112,7 @@ describe('at a node', () => {
       'first.rules': bankRules(),
       'broken.rules': bankRules(100, toCents('throw new Error("odd \\u001b[2J")')),
       'mended.rules': bankRules(100, toCents()),
+      'misnamed.rules': fileOf('{ name: "stat", transact() {} }'),
     };
     const stage = await EpochCluster.make(['p0', 'p1'], true);
     const [p0, p1] = await Promise.all(['p0', 'p1'].map((name) => member(stage, name, files)));
@@ -156,6 +157,9 @@ describe('at a node', () => {
     expect(mended.rules).toMatchObject([{ version: 2 }]);
     expect((await vote(mended)).code).toBe(0);
     expect((await p1.typed('state query balance ann')).stdout).toBe('200\n');
+
+    const misnamed = await p0.typed('rules propose misnamed.rules --key p0.key');
+    expect(misnamed.stderr).toContain('a NEW machine "stat" with an empty state, beside state');
   });
 
   test('a machine of functions moves over with its state', async () => {

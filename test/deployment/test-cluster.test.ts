@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openMachine, replicate } from '../../src/cluster/replicate.ts';
 import { createTestCluster } from '../../src/lab/testing/cluster.ts';
 import { bank } from '../machine/scene.ts';
-import { bankRules, digestOf, toCents } from './kit.ts';
+import { bankRules, digestOf, rulesFile, toCents } from './kit.ts';
 
 async function open(options) {
   const cluster = await createTestCluster(options);
@@ -47,4 +47,10 @@ test('the last member alone starts a machine, and a machine that nobody has agre
     code: 'ERR_NOT_FOUND',
     hint: 'it has some for state',
   });
+});
+
+test('a test cluster refuses a path, and rules under another name than their own', async () => {
+  await expect(open({ rules: { state: 'bank.rules' } })).rejects.toThrow(/not the contents of a file/);
+  const named = rulesFile(`{ name: 'bank', transact() {} }`);
+  await expect(open({ rules: { state: named } })).rejects.toThrow(/is for the machine "bank"/);
 });

@@ -1,6 +1,7 @@
 import { toHex } from '../../base/bytes.ts';
 import { type KnownMachines, machinesToName } from '../../cluster/votes/machine-list.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { missingRecordKeys, nextCluster } from '../../host/membership/definition/next.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { type BallotOptions, Voter } from '../ballots.ts';
@@ -42,6 +43,12 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
     terminal.warn(
       `epoch ${next.epoch} does not name the machines ${voter.machines.names.join(', ')}, since ${voter.machines.unheard.join(', ')} may run an earlier release. If that is not so, add --name-machines`,
     );
+  const others = present.agreedRules.map(({ machine }) => machine);
+  for (const { machine, since } of others.length === 0 ? [] : newRulesIn(next))
+    if (since === next.epoch)
+      terminal.warn(
+        `this begins a NEW machine "${machine}" with an empty state, beside ${others.join(', ')}. If a new version was meant, take this back with \`quorumcast cluster vote ${next.shortDigest} --withdraw --key NAME.key\`, and correct \`name\` in the rules`,
+      );
   const vote = `\`quorumcast cluster vote ${digest} --key NAME.key\``;
   const advice =
     given.length === 0

@@ -16,9 +16,15 @@ export async function agree(world: VirtualWorld, rules: RulesFiles): Promise<rea
   const { platform } = world.node(committee.member(0)).ports;
   const given = givenRules(rules, platform.sha256);
   if (!members.ordered) throw usage('rules need the one order of all messages', 'add `ordered: true`');
-  for (const { bytes } of given) {
-    const { failure } = await platform.loadRules(bytes);
+  for (const { machine, bytes } of given) {
+    const { rules: loaded, failure } = await platform.loadRules(bytes);
     if (failure !== undefined) throw failure;
+    // Real members refuse to vote for that.
+    if ((loaded.name ?? machine) !== machine)
+      throw usage(
+        `the file is for the machine "${loaded.name}", and is given for "${machine}"`,
+        'give it under the `name` that the rules have',
+      );
   }
   const count = agreed.agreedRules.length;
   for (const { machine, bytes, digest, engine, version: wanted } of given) {

@@ -30,7 +30,8 @@ export function givenRules(option: RulesFiles | undefined, sha256: Sha256): read
     throw usage('`rules` has the contents of a rules file for each machine, by its name', EXAMPLE);
   return Object.entries(option).map(([machine, given]) => {
     const { file, version } = isContents(given) ? { file: given, version: undefined } : { ...given };
-    if (!isContents(file))
+    // A path has one line, and contents have several.
+    if (!isContents(file) || (typeof file === 'string' && !file.includes('\n')))
       throw usage(
         `the rules of "${machine}" are not the contents of a file`,
         `build them with \`quorumcast rules build\`; ${EXAMPLE}`,
