@@ -8,12 +8,17 @@ import { serializeClusterDefinition } from '../../src/host/membership/definition
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { decodeBlock, encodeBlock } from '../../src/machine/outcome-block.ts';
+import { encodeSealEntry } from '../../src/proof/outcome.ts';
+import { parseReceipt } from '../../src/proof/receipt.ts';
 import { verifyOutcome } from '../../src/verify.ts';
 import { begin, jsonLines, quorumcast, until } from '../cli/harness.ts';
 import { bankRules, digestOf } from '../deployment/kit.ts';
 import { serve } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';
 import { auditor, patchEngine } from './kit.ts';
+import { edgeOver, signedLog } from './signing.ts';
 
 const RULES = bankRules();
 const OUTCOMES = 'states/state/outcomes/0';
@@ -44,6 +49,7 @@ async function office() {
       return join(cwd, name);
     },
     cwd,
+    identities: stage.identities,
   };
 }
 
@@ -158,6 +164,50 @@ test('all four members pay one of them more: receipts verify, and the replay nam
   for (const part of ['tile', 'payloads']) cpSync(join(later, part), join(hiding, part), { recursive: true });
   expect(await bob.json(hiding)).toMatchObject({ exit: 1, lines: [{ event: 'differs', isFirst: false }] });
   expect(await bob.json(later)).toMatchObject({ exit: 1, lines: [{ isFirst: true, index }] });
+}, 120_000);
+
+test('members that collude get no false receipt past a replay, nor a saved state of their own', async () => {
+  const { banks, pay, exported, outsider, cli, cwd, identities } = await office();
+  await pay(4);
+  const { receipt } = await banks[1].submitWithReceipt({ to: 'ann', amount: 5 });
+  await pay(4);
+  const dir = await exported('true');
+  const verify = (text: string, source: string) => {
+    writeFileSync(join(cwd, 'mine.receipt'), text);
+    return cli('verify', 'mine.receipt', '--epochs', source);
+  };
+  expect((await verify(receipt, dir)).stdout).toContain('  in log ');
+
+  const { entry, leaf, checkpoint } = parseReceipt(receipt);
+  const seal = parseReceipt(readFileSync(join(dir, OUTCOMES, 'receipt'), 'utf8'));
+  const { entries } = decodeBlock(nativeSha256, readFileSync(join(dir, OUTCOMES, '0', String(seal.leaf))));
+  const forged = entry.with(-1, entry.at(-1) ^ 1);
+  const second = signedLog(identities, checkpoint.origin, entries.with(leaf, forged));
+  expect(await verify(second.receiptAt(leaf), dir)).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('another entry in its place'),
+  });
+
+  const later = encodeSealEntry({ index: 1_000_000, root: new Uint8Array(32), version: 1, now: 0 });
+  const padded = [...entries, seal.entry, later, forged];
+  const hiding = join(cwd, 'hiding');
+  cpSync(dir, hiding, { recursive: true });
+  const log = signedLog(identities, checkpoint.origin, [...padded, later]);
+  writeFileSync(join(hiding, OUTCOMES, 'receipt'), log.receiptAt(padded.length));
+  writeFileSync(
+    join(hiding, OUTCOMES, '0', String(padded.length)),
+    encodeBlock({ edge: edgeOver([]), entries: padded }),
+  );
+  expect(await outsider().json(hiding)).toMatchObject({
+    exit: 1,
+    lines: [{ event: 'differs', signed: { kind: 'command' } }],
+  });
+
+  const [ann, bob] = [outsider(), outsider()];
+  expect((await ann.json(dir)).exit).toBe(0);
+  cpSync(ann.states, bob.states, { recursive: true, preserveTimestamps: true });
+  const { exit, lines } = await bob.json(dir);
+  expect({ exit, resumedAt: lines[0].resumedAt }).toEqual({ exit: 0, resumedAt: undefined });
 }, 120_000);
 
 test('Ctrl-C ends a replay, and the next one goes on from there', async () => {

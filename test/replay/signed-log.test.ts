@@ -1,43 +1,25 @@
 import { expect, test } from 'vitest';
 import { SignedLog } from '../../src/cli/record/replay/signed-log.ts';
 import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
-import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { BLOCK_ENTRIES, encodeBlock } from '../../src/machine/outcome-block.ts';
-import { cosign, signedCheckpoint } from '../../src/proof/checkpoint.ts';
 import { EpochChain } from '../../src/proof/epochs.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';
 import { formatReceipt } from '../../src/proof/receipt.ts';
-import { inclusionPlan, leafHash, makeProof, TreeEdge } from '../../src/proof/tree.ts';
 import { verifyOutcomeEntry } from '../../src/proof/verify-outcome.ts';
 import { firstEpoch, identity, namesOf } from '../proof/kit.ts';
+import { edgeOver, signedLog } from './signing.ts';
 
 const definition = firstEpoch();
 const epochs = new EpochChain(nativeCrypto, definition).verified;
 const entryAt = (index: number, version = 1) =>
   encodeSealEntry({ index, root: new Uint8Array(32), version, now: 0 });
 
-function edgeOver(entries): TreeEdge {
-  const edge = new TreeEdge(nativeSha256);
-  for (const entry of entries) edge.append(leafHash(nativeSha256, entry));
-  return edge;
-}
-
 /** A signed log of `size` entries. `open` gives it with the receipt of the leaf `last`, and with these claims before that. */
 function sample(size: number) {
   const entries = Array.from({ length: size }, (_, leaf) => entryAt(leaf));
-  const head = { origin: `${definition.record.origin}/state/bank`, ...edgeOver(entries).head() };
-  const lines = namesOf(definition)
-    .map(identity)
-    .map((member) => ({
-      name: member.name,
-      publicKey: member.recordKey,
-      ...cosign((message) => member.cosign(message), head, 0),
-    }));
-  const checkpoint = signedCheckpoint(nativeCrypto, head, lines);
-  const hashOf = ({ level, index }) => edgeOver(entries.slice(index << level, (index + 1) << level)).root();
+  const log = signedLog(namesOf(definition).map(identity), `${definition.record.origin}/state/bank`, entries);
   const open = (last: number, claims = entries) => {
-    const proof = makeProof(nativeSha256, inclusionPlan(last, size), hashOf);
-    const receipt = formatReceipt({ entry: entries[last], leaf: last, proof, checkpoint });
+    const receipt = log.receiptAt(last);
     const block = async (until: number) => {
       const from = until - 1 - ((until - 1) % BLOCK_ENTRIES);
       return encodeBlock({ edge: edgeOver(claims.slice(0, from)), entries: claims.slice(from, until) });
@@ -64,6 +46,7 @@ test('a receipt that is built across blocks is one that a verifier takes', async
   for (const leaf of [5, BLOCK_ENTRIES]) {
     const receipt = formatReceipt(await log.prove(edgeOver(entries.slice(0, leaf))));
     expect(verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine: 'bank' }).index).toBe(leaf);
+    expect(formatReceipt(await log.receiptAt(leaf))).toBe(receipt);
   }
 });
 

@@ -12,9 +12,11 @@ import { breakLines } from './trust.ts';
 interface Checked {
   readonly payload: Buffer | undefined;
   readonly isConfirmed: boolean | undefined;
+  /** Whether the outcome log in the folder of `--epochs` has the same entry. */
+  readonly isInLog: boolean | undefined;
 }
 
-export function verdictText(verified: VerifiedFile, { payload, isConfirmed }: Checked): string {
+export function verdictText(verified: VerifiedFile, { payload, isConfirmed, isInLog }: Checked): string {
   const { facts, ignored } = verified;
   const retired = isConfirmed
     ? '  confirmed those keys are retired, and the keys in force vouch for the same; the time is not confirmed'
@@ -22,6 +24,7 @@ export function verdictText(verified: VerifiedFile, { payload, isConfirmed }: Ch
   return [
     ...(verified.kind === 'message' ? messageLines(verified.facts, payload) : machineLines(verified)),
     ...(isConfirmed === undefined ? [] : [retired]),
+    ...(isInLog ? ['  in log    the signed outcome log of that folder has the same entry'] : []),
     ...(ignored.length === 0
       ? []
       : [`  ignored   ${visible(cut(ignored.join(', '), 200))}: no signature covers these fields`]),

@@ -25,6 +25,7 @@ import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { remarkIfSuperseded } from '../member-here.ts';
+import { isInLog } from './in-log.ts';
 import { isUrl, openSource, readArgument, readInput, type SourceOptions } from './sources.ts';
 import { type AnchorOptions, anchorOf, refuse } from './trust.ts';
 import { verdictText } from './verdict-text.ts';
@@ -65,15 +66,23 @@ export async function verifyFile(
     if (kinds?.includes(file.kind) === false) throw otherKind(file);
     const trusted = 'policy' in trust ? { policy: trust.policy } : { epochs: trust.epochs };
     const verified = verifyProofFile(nativeCrypto, file, { ...trusted, machine, beginning, payload });
+    const sourced = fetch && trust.epochs && { file, verified, epochs: trust.epochs, fetch };
     const isConfirmed =
-      verified.facts.isRetired === true && fetch !== undefined && trust.epochs !== undefined
-        ? await confirm(cli, options, { file, verified, epochs: trust.epochs, fetch })
-        : undefined;
+      sourced && verified.facts.isRetired === true ? await confirm(cli, options, sourced) : undefined;
+    const isLogged = sourced && !isUrl(options.epochs ?? '') ? await findInLog(sourced) : undefined;
     const { path: _path, text, ...facts } = { path: undefined, text: undefined, ...verified.facts };
     const compared = verified.kind === 'message' && { payloadChecked: payload !== undefined };
     terminal.emit(
-      { verified: true, kind: verified.kind, ...facts, ...compared, isConfirmed, ignored: verified.ignored },
-      verdictText(verified, { payload, isConfirmed }),
+      {
+        verified: true,
+        kind: verified.kind,
+        ...facts,
+        ...compared,
+        isConfirmed,
+        isInLog: isLogged,
+        ignored: verified.ignored,
+      },
+      verdictText(verified, { payload, isConfirmed, isInLog: isLogged }),
     );
     if (facts.index === undefined)
       terminal.talk('  -> the index follows from where the record began: give a definition and --epochs');
@@ -150,6 +159,13 @@ interface Confirming {
   readonly verified: VerifiedFile;
   readonly epochs: VerifiedEpochs;
   readonly fetch: FetchPath;
+}
+
+/** Returns undefined for the receipt of a message. @throws ProofError */
+async function findInLog({ file, verified, epochs, fetch }: Confirming): Promise<boolean | undefined> {
+  if (verified.kind === 'message') return undefined;
+  const { machine, beginning } = verified.facts;
+  return isInLog(fetch, epochs, { machine, base: beginning }, parseReceipt(file.receipt));
 }
 
 /** Whether keys in force vouch for what retired ones have signed. @throws ProofError if they contradict it, or if it takes them */

@@ -227,10 +227,15 @@ export class MachineReplay {
     const equal = this.#tally;
     if (this.#own.size === signed.size) return { equal, gap };
     await this.#save();
-    const receipt = await signed.prove(this.#own);
-    if (receipt !== undefined) {
-      const isLater = (decodeOutcomeEntry(receipt.entry)?.index ?? 0) > equal.index;
-      return isLater ? { equal, gap } : { equal, difference: { receipt, isFirst: true } };
+    // A false outcome of a message that was replayed could hide behind one of a later message.
+    let stray: number | undefined;
+    const next = await signed.prove(this.#own, (claim, leaf) => {
+      if ((decodeOutcomeEntry(claim)?.index ?? Number.POSITIVE_INFINITY) <= equal.index) stray ??= leaf;
+    });
+    if (next !== undefined) {
+      if (stray === undefined) return { equal, gap };
+      const receipt = stray === next.leaf ? next : await signed.receiptAt(stray);
+      return receipt === undefined ? this.#unplaced() : { equal, difference: { receipt, isFirst: true } };
     }
     return signed.vouched.index <= equal.index ? this.#unplaced() : { gap: gap ?? unconfirmed(equal.index) };
   }

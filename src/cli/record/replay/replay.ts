@@ -1,4 +1,5 @@
-import { basename } from 'node:path';
+import { lstat, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { toHex } from '../../../base/bytes.ts';
 import { codeOf } from '../../../base/realm.ts';
 import { reasonOf } from '../../../base/reason.ts';
@@ -139,7 +140,7 @@ export class Replay {
   ): Promise<Verdict | undefined> {
     const { cli, dir, signal } = this.#options;
     const { machine, base, last } = plan;
-    const owner = `replay ${STATE_FORMAT} of ${history.origin}`;
+    const owner = `replay ${STATE_FORMAT} of ${history.origin} in ${await stampOf(dir)}`;
     const store = await openDiskState({ dir, machine: `${machine}@${base}`, owner, discard });
     const line = new StatusLine(cli.terminal);
     try {
@@ -180,10 +181,7 @@ export class Replay {
   async #lock(): Promise<() => Promise<void>> {
     const { dir } = this.#options;
     await makeFolder(dir, 0o700).catch((cause: unknown) => {
-      throw new CommandError('ERR_CONFIG', `${dir} cannot be written: ${reasonOf(cause)}`, {
-        hint: 'name a file in another folder with --state',
-        cause,
-      });
+      throw unwritable(dir, cause);
     });
     const held = await DISK.lock(dir).catch((error: unknown) => {
       if (codeOf(error) !== 'ERR_DATA_DIR_LOCKED') return undefined;
@@ -212,6 +210,26 @@ export class Replay {
     );
     return verdict;
   }
+}
+
+/**
+ * Returns a text that no copy of this folder has. A replay believes its saved states, so it must not take any that came
+ * with the record, for example in an archive. No archive can set the inode of a file, or the time of its last change.
+ */
+async function stampOf(dir: string): Promise<string> {
+  const path = join(dir, 'stamp');
+  await writeFile(path, '', { flag: 'wx' }).catch((cause: unknown) => {
+    if (codeOf(cause) !== 'EEXIST') throw unwritable(dir, cause);
+  });
+  const { ino, ctimeNs } = await lstat(path, { bigint: true });
+  return `${ino}-${ctimeNs}`;
+}
+
+function unwritable(dir: string, cause: unknown): CommandError {
+  return new CommandError('ERR_CONFIG', `${dir} cannot be written: ${reasonOf(cause)}`, {
+    hint: 'name a file in another folder with --state',
+    cause,
+  });
 }
 
 const NO_MACHINE: Gap = {

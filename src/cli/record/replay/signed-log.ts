@@ -88,9 +88,13 @@ export class SignedLog {
 
   /**
    * Proves that the signed log begins with the entries of `own`, and returns the receipt of its next entry. Returns
-   * undefined if it begins otherwise, or if a later claim is false or missing.
+   * undefined if it begins otherwise, or if a later claim is false or missing. `onClaim` sees that entry and all later
+   * ones, which are proven too if there is a receipt.
    */
-  async prove(own: TreeEdge): Promise<ReceiptParts | undefined> {
+  async prove(
+    own: TreeEdge,
+    onClaim?: (claim: Uint8Array, leaf: number) => void,
+  ): Promise<ReceiptParts | undefined> {
     const { checkpoint, leaf: last } = this.#seal;
     const plan = inclusionPlan(own.size, checkpoint.size);
     const hashes = new Map(edgeSubtrees(own.size).map((subtree, at) => [nameOf(subtree), own.hashes[at]]));
@@ -104,6 +108,7 @@ export class SignedLog {
       const claim = this.claimAt(edge.size);
       if (claim === undefined) return this.#disbelieve();
       entry ??= claim;
+      onClaim?.(claim, edge.size);
       const hash = leafHash(nativeSha256, claim);
       keep(0, edge.size, hash);
       edge.append(hash, keep);
@@ -123,6 +128,18 @@ export class SignedLog {
     )
       return this.#disbelieve();
     return { entry, leaf: own.size, proof, checkpoint };
+  }
+
+  /** Returns the receipt of any entry; undefined if the claims do not prove one for this leaf. */
+  async receiptAt(leaf: number): Promise<ReceiptParts | undefined> {
+    if (leaf >= this.#seal.leaf) return leaf === this.#seal.leaf ? this.#seal : undefined;
+    if (this.needsLoading(leaf)) await this.load(leaf);
+    const block = this.#blocks.get(this.#endOfBlock(leaf));
+    if (block === undefined || this.claimAt(leaf) === undefined) return undefined;
+    const before = block.edge.copy();
+    for (const entry of block.entries.slice(0, leaf - before.size))
+      before.append(leafHash(nativeSha256, entry));
+    return this.prove(before);
   }
 
   /** Whether the source claims another entry for this leaf. */
