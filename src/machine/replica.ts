@@ -519,6 +519,9 @@ export class Replica implements HostedMachine {
 
   /** Serves an applier once it has caught up, and sends what was waiting for its progress. */
   #progressed({ applier, scheduler }: ApplyingPhase): void {
+    // Without its functions, a machine that moves over is about to fetch a state under the agreed rules.
+    const isLacking = applier.machine.condition.kind === 'lacking';
+    if (isLacking && agreedRulesOf(this.node.current.definition, this.name) !== undefined) return;
     if (this.#served !== applier && applier.hasReplayed && applier.index >= (this.#served?.index ?? 0)) {
       this.#served = applier;
       this.#review();

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { encodeRulesFile } from '../../src/machine/sandbox/rules-file.ts';
 import { inForce, propose, vote } from '../epochs/votes-kit.ts';
@@ -49,4 +50,21 @@ test('rules for a plain object are not sent again and again, and the status says
   await bank.pass(10_000);
   expect(bank.node('p0').status().order.ordered).toBe(ordered);
   expect(await bank.failure()).toMatch(/plain object.*`transact`/);
+});
+
+test('a member without the functions does not serve their state while the machine has yet to move over', async () => {
+  const bank = await AgreedBank.open(1);
+  bank.withFunctions.add('p0');
+  await bank.running();
+  const rules = { state: { file: CENTS, version: 2 } };
+  await bank.adopt(nextCluster(bank.cluster, { machines: ['state'], rules }).withoutRulesFiles());
+  await bank.until(() => bank.node('p0').cluster.epoch === 2);
+  await bank.pay('p0', 'ann', 1);
+  await bank.pass(5_000);
+  await bank.settle(bank.node('p0').close());
+  bank.kill('p0');
+  bank.withFunctions.clear();
+  bank.start('p0');
+  await bank.until(() => bank.status('p0')?.state === 'fetching');
+  expect(bank.machine('p0')).toBeUndefined();
 });
