@@ -1,5 +1,6 @@
 // The rules of the laboratory's ledger, in both forms and two versions.
 
+import { SEAL_WORK } from '../../../machine/executor/machine.ts';
 import { Refusal } from '../../../machine/executor/refusal.ts';
 import type {
   CommandContext,
@@ -19,8 +20,10 @@ export const TICKS_WRITE_MS = 6_000;
 export const FINGERPRINT = 'cents';
 /** A large state has so many entries of this text besides its accounts. */
 export const BALLAST = { entries: 160, text: 'b'.repeat(1_000) };
-/** So many steps that write this text are more work than fits between two seals. */
+/** A long migration has this many steps, each of which writes this text several times. */
 const LONG_MIGRATION = { steps: 80, text: 's'.repeat(60_000) };
+/** Enough writes in each step that the whole is more work than fits between two seals. */
+const WRITES_PER_STEP = Math.ceil((1.2 * SEAL_WORK) / (LONG_MIGRATION.steps * LONG_MIGRATION.text.length));
 
 /** Its fields are not in the order of their names, which the two forms of rules write differently. */
 export interface Payment {
@@ -106,7 +109,8 @@ export function ledgerRules(
       if (step === 0)
         for (const [kind, values] of Object.entries((state ?? {}) as Books))
           for (const [name, value] of Object.entries(values)) tx.put([kind, name], value);
-      if (plan.upgrade === 'long') tx.put(['last', 'step'], `${step}${LONG_MIGRATION.text}`);
+      for (let i = 0; plan.upgrade === 'long' && i < WRITES_PER_STEP; i += 1)
+        tx.put(['last', 'step'], `${step}${LONG_MIGRATION.text}`);
       const [account] = tx.range<number>({ prefix: ['balance'], limit: 1 });
       if (account !== undefined) {
         tx.put(['cents', String(account.key[1])], account.value * UNITS.cents);
