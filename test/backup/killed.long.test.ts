@@ -73,3 +73,18 @@ test.each([
     await scene.submit(0, command(5));
   },
 );
+
+test('a member that is killed between a switch and its handover says what a backup lacks', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, counter());
+  await scene.submit(0, 1);
+  await scene.pass(11_000);
+  await scene.settle(scene.node(0).changeEpoch(scene.next()));
+  await scene.until(() => scene.node(0).cluster.epoch === 2);
+  scene.servers[0].kill('after', false);
+  await expect(backUp(scene, 0)).rejects.toMatchObject({
+    code: 'ERR_DATA_DIR',
+    message: expect.stringContaining('before it had the handover to epoch 2'),
+    hint: expect.stringContaining('back up another member'),
+  });
+});

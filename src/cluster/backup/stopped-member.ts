@@ -160,6 +160,17 @@ function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<
   const chain = chainIn(directory, directory.host, undefined);
   chain.beginEpoch(cluster);
   const links = linksIn(chain, cluster.epoch);
+  const before = links.at(-2);
+  if (
+    before?.definition.record !== undefined &&
+    before.handover === undefined &&
+    cluster.recovered === undefined
+  )
+    throw new QuorumcastError(
+      'ERR_DATA_DIR',
+      `${directory.dir} is of a member that stopped before it had the handover to epoch ${cluster.epoch}`,
+      { hint: 'let that member run for a few seconds with its peers, or back up another member' },
+    );
   const texts = new Map([[CONTENTS_PATH, formatContents(links[0]?.definition.epoch ?? cluster.epoch)]]);
   for (const { definition, handover } of links) {
     texts.set(epochPath(definition.epoch, 'cluster.json'), serializeClusterDefinition(definition));
