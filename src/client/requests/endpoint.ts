@@ -1,5 +1,10 @@
 import { onAbort, type Signal } from '../../base/signal.ts';
 
+declare global {
+  /** Names the platform's type, so that the client's types compile without it. */
+  interface AbortSignal {}
+}
+
 /** What is passed to `fetch`. */
 export interface FetchInit {
   readonly method: string;
