@@ -143,6 +143,8 @@ test.each([
     await scene.submit(1, command);
     await scene.trim([1, 2, 3]);
     await scene.start([0]);
+    // Otherwise it might skip ahead past the messages that it is about to send.
+    await scene.until(() => scene.ordered(0) >= scene.ordered(1));
     await scene.trim([0]);
     const stored = () => scene.node(0).ports.storage.openState('state', { owner: 'cluster scene' });
     await expect(scene.replicate([0], rules)).rejects.toMatchObject({ code: 'ERR_DIVERGED' });
