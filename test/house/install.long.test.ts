@@ -11,7 +11,7 @@ import { folderForTest, run, write } from './workshop.ts';
 /** What the build needs of the development dependencies: the others take long to install. */
 const TO_BUILD = [
   ...['typescript', '@types/node', '@types/cli-progress'],
-  ...['vite', 'preact', 'preact-render-to-string'],
+  ...['vite', 'preact', 'preact-render-to-string', '@jitl/quickjs-wasmfile-release-sync'],
 ];
 
 /** A checkout as a newcomer finds it: sources, and nothing that was built. */
