@@ -29,11 +29,12 @@ export async function copyOf(
       );
     }
     const load = (path: string) => import(pathToFileURL(join(folder, path)).href);
-    const [agreement, committee] = await Promise.all([
+    const [agreement, committee, validation] = await Promise.all([
       load('protocol/agreement/bracha87/consensus.js'),
       load('base/committee/committee.js'),
+      load('protocol/agreement/bracha87/steps.js'),
     ]);
-    return { code: { agreement, committee, validation: agreement }, remove };
+    return { code: { agreement, committee, validation }, remove };
   } catch (error) {
     remove();
     throw error;
