@@ -1,6 +1,6 @@
 import type { Bit } from '../../src/base/bit.ts';
 import type { Committee } from '../../src/base/committee/committee.ts';
-import type * as validation from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type * as validation from '../../src/protocol/agreement/bracha87/steps.ts';
 import {
   afterStep1,
   afterStep2,
