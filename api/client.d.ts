@@ -177,12 +177,13 @@ interface OrderedMessage {
     readonly digest: string;
     readonly payload: Uint8Array | undefined;
 }
-type CommandFor<Rules> = unknown extends Rules ? unknown : CommandOf<Rules>;
-type OutcomeFor<Rules> = Outcome<unknown extends Rules ? unknown : ResultOf<Rules>, CommandFor<Rules>>;
+type CommandFor<Rules, Type> = unknown extends Rules ? unknown : TypedCommand<CommandOf<Rules>, ResultsOf<Rules>, Type>;
+type ResultFor<Rules, Type> = unknown extends Rules ? unknown : TypedResult<ResultOf<Rules>, ResultsOf<Rules>, Type>;
+type OutcomeFor<Rules, Type> = Outcome<ResultFor<Rules, Type>, CommandFor<Rules, Type>>;
 interface Client<Rules = unknown> {
-    submit(command: CommandFor<Rules>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
-    sign(command: CommandFor<Rules>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules>>>;
-    send(signed: SignedCommand<CommandFor<Rules>>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
+    submit<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
+    sign<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules, Type>>>;
+    send<Type extends keyof ResultsOf<Rules>>(signed: SignedCommand<CommandFor<Rules, Type>>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
     get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
@@ -198,6 +199,9 @@ interface CommandSchema<Input = unknown, Output = Input> {
         } | undefined;
     };
 }
+type TypeOf<Command> = Command extends {
+    readonly type: infer Type extends string;
+} ? Type : never;
 type VersionsOf<Rules> = Rules extends {
     readonly versions: infer All;
 } ? All[keyof All] : Rules;
@@ -207,14 +211,31 @@ type InputOf<One> = One extends {
     readonly command?: CommandSchema<infer Input, unknown>;
 } ? unknown extends Input ? Command : Input : Command : One extends {
     apply(state: never, command: infer Command, context: never): unknown;
-} ? Command : never;
-type OutputOf<One> = One extends {
+} ? Command : One extends {
+    readonly command: CommandSchema<infer Input, unknown>;
+} ? Input : never;
+type OutputOf<One, Type = string> = One extends {
     transact(...args: never[]): infer Result;
 } ? Result : One extends {
     apply(...args: never[]): infer Result;
-} ? Result : never;
+} ? Result : One extends {
+    readonly transact: infer Table;
+} ? QueryResult<Table[Type & keyof Table]> : never;
+type HandledBy<One> = One extends {
+    readonly transact: infer Table;
+} ? keyof Table : never;
+type ResultsOf<Rules> = [HandledBy<VersionsOf<Rules>>] extends [never] ? unknown : 0 extends 1 & Rules ? unknown : {
+    [Type in TypeOf<CommandOf<Rules>>]: OutputOf<VersionsOf<Rules>, Type>;
+};
+type TypedCommand<Command, Results, Type> = Results extends object ? Command extends {
+    readonly type: string;
+} ? Command & {
+    readonly type: Type;
+} : Command : Command;
+type TypedResult<Result, Results, Type> = Results extends object ? keyof Results extends Type ? Result : Results[Type & keyof Results] : Result;
 type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
 type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 
 // proof/checkpoint
 interface Signer {

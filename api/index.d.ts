@@ -40,6 +40,7 @@ export {
   Evidence,
   FaultCode,
   FetchProgress,
+  HandlerRules,
   HttpServer,
   Identity,
   InstanceRef,
@@ -92,6 +93,7 @@ export {
   ReplicatedKeys,
   ReplicatedMachine,
   ResultOf,
+  ResultsOf,
   RetentionLimits,
   RulesFiles,
   RulesVersion,
@@ -286,10 +288,11 @@ type WithSignal = {
     readonly signal?: Signal;
 };
 declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
-declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
+declare function replicate<Command, Table extends Handlers<Command>, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: HandlerRules<Command, Table, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, ResultOf<typeof rules>, Named, undefined, ResultsOf<typeof rules>>>;
+declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>, unknown, ResultsOf<VersionedRules<Versions>>>>;
 declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
 declare function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
-declare function openMachine<Rules>(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined>>;
+declare function openMachine<Rules>(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined, ResultsOf<Rules>>>;
 declare function rulesFileOf(given: QuorumcastNode, digest: string, options?: WithSignal): Promise<Uint8Array>;
 declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
 
@@ -666,9 +669,23 @@ interface TransactRules<Command = unknown, Result = unknown, Named extends Queri
     readonly resetTime?: boolean;
     readonly fingerprint?: string;
 }
+type Transact<Command, Result> = TransactRules<Command, Result>['transact'];
+type OfType<Command, Type> = Command extends {
+    readonly type: infer Own;
+} ? Type extends Own ? Command : never : never;
+type TypeOf<Command> = Command extends {
+    readonly type: infer Type extends string;
+} ? Type : never;
+type Handlers<Command> = [TypeOf<Command>] extends [never] ? never : {
+    readonly [Type in TypeOf<Command>]: (tx: Transaction, command: OfType<Command, Type>, context: TransactContext) => unknown;
+};
+interface HandlerRules<Command, Table, Named extends Queries = Queries, Input = Command> extends Omit<TransactRules<Command, unknown, Named, Input>, 'command' | 'transact'> {
+    readonly command: CommandSchema<Input, Command>;
+    readonly transact: Table;
+}
 type RulesVersion = TransactRules<never, unknown, Queries, unknown> | TransactRules<unknown, unknown, Queries, unknown> | {
     transact(tx: Transaction, command: never, context: TransactContext): unknown;
-} | StateMachine<unknown, never, unknown>;
+} | HandlerRules<unknown, Readonly<Record<string, Transact<never, unknown>>>> | StateMachine<unknown, never, unknown>;
 interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
     readonly name?: string;
     readonly versions: Versions;
@@ -683,12 +700,28 @@ type InputOf<One> = One extends {
     readonly command?: CommandSchema<infer Input, unknown>;
 } ? unknown extends Input ? Command : Input : Command : One extends {
     apply(state: never, command: infer Command, context: never): unknown;
-} ? Command : never;
-type OutputOf<One> = One extends {
+} ? Command : One extends {
+    readonly command: CommandSchema<infer Input, unknown>;
+} ? Input : never;
+type OutputOf<One, Type = string> = One extends {
     transact(...args: never[]): infer Result;
 } ? Result : One extends {
     apply(...args: never[]): infer Result;
-} ? Result : never;
+} ? Result : One extends {
+    readonly transact: infer Table;
+} ? QueryResult<Table[Type & keyof Table]> : never;
+type HandledBy<One> = One extends {
+    readonly transact: infer Table;
+} ? keyof Table : never;
+type ResultsOf<Rules> = [HandledBy<VersionsOf<Rules>>] extends [never] ? unknown : 0 extends 1 & Rules ? unknown : {
+    [Type in TypeOf<CommandOf<Rules>>]: OutputOf<VersionsOf<Rules>, Type>;
+};
+type TypedCommand<Command, Results, Type> = Results extends object ? Command extends {
+    readonly type: string;
+} ? Command & {
+    readonly type: Type;
+} : Command : Command;
+type TypedResult<Result, Results, Type> = Results extends object ? keyof Results extends Type ? Result : Results[Type & keyof Results] : Result;
 type NamedOf<One> = One extends {
     readonly queries?: infer Named extends Queries;
 } ? string extends keyof Named ? never : Named : never;
@@ -699,6 +732,10 @@ type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
 type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
 type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
+declare function defineRules<Command, Table extends Handlers<Command>, Named extends Queries = Queries, Input = Command>(rules: HandlerRules<Command, Table, Named, Input>): HandlerRules<Command, Table, Named, Input>;
+declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: Omit<TransactRules<Command, Result, Named, Input>, 'transact'> & {
+    readonly transact: Transact<Command, Result> | Handlers<Command>;
+}): TransactRules<Command, Result, Named, Input>;
 
 // machine/types
 interface ReplicateOptions {
@@ -709,11 +746,11 @@ interface SubmitOptions {
     readonly idempotencyKey?: string;
     readonly signal?: AbortSignal & Signal;
 }
-interface Replicated<State, Command, Result> extends AsyncDisposable {
+interface Replicated<State, Command, Result, Results = unknown> extends AsyncDisposable {
     readonly state: State;
     readonly index: number;
     readonly failed: QuorumcastError | undefined;
-    submit(command: Command, options?: SubmitOptions): Promise<Result>;
+    submit<Type extends keyof Results>(command: TypedCommand<Command, Results, Type>, options?: SubmitOptions): Promise<TypedResult<Result, Results, Type>>;
     sync(options?: {
         readonly signal?: Signal;
     }): Promise<void>;
@@ -763,10 +800,10 @@ interface ClientAccess<Result = unknown> {
         readonly shown?: readonly string[];
     }): Promise<ProvenValue & ProvenSeal>;
 }
-interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
+interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown, Results = unknown> extends Replicated<State, Command, Result, Results> {
     readonly name: string;
     status(): MachineStatus;
-    submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+    submitWithReceipt<Type extends keyof Results>(command: TypedCommand<Command, Results, Type>, options?: SubmitOptions): Promise<OutcomeReceipt<TypedResult<Result, Results, Type>>>;
     receipt(index: number, options?: {
         readonly position?: number;
         readonly signal?: Signal;
@@ -776,7 +813,7 @@ interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown
         readonly signal?: Signal;
     }): Promise<StateDifference>;
 }
-interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown> extends ReplicatedMachine<State, Command, Result> {
+interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown, Results = unknown> extends ReplicatedMachine<State, Command, Result, Results> {
     readonly clients: ClientAccess<Result>;
     readonly queries: readonly string[];
     query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;

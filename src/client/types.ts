@@ -1,5 +1,5 @@
 import type { Signal } from '../base/signal.ts';
-import type { CommandOf, ResultOf } from '../machine/executor/rules.ts';
+import type { CommandOf, ResultOf, ResultsOf, TypedCommand, TypedResult } from '../machine/executor/rules.ts';
 import type { Signer } from '../proof/checkpoint.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
 import type { Key } from '../proof/trie/key.ts';
@@ -123,8 +123,13 @@ export interface OrderedMessage {
   readonly payload: Uint8Array | undefined;
 }
 
-type CommandFor<Rules> = unknown extends Rules ? unknown : CommandOf<Rules>;
-type OutcomeFor<Rules> = Outcome<unknown extends Rules ? unknown : ResultOf<Rules>, CommandFor<Rules>>;
+type CommandFor<Rules, Type> = unknown extends Rules
+  ? unknown
+  : TypedCommand<CommandOf<Rules>, ResultsOf<Rules>, Type>;
+type ResultFor<Rules, Type> = unknown extends Rules
+  ? unknown
+  : TypedResult<ResultOf<Rules>, ResultsOf<Rules>, Type>;
+type OutcomeFor<Rules, Type> = Outcome<ResultFor<Rules, Type>, CommandFor<Rules, Type>>;
 
 /**
  * A user's access to one state machine. A client holds no connection and no timer between calls, so it need not be
@@ -135,11 +140,20 @@ export interface Client<Rules = unknown> {
    * Signs a command, and sends it until a member proves its outcome.
    * @throws RefusedError if it is proven to have had no effect; ClientError, whose `definite` is false once it was sent
    */
-  submit(command: CommandFor<Rules>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
+  submit<Type extends keyof ResultsOf<Rules>>(
+    command: CommandFor<Rules, Type>,
+    options?: CallOptions,
+  ): Promise<OutcomeFor<Rules, Type>>;
   /** The first half of `submit`. The result is JSON, and can be stored before it is sent. */
-  sign(command: CommandFor<Rules>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules>>>;
+  sign<Type extends keyof ResultsOf<Rules>>(
+    command: CommandFor<Rules, Type>,
+    options?: CallOptions,
+  ): Promise<SignedCommand<CommandFor<Rules, Type>>>;
   /** The second half of `submit`. However often a command is sent, it takes effect at most once. */
-  send(signed: SignedCommand<CommandFor<Rules>>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
+  send<Type extends keyof ResultsOf<Rules>>(
+    signed: SignedCommand<CommandFor<Rules, Type>>,
+    options?: CallOptions,
+  ): Promise<OutcomeFor<Rules, Type>>;
   /** Reads a key from a state that includes all that this client has written or read before. @throws ClientError */
   get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
   /** Follows the order without gaps, until the signal fires. @throws ClientError, ForkError */

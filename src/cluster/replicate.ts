@@ -7,9 +7,12 @@ import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { type CheckedRules, checkRules } from '../machine/executor/check-rules.ts';
 import type {
   CommandOf,
+  HandlerRules,
+  Handlers,
   Queries,
   QueriesOf,
   ResultOf,
+  ResultsOf,
   RulesVersion,
   StateMachine,
   TransactRules,
@@ -62,6 +65,17 @@ export function replicate<Command, Result, Named extends Queries = Queries, Inpu
   rules: TransactRules<Command, Result, Named, Input>,
   options?: ReplicateOptions,
 ): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+/** The same for rules with one function for each `type` of command. */
+export function replicate<
+  Command,
+  Table extends Handlers<Command>,
+  Named extends Queries = Queries,
+  Input = Command,
+>(
+  node: QuorumcastNode,
+  rules: HandlerRules<Command, Table, Named, Input>,
+  options?: ReplicateOptions,
+): Promise<ReplicatedKeys<Input, ResultOf<typeof rules>, Named, undefined, ResultsOf<typeof rules>>>;
 /** The same for rules that have changed. */
 export function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(
   node: QuorumcastNode,
@@ -71,7 +85,9 @@ export function replicate<Versions extends Readonly<Record<number, RulesVersion>
   ReplicatedKeys<
     CommandOf<VersionedRules<Versions>>,
     ResultOf<VersionedRules<Versions>>,
-    QueriesOf<VersionedRules<Versions>>
+    QueriesOf<VersionedRules<Versions>>,
+    unknown,
+    ResultsOf<VersionedRules<Versions>>
   >
 >;
 /** The same for a small state that is one object in memory. */
@@ -169,7 +185,7 @@ export function openMachine<Rules>(
   node: QuorumcastNode,
   name?: string,
   options?: WithSignal,
-): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined>>;
+): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined, ResultsOf<Rules>>>;
 export async function openMachine(
   given: QuorumcastNode,
   name = 'state',

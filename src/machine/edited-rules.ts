@@ -1,5 +1,6 @@
 // Detects at startup that the rules in force were edited since the state was saved.
 import type { CheckedRules } from './executor/check-rules.ts';
+import { transactSource } from './executor/handlers.ts';
 import type { MachinePlatform } from './executor/platform.ts';
 import type { RulesWarning } from './executor/steps.ts';
 
@@ -19,7 +20,14 @@ export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatfo
     const parts =
       form === 'plain'
         ? [rules.apply]
-        : [rules.fingerprint ?? [rules.transact, rules.onTick, version.tickMs, rules.fractions === true]];
+        : [
+            rules.fingerprint ?? [
+              transactSource(rules),
+              rules.onTick,
+              version.tickMs,
+              rules.fractions === true,
+            ],
+          ];
     digests.set(number, platform.hexDigest(parts.join().replace(/\s+/g, '')).slice(0, DIGITS));
   }
   return digests;

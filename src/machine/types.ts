@@ -6,7 +6,15 @@ import type { FetchProgress, MachineStatus } from '../node/calls/machines.ts';
 import type { SignedCommand, UnsignedCommand } from '../proof/signed-command.ts';
 import type { Key } from '../proof/trie/key.ts';
 import type { ProvenValue } from '../proof/trie/proven-value.ts';
-import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './executor/rules.ts';
+import type {
+  Queries,
+  QueryArguments,
+  QueryResult,
+  RangeOptions,
+  StateEntry,
+  TypedCommand,
+  TypedResult,
+} from './executor/rules.ts';
 
 declare global {
   /** Names the platform's type, so that this compiles without it. */
@@ -28,7 +36,7 @@ export interface SubmitOptions {
 }
 
 /** A state that all members share. */
-export interface Replicated<State, Command, Result> extends AsyncDisposable {
+export interface Replicated<State, Command, Result, Results = unknown> extends AsyncDisposable {
   /** The state after the last command that was applied here. Do not modify it. */
   readonly state: State;
   /** The index in the total order up to which commands are applied here. */
@@ -43,7 +51,10 @@ export interface Replicated<State, Command, Result> extends AsyncDisposable {
    * @throws QuorumcastError as `broadcast`; ERR_DIVERGED; ERR_REFUSED, ERR_IDEMPOTENCY_CONFLICT for a key that was used
    * before; ERR_RETENTION if this member has passed over the command while it fetched the state
    */
-  submit(command: Command, options?: SubmitOptions): Promise<Result>;
+  submit<Type extends keyof Results>(
+    command: TypedCommand<Command, Results, Type>,
+    options?: SubmitOptions,
+  ): Promise<TypedResult<Result, Results, Type>>;
   /** Resolves once the state contains everything that was ordered at any member before this call. */
   sync(options?: { readonly signal?: Signal }): Promise<void>;
   /** Saves the state and stops the replica. The node continues. */
@@ -147,8 +158,8 @@ export interface ClientAccess<Result = unknown> {
 }
 
 /** A running state machine of either form. `state` is undefined with `transact`. */
-export interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown>
-  extends Replicated<State, Command, Result> {
+export interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown, Results = unknown>
+  extends Replicated<State, Command, Result, Results> {
   readonly name: string;
   status(): MachineStatus;
   /**
@@ -156,7 +167,10 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
    * `verifyOutcome` checks the answer.
    * @throws QuorumcastError as `submit`; ERR_USAGE if the cluster has no record; ERR_NOT_READY
    */
-  submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+  submitWithReceipt<Type extends keyof Results>(
+    command: TypedCommand<Command, Results, Type>,
+    options?: SubmitOptions,
+  ): Promise<OutcomeReceipt<TypedResult<Result, Results, Type>>>;
   /**
    * Resolves to the receipt of an earlier command, as text. `position` counts the commands that share the index, from 0.
    * @throws QuorumcastError ERR_NOT_FOUND, ERR_RETENTION, ERR_NOT_READY; ERR_USAGE if the cluster has no record
@@ -174,8 +188,13 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
 }
 
 /** A running state machine with `transact`. Reads show what is applied here: `sync` makes that current. */
-export interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown>
-  extends ReplicatedMachine<State, Command, Result> {
+export interface ReplicatedKeys<
+  Command = unknown,
+  Result = unknown,
+  Named = Queries,
+  State = unknown,
+  Results = unknown,
+> extends ReplicatedMachine<State, Command, Result, Results> {
   /** Serves clients that sign their own commands. */
   readonly clients: ClientAccess<Result>;
   /** The names of the queries of the rules in force. */

@@ -1,7 +1,8 @@
 import { NAME_PATTERN } from '../../base/name.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
-import type { StateMachine, TransactRules } from './rules.ts';
+import type { FunctionRules } from './handlers.ts';
+import type { StateMachine } from './rules.ts';
 import type { RulesWarning } from './steps.ts';
 import { straysBesideVersions, straysInVersion } from './stray-fields.ts';
 
@@ -10,7 +11,7 @@ export type PlainRules = StateMachine<unknown, unknown, unknown>;
 /** One version of the rules, in one of the three forms. */
 export type Version =
   | { readonly form: 'plain'; readonly rules: PlainRules }
-  | { readonly form: 'transact'; readonly rules: TransactRules; readonly tickMs: number | undefined }
+  | { readonly form: 'transact'; readonly rules: FunctionRules; readonly tickMs: number | undefined }
   | { readonly form: 'agreed'; readonly rules: LoadedRules; readonly tickMs: number | undefined };
 
 export function agreedVersion(rules: LoadedRules): Version {
@@ -126,7 +127,7 @@ function versionOf(fields: Fields, number: number): Version {
 }
 
 function transactVersion(fields: Fields): Version {
-  checkFunction('`transact`', fields['transact']);
+  checkTransact(fields);
   for (const part of ['initial', 'onTick', 'migrate'])
     if (fields[part] !== undefined) checkFunction(`\`${part}\``, fields[part]);
   for (const [name, query] of Object.entries(fieldsOf(fields['queries'])))
@@ -152,7 +153,18 @@ function transactVersion(fields: Fields): Version {
       'rules with `clients` need `tickMs`',
       `their commands expire in agreed time: add \`tickMs: ${TICK_MS_DEFAULT}\``,
     );
-  return { form: 'transact', rules: fields as unknown as TransactRules, tickMs };
+  return { form: 'transact', rules: fields as unknown as FunctionRules, tickMs };
+}
+
+function checkTransact({ transact, command }: Fields): void {
+  const handlers = typeof transact === 'object' ? Object.entries(fieldsOf(transact)) : [];
+  if (handlers.length === 0) checkFunction('`transact`', transact);
+  for (const [type, handler] of handlers) checkFunction(`\`transact.${type}\``, handler);
+  if (handlers.length > 0 && command === undefined)
+    throw usage(
+      'rules with a function for each type need a schema as `command`',
+      "for example v.variant('type', [v.object({ type: v.literal('pay') })]) of valibot",
+    );
 }
 
 function isInterval(ms: unknown): ms is number {

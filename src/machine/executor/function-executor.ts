@@ -5,11 +5,12 @@ import { type Parts, silence } from './applied.ts';
 import { SYNCHRONOUS_HINT } from './check-rules.ts';
 import type { Circumstances, Executor, Rejected, Settings, Transacted } from './executor.ts';
 import { readText } from './flat-json.ts';
+import { callTransact, type FunctionRules } from './handlers.ts';
 import type { Call } from './leaves.ts';
 import { ID_DIGITS, type ListedCommand } from './messages.ts';
 import { isRefusal, REFUSED, Refusal, textOf } from './refusal.ts';
 import type { Cost, Cut } from './revision.ts';
-import type { TransactContext, Transaction, TransactRules } from './rules.ts';
+import type { TransactContext, Transaction } from './rules.ts';
 import { isStackOverflow, readLocally, Session } from './transaction.ts';
 
 /** What `validate` of a Standard Schema returns. */
@@ -55,10 +56,10 @@ class Context implements TransactContext {
 export class FunctionExecutor implements Executor {
   readonly settings: Settings;
   readonly needsGuard = true;
-  readonly #rules: TransactRules;
+  readonly #rules: FunctionRules;
   readonly #parts: Parts;
 
-  constructor(rules: TransactRules, tickMs: number | undefined, parts: Parts) {
+  constructor(rules: FunctionRules, tickMs: number | undefined, parts: Parts) {
     this.settings = {
       tickMs,
       clients: rules.clients === true,
@@ -82,7 +83,7 @@ export class FunctionExecutor implements Executor {
         readWork: 0,
       };
     const context = new Context(call, now, this.#ids(idPrefix), this.#parts.log);
-    const done = this.#run((tx) => this.#rules.transact(tx, value, context));
+    const done = this.#run((tx) => callTransact(this.#rules, tx, value, context));
     return hasObjected && !done.accepted ? { ...done, mayBeLocal: true } : done;
   }
 

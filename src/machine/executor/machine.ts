@@ -20,6 +20,7 @@ import {
 import { Deferred, type Executor } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
+import { transactSource } from './handlers.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter, type Verdict } from './leaves.ts';
 import { LogBuffer } from './log-buffer.ts';
@@ -985,8 +986,10 @@ export class Machine {
     if (this.hasClients && this.#clients === undefined) return { version, fingerprint: OPENING, force: true };
     const next = rules.versions.get(version);
     if (next?.form !== 'transact') return NOT_READY;
-    const { transact, migrate, onTick, fractions = false } = next.rules;
-    const source = [transact, migrate, onTick, next.tickMs, fractions].join().replace(/\s+/g, '');
+    const { migrate, onTick, fractions = false } = next.rules;
+    const source = [transactSource(next.rules), migrate, onTick, next.tickMs, fractions]
+      .join()
+      .replace(/\s+/g, '');
     const flags = (['clients', 'resetTime'] as const).filter((flag) => next.rules[flag] === true);
     const text = [next.rules.fingerprint ?? source, ...flags].join('\0');
     const fingerprint = platform.hexDigest(text).slice(0, ID_DIGITS);

@@ -160,11 +160,42 @@ export interface TransactRules<
   readonly fingerprint?: string;
 }
 
+type Transact<Command, Result> = TransactRules<Command, Result>['transact'];
+
+/** The members of a union whose `type` can be `Type`. */
+type OfType<Command, Type> = Command extends { readonly type: infer Own }
+  ? Type extends Own
+    ? Command
+    : never
+  : never;
+
+type TypeOf<Command> = Command extends { readonly type: infer Type extends string } ? Type : never;
+
+/** One function like `transact` for each `type` of command. */
+export type Handlers<Command> = [TypeOf<Command>] extends [never]
+  ? never
+  : {
+      readonly [Type in TypeOf<Command>]: (
+        tx: Transaction,
+        command: OfType<Command, Type>,
+        context: TransactContext,
+      ) => unknown;
+    };
+
+/** Rules whose `transact` has one function for each `type` of command, so that each has its own type of result. */
+export interface HandlerRules<Command, Table, Named extends Queries = Queries, Input = Command>
+  extends Omit<TransactRules<Command, unknown, Named, Input>, 'command' | 'transact'> {
+  /** A schema for commands, which are objects with a `type`. */
+  readonly command: CommandSchema<Input, Command>;
+  readonly transact: Table;
+}
+
 /** One version of the rules, with any types of commands and results. */
 export type RulesVersion =
   | TransactRules<never, unknown, Queries, unknown>
   | TransactRules<unknown, unknown, Queries, unknown>
   | { transact(tx: Transaction, command: never, context: TransactContext): unknown }
+  | HandlerRules<unknown, Readonly<Record<string, Transact<never, unknown>>>>
   | StateMachine<unknown, never, unknown>;
 
 /** Rules with several versions. All members change from one version to the next at the same index. */
@@ -190,13 +221,40 @@ type InputOf<One> = One extends { transact(tx: never, command: infer Command, co
     : Command
   : One extends { apply(state: never, command: infer Command, context: never): unknown }
     ? Command
-    : never;
+    : One extends { readonly command: CommandSchema<infer Input, unknown> }
+      ? Input
+      : never;
 
-type OutputOf<One> = One extends { transact(...args: never[]): infer Result }
+type OutputOf<One, Type = string> = One extends { transact(...args: never[]): infer Result }
   ? Result
   : One extends { apply(...args: never[]): infer Result }
     ? Result
-    : never;
+    : One extends { readonly transact: infer Table }
+      ? QueryResult<Table[Type & keyof Table]>
+      : never;
+
+type HandledBy<One> = One extends { readonly transact: infer Table } ? keyof Table : never;
+
+/** The result of each `type` of command, in any version; `unknown` unless a version has a function for each type. */
+export type ResultsOf<Rules> = [HandledBy<VersionsOf<Rules>>] extends [never]
+  ? unknown
+  : 0 extends 1 & Rules
+    ? unknown
+    : { [Type in TypeOf<CommandOf<Rules>>]: OutputOf<VersionsOf<Rules>, Type> };
+
+/** A command from which the compiler infers `Type`. */
+export type TypedCommand<Command, Results, Type> = Results extends object
+  ? Command extends { readonly type: string }
+    ? Command & { readonly type: Type }
+    : Command
+  : Command;
+
+/** The result of a command of this `Type`, or `Result` if it can have any type. */
+export type TypedResult<Result, Results, Type> = Results extends object
+  ? keyof Results extends Type
+    ? Result
+    : Results[Type & keyof Results]
+  : Result;
 
 /** Rules without queries have the type `Queries`, which would allow any name. */
 type NamedOf<One> = One extends { readonly queries?: infer Named extends Queries }
@@ -231,6 +289,20 @@ export type QueryResult<Query> = Query extends (...args: never[]) => infer Resul
 /** Returns its argument. Use it to infer the types of rules that are written outside the call of `replicate`. */
 export function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(
   rules: TransactRules<Command, Result, Named, Input>,
-): TransactRules<Command, Result, Named, Input> {
+): TransactRules<Command, Result, Named, Input>;
+/** The same for rules with one function for each `type` of command. */
+export function defineRules<
+  Command,
+  Table extends Handlers<Command>,
+  Named extends Queries = Queries,
+  Input = Command,
+>(rules: HandlerRules<Command, Table, Named, Input>): HandlerRules<Command, Table, Named, Input>;
+/** The compiler explains a mistake by the last signature, so this one has both forms. */
+export function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(
+  rules: Omit<TransactRules<Command, Result, Named, Input>, 'transact'> & {
+    readonly transact: Transact<Command, Result> | Handlers<Command>;
+  },
+): TransactRules<Command, Result, Named, Input>;
+export function defineRules(rules: unknown): unknown {
   return rules;
 }

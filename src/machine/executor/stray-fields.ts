@@ -105,7 +105,8 @@ function unknownIn(fields: Fields, form: Form): string[] {
   );
   if (unknown.length === 0) return [];
   // For an instance of a class, the source of `constructor` is that of the whole class.
-  const sources = [...Object.entries(fields), ...Object.entries(Object(fields['queries']))]
+  const sources = [fields, fields['queries'], fields['transact']]
+    .flatMap((holder) => Object.entries(Object(holder)))
     .concat([['constructor', fields.constructor]])
     .filter(([, value]) => isFunction(value))
     .map(([owner, value]) => ({ owner, words: new Set(String(value).match(/[\p{L}\d_$]+/gu)) }));

@@ -20,12 +20,13 @@ export function checkLoadedFields(rules: LoadedRules): readonly RulesWarning[] {
   const call = { isQuery: true, text: '["outline"]', fuel: 1_000_000_000, idPrefix: '' };
   const { ending, output } = rules.execute(call, { get: () => undefined, range: () => [] });
   if (ending !== 'returned') return [];
-  const [fields, queries]: [Outlines, Outlines] = JSON.parse(output);
+  const [fields, queries, handlers]: [Outlines, Outlines, Outlines] = JSON.parse(output);
   const { migrate, ...standIn } = { transact: () => undefined, ...standInsFor(fields) } as Record<
     string,
     unknown
   >;
   if (standIn['queries'] !== undefined) standIn['queries'] = standInsFor(queries);
+  if (typeof standIn['transact'] === 'object') standIn['transact'] = standInsFor(handlers);
   // The file does not say which version it is. Only in version 1 would `migrate` be a mistake.
   if (migrate === undefined) return checkRules(standIn).warnings;
   const { warnings } = checkRules({ versions: { 2: { ...standIn, migrate } } });

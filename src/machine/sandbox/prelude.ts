@@ -28,7 +28,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
   const { apply, construct } = Reflect;
   const { parse, stringify } = JSON;
   const { isArray } = Array;
-  const { keys, getPrototypeOf, defineProperty, assign } = Object;
+  const { keys, getPrototypeOf, hasOwn, assign } = Object;
   const { isFinite, isInteger } = Number;
   const plain = Object.prototype;
   const SYNCHRONOUS = 'members would come to different states: write it without ${'`async` and `await`'}, and put data from outside into the command';
@@ -213,7 +213,12 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
         if (validated.issues !== undefined) return refuseCommand(validated.issues);
         command = validated.value;
       }
-      finish(rules.transact(tx, command, new Context(call)));
+      const context = new Context(call);
+      if (typeof rules.transact === 'function') return finish(rules.transact(tx, command, context));
+      const type = command?.type;
+      if (typeof type !== 'string') throw new TypeError('the command has no ${'`type`'} that is a string');
+      if (!hasOwn(rules.transact, type)) throw new TypeError('${'`transact`'} has no function for the type "' + type + '"');
+      finish(rules.transact[type](tx, command, context));
     },
     initial: () => finish(rules.initial?.(tx)),
     tick: (call) => finish(rules.onTick?.(tx, call[1], { log: say })),
@@ -226,7 +231,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
       done(text);
     },
     outline() {
-      const text = stringify([outlinesOf(rules), outlinesOf(fieldsOf(rules.queries))]);
+      const text = stringify([outlinesOf(rules), outlinesOf(fieldsOf(rules.queries)), outlinesOf(rules.transact)]);
       if (text.length > ${QUERY_RESULT_MAX}) throw tooLarge();
       done(text);
     },
@@ -236,7 +241,10 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
       if (Object(rules) !== rules) throw 'there is no default export; write: export default defineRules({ transact(tx, command) { } })';
       if (rules.versions !== undefined) throw 'agreed rules are one version; export the newest alone, without "versions"';
       if (rules.apply !== undefined) throw 'agreed rules need "transact", and cannot have "apply"';
-      checkFunction('"transact"', rules.transact);
+      const types = typeof rules.transact === 'object' ? keys(fieldsOf(rules.transact)) : [];
+      if (types.length === 0) checkFunction('"transact"', rules.transact);
+      for (const type of types) checkFunction('"transact.' + type + '"', rules.transact[type]);
+      if (types.length > 0 && rules.command === undefined) throw 'rules with a function for each type need a schema as "command"';
       for (const name of ['initial', 'onTick', 'migrate']) if (rules[name] !== undefined) checkFunction('"' + name + '"', rules[name]);
       const queries = keys(fieldsOf(rules.queries));
       for (const name of queries) checkFunction('the query "' + name + '"', rules.queries[name]);

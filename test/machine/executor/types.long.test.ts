@@ -5,7 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { ROOT } from '../../house/rules/tree.ts';
 
 const PROGRAM = `
-import { defineRules, type QuorumcastNode, replicate } from 'quorumcast';
+import { defineRules, openMachine, type QuorumcastNode, type Replicated, type ReplicatedKeys, replicate } from 'quorumcast';
+import type { CommandOf, ResultOf } from 'quorumcast';
+import type { Client } from 'quorumcast/client';
 import * as v from 'valibot';
 
 declare const node: QuorumcastNode;
@@ -33,6 +35,62 @@ both.query('balance', 'acme') satisfies number;
 await both.submit('1');
 // @ts-expect-error: no version has this query
 both.query('total');
+
+/** Unlike \`satisfies\`, this refuses \`never\` and \`any\`. */
+declare function typeOf<Found>(value: Found): {
+  is<Wanted>(...none: (<T>() => T extends Found ? 1 : 2) extends <T>() => T extends Wanted ? 1 : 2 ? [] : [never]): void;
+};
+const command = v.variant('type', [
+  v.object({ type: v.literal('offer'), price: v.pipe(v.string(), v.transform(Number)) }),
+  v.object({ type: v.picklist(['accept', 'decline']), id: v.string() }),
+]);
+const lots = defineRules({
+  command,
+  transact: {
+    offer(tx, { price }, context) {
+      tx.put(['price'], price.toFixed());
+      return context.id();
+    },
+    accept: (_, { id }) => id.length,
+    decline: () => null,
+  },
+  queries: { price: (view) => view.get<string>(['price']) ?? '' },
+});
+// @ts-expect-error: a type has no function
+defineRules({ command, transact: { offer() {}, accept() {} } });
+// @ts-expect-error: there is no schema
+defineRules({ transact: { offer() {} } });
+const own = await replicate(node, lots);
+typeOf(await own.submit({ type: 'offer', price: '1' })).is<string>();
+typeOf((await own.submitWithReceipt({ type: 'accept', id: '' })).result).is<number | undefined>();
+typeOf(own.query('price')).is<string>();
+declare const some: CommandOf<typeof lots>;
+typeOf(await own.submit(some)).is<string | number | null>();
+typeOf(await own.submit(JSON.parse(''))).is<string | number | null>();
+own satisfies ReplicatedKeys<typeof some, ResultOf<typeof lots>, {}>;
+// @ts-expect-error: there is no such type
+own.submit({ type: 'ofer', price: '1' });
+// @ts-expect-error: the field belongs to another type
+own.submit({ type: 'offer', price: '1', id: '' });
+const inline = await replicate(node, { command, transact: { offer: (_, { price }) => price, accept() {}, decline() {} } });
+typeOf(await inline.submit({ type: 'offer', price: '1' })).is<number>();
+const agreed = await openMachine<typeof lots>(node);
+typeOf(await agreed.submit({ type: 'accept', id: '' })).is<number>();
+const changed = await replicate(node, { versions: { 1: second, 2: lots } });
+typeOf(await changed.submit({ type: 'accept', id: '' })).is<number | boolean>();
+await changed.submit(1);
+declare const client: Client<typeof lots>;
+typeOf((await client.submit({ type: 'offer', price: '1' })).result).is<string>();
+typeOf((await client.send(await client.sign({ type: 'accept', id: '' }))).result).is<number>();
+// @ts-expect-error: a field is missing
+client.submit({ type: 'offer' });
+
+// Programs wrap and imitate machines, and name the types of their rules.
+const wrapped = <C, R>(machine: Replicated<unknown, C, R>, given: C): Promise<R> => machine.submit(given);
+typeOf(await wrapped(one, { amount: '1' })).is<string>();
+({ ...one, submit: async ({ amount }) => amount }) satisfies typeof one;
+defineRules<number, string>({ transact: (_, n) => n.toFixed() });
+({ transact: () => 1 }) satisfies Parameters<typeof defineRules>[0];
 `;
 
 test('the schema and the rules give the types of commands, results and queries', () => {

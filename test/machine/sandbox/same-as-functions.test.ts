@@ -202,3 +202,43 @@ test('a migration takes the same steps', async () => {
   expect(order.submit(null).result).toBe(25);
   await expectEqual(order);
 });
+
+const ANY_COMMAND = "command: { '~standard': { validate: (value) => ({ value }) } }";
+
+test('the type of a command chooses its function, and never an inherited one', async () => {
+  const order = pair(`{ ${ANY_COMMAND}, transact: {
+    add(tx, { n }, { from }) { tx.put(['n'], n); return from; },
+    read: (tx) => tx.get(['n']),
+    twice(tx) { return 2 * this.read(tx); },
+  } }`);
+  expect(order.submit({ type: 'add', n: 4 }).result).toBe('p0');
+  expect(order.submit({ type: 'twice' }).result).toBe(8);
+  for (const command of [
+    null,
+    'read',
+    {},
+    ...['other', 'toString', '__proto__', ['read']].map((type) => ({ type })),
+  ])
+    expect(order.submit(command).error.code).toBe('exception');
+  await expectEqual(order);
+});
+
+test.each([
+  [`{ ${ANY_COMMAND}, transact: {} }`, /transact. is not a function/],
+  [`{ ${ANY_COMMAND}, transact: { pay: 1 } }`, /transact.pay. is not a function/],
+  [`{ ${ANY_COMMAND}, transact: { async pay() {} } }`, /transact.pay. is asynchronous/],
+  ['{ transact: { pay() {} } }', /need a schema/],
+])('both refuse the rules %s', (source, message) => {
+  expect(() => loaded(source)).toThrow(message);
+  expect(() => new Member(functionsOf(source))).toThrow(message);
+});
+
+test('the fingerprint of a version covers the function of each type', () => {
+  const [one, same, other] = [1, 1, 2].map((n) => {
+    const next = functionsOf(`{ ${ANY_COMMAND}, transact: { pay: () => ${n} } }`);
+    const member = new Member({ versions: { 1: { transact() {} }, 2: next } });
+    return member.machine.readyMessage(new Order(member).epoch);
+  });
+  expect(same).toEqual(one);
+  expect(other).not.toEqual(one);
+});
