@@ -9,7 +9,8 @@ const SEEDS = runs(1_000);
 
 test.each([
   ['1 and 2', undefined],
-  ['3', 3],
+  ['3 and 4', 3],
+  ['5', 5],
 ])('all correct members compute the same order, whatever f members send (version %s)', (_, version) => {
   const wrong: string[] = [];
   let cuts = 0;

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { orderedTimes } from '../../bench/ordered-delays.mjs';
 
 test.each([4, 5, 7])(
-  'an ordered message takes four message delays, or seven if its sender leads the round (n=%d)',
+  'an ordered message takes four message delays, or three if its sender leads the round (n=%d)',
   async (n) => {
-    expect(await orderedTimes(n)).toEqual({ delivered: 2, fastest: 4, median: 4, slowest: 7 });
+    expect(await orderedTimes(n)).toEqual({ delivered: 2, fastest: 3, median: 4, slowest: 4 });
   },
 );

@@ -17,10 +17,10 @@ export interface Mark {
 }
 
 /** The rules of a cluster's order. `docs/design/order.md` lists what each version adds. */
-export type OrderVersion = 1 | 2 | 3 | 4;
+export type OrderVersion = 1 | 2 | 3 | 4 | 5;
 
 /** New clusters get these rules. */
-export const ORDER_VERSION = 4;
+export const ORDER_VERSION = 5;
 
 /** Instances `from <= instance < until` of one stream. */
 export interface StreamRange {
@@ -88,8 +88,11 @@ export interface OrderOptions {
 
 /** A leader that misses its round does not lead again for this number of rounds. */
 const REST_ROUNDS = 50;
-/** After a sender has stalled a round, leaders propose only its delivered instances for this many rounds. */
+/** Before version 5, leaders propose only the delivered instances of a sender for this many rounds after it has stalled one. */
 const DOUBT_ROUNDS = 1_000;
+/** From version 5 on, a leader does so for this many of its own turns, or for the longer time if it happens again within that time. */
+const FIRST_DOUBT_TURNS = 16;
+const REPEATED_DOUBT_TURNS = 256;
 const CHECKPOINT_ROUNDS = 64;
 /** Marks of undelivered instances are remembered for this many rounds per member beyond the present one. */
 const HEARD_ROUNDS = 2;
@@ -286,6 +289,8 @@ export class TotalOrder {
    */
   awaits(speaking = false): NodeId | undefined {
     if (this.#said >= this.#round || !covers(this.#taken, this.#named)) return undefined;
+    // If a decided round stayed open, the next message would have to wait for its end.
+    if (this.#version >= 5 && this.#round <= this.#decided.round) return this.#self;
     const leader = this.leader(this.#round);
     if (!speaking && !this.pending && (leader !== this.#self || this.#expectation() === undefined))
       return undefined;
@@ -295,15 +300,26 @@ export class TotalOrder {
     return proposal === undefined ? leader : (this.#missing(proposal) ?? this.#self);
   }
 
-  /** The first member of which the present leader expects an instance that is not here. */
+  /**
+   * The first member of which the present leader expects an instance that is not here. From version 5 on only the leader itself
+   * names one, because nobody else knows that the instance was ever sent.
+   */
   lacking(): NodeId | undefined {
-    const proposal = this.#votes.get(this.#round)?.[this.leader(this.#round)];
+    const leader = this.leader(this.#round);
+    if (this.#version >= 5 && leader !== this.#self) return undefined;
+    const proposal = this.#votes.get(this.#round)?.[leader];
     return proposal === undefined ? undefined : this.#missing(proposal);
   }
 
   /** A leader's expectation of this sender was slow to come true: as a leader this member expects nothing of it for a while. */
   doubt(sender: NodeId): void {
-    this.#doubted[sender] = this.#round + DOUBT_ROUNDS;
+    const until = this.#doubted[sender] ?? 0;
+    if (this.#version < 5) this.#doubted[sender] = this.#round + DOUBT_ROUNDS;
+    else if (until <= this.#round) {
+      const { n } = this.#committee;
+      const isRepeated = until > 0 && this.#round < until + n * REPEATED_DOUBT_TURNS;
+      this.#doubted[sender] = this.#round + n * (isRepeated ? REPEATED_DOUBT_TURNS : FIRST_DOUBT_TURNS);
+    }
   }
 
   /** Members whose marks of the present round are missing. */
@@ -332,6 +348,8 @@ export class TotalOrder {
   /** What this member may expect of the others as a leader; undefined if there is nothing. */
   #expectation(): readonly number[] | undefined {
     if (this.#version < 2) return undefined;
+    // After a round without a cut, progress comes first: a proposal that expects nothing depends on no sender, and supports itself.
+    if (this.#version >= 5 && this.#round > this.#decided.round + 1) return undefined;
     const expected = this.#expected.map((instance, member) => {
       const isDoubted = (this.#doubted[member] ?? 0) > this.#round;
       return member === this.#self || isDoubted || instance <= (this.#taken[member] ?? 0) ? 0 : instance;
@@ -344,8 +362,9 @@ export class TotalOrder {
     return this.#committee.ids.find((id) => (expected?.[id] ?? 0) > (this.#taken[id] ?? 0));
   }
 
-  /** A leader expected more of some members than was seen: this member will not. */
+  /** A leader expected more of some members than was seen. Before version 5 this member takes its word, and doubts them. */
   #doubt(proposal: Vote | undefined, seen: readonly number[]): void {
+    if (this.#version >= 5) return;
     for (const [member, instance] of (proposal?.expected ?? []).entries())
       if (instance > (seen[member] ?? 0)) this.#doubted[member] = this.#round + DOUBT_ROUNDS;
   }
@@ -524,8 +543,8 @@ export class TotalOrder {
   }
 
   /**
-   * Orders what lies between the last cut and `seen`, and suspends leaders. With a `basis` the rules of version 3 apply;
-   * without one the cut goes stream by stream, the leader's own last.
+   * Orders what lies between the last cut and `seen`, and suspends leaders. The cut goes stream by stream, the leader's
+   * own last, except in versions 3 and 4. There is no `basis` before version 3, nor for the last cut of an epoch.
    */
   #cutTo(round: number, seen: readonly number[], basis: Basis | undefined): OrderCut {
     const { f } = this.#committee;
@@ -533,7 +552,7 @@ export class TotalOrder {
     const cut = this.#decided.cut.map((instance, member) => Math.max(instance, seen[member] ?? 0));
     // Without faulty members nobody has to be kept from putting its messages first.
     const segments =
-      basis === undefined || f === 0
+      basis === undefined || f === 0 || this.#version >= 5
         ? this.#segments(this.#decided.cut, cut, leader)
         : this.#witnessedFirst(round, cut, basis);
     const late = basis === undefined ? undefined : this.#lateProposer(round, basis);
@@ -548,7 +567,7 @@ export class TotalOrder {
   }
 
   /**
-   * Orders first what f+1 marks of the round before have seen, then the rest. Shortens `cut` so that the rest has nothing
+   * Versions 3 and 4 only. Orders first what f+1 marks of the round before have seen, then the rest. Shortens `cut` so that the rest has nothing
    * of the leader: it cannot answer a message and order the answer at once. The leader before it comes last in both parts,
    * or it would gain the same one round later.
    */
