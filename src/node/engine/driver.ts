@@ -103,7 +103,7 @@ class Turn {
  * Runs a member in turns: takes its input, lets the state machine answer, and writes binding statements to the log.
  * Everything else in a turn, such as messages and deliveries, is released only when all records up to its end are durable.
  *
- * Turns do not wait for the disk. While one group of them is being synced, the next ones are computed and written, and share
+ * While one group of turns is being synced, long input and calls are computed and written in further turns, which share
  * the following sync. A turn that only delivers marks does not even begin one.
  *
  * `frame`, `submit`, `linkUp`, `linkDown` and `tick` each lead to a turn, which `#turn` runs. `hasten` and `stop` come
@@ -192,7 +192,8 @@ export class Driver {
   /** Queues a frame for the next turn. Keeps the bytes. */
   frame(from: NodeId, body: Uint8Array, kind: number = FRAME_KIND.messages): void {
     this.#inbound.push(from, body, kind);
-    this.#schedule();
+    // No answer can leave before the sync ends, so a few votes wait for that and share one turn.
+    if (this.#syncing === undefined || this.#inbound.isLong(from)) this.#schedule();
   }
 
   linkUp(peer: NodeId, wireVersion?: number): void {
@@ -409,12 +410,10 @@ export class Driver {
   #collect(): readonly MemberEffect[] {
     const { member } = this.#options;
     const effects: MemberEffect[] = [];
-    const calls = this.#calls;
-    this.#calls = [];
-    for (const call of calls) append(effects, call());
+    if (this.#calls.length > 0) for (const call of this.#calls.splice(0)) append(effects, call());
     let startedMs = this.#clock.nowMs();
     for (const frame of this.#inbound.take(startedMs)) {
-      this.#handleFrame(frame, effects);
+      this.#handleFrame(frame, effects, startedMs);
       const endedMs = this.#clock.nowMs();
       this.#inbound.spent(frame.from, endedMs - startedMs);
       startedMs = endedMs;
@@ -454,10 +453,9 @@ export class Driver {
   }
 
   /** Passes a frame to the handler of its kind, and charges its cost to the peer's rate limits. */
-  #handleFrame({ from, body, kind }: InboundFrame, effects: MemberEffect[]): void {
+  #handleFrame({ from, body, kind }: InboundFrame, effects: MemberEffect[], nowMs: number): void {
     const cost = this.#handlers.get(kind)?.(from, body, effects);
     if (cost === undefined) return;
-    const nowMs = this.#clock.nowMs();
     this.#messageLimiter.heard(from, cost.messages, body.length, nowMs);
     if (cost.faults > 0 && this.#inbound.blame(from, cost.faults, nowMs))
       this.#options.observer.exceeded(from, 'faults');
