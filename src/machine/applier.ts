@@ -218,12 +218,16 @@ export class Applier {
    * the log has grown by `pinnedBytesMax`.
    */
   get isBraking(): boolean {
-    if (this.#ending !== undefined) return false;
+    if (!this.#isBehind || this.#ending !== undefined) return false;
     const { kind } = this.machine.condition;
     if (!this.#isOccupied) return kind === 'running' && this.backpressure.holds(this.#standing);
     const { machines, ports } = this.#options.node;
     const grownBytes = machines.deliveredBytes - (this.#migratesSinceBytes ?? machines.deliveredBytes);
     return grownBytes > pinnedBytesMax(ports.storage.files !== undefined);
+  }
+
+  get #isBehind(): boolean {
+    return this.backpressure.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
   }
 
   get #standing(): Pace {
@@ -383,7 +387,7 @@ export class Applier {
   }
 
   readonly #mustYield = (): boolean =>
-    !this.#reading.signal.aborted && this.#options.node.ports.clock.nowMs() > this.#sliceEndMs;
+    this.#options.node.ports.clock.nowMs() > this.#sliceEndMs && !this.#reading.signal.aborted;
 
   #mustPause(): boolean {
     return (
@@ -441,7 +445,7 @@ export class Applier {
 
   #pace(): void {
     const { node } = this.#options;
-    const wasBehind = this.backpressure.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
+    const wasBehind = this.#isBehind;
     const isMigrating = this.#isOccupied;
     this.#migratesSinceBytes = isMigrating
       ? (this.#migratesSinceBytes ?? node.machines.deliveredBytes)

@@ -267,8 +267,8 @@ export class Replica implements HostedMachine {
 
   get isBraking(): boolean {
     const phase = this.#phase;
-    if (phase.kind !== 'applying' || this.#parts.disk.failure !== undefined || phase.isStranded) return false;
-    return phase.applier.isBraking;
+    if (phase.kind !== 'applying' || !phase.applier.isBraking) return false;
+    return this.#parts.disk.failure === undefined && !phase.isStranded;
   }
 
   get isBusy(): boolean {

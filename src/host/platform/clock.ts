@@ -5,10 +5,11 @@ import type { NodeClock } from '../../node/clock.ts';
 /** Longest time that a timer can wait for. */
 const TIMER_MS_MAX = 2_147_483_647;
 
-/** Milliseconds of a monotonic clock. Wall-clock time is for people only, and never used for decisions. */
-export function monotonicMs(): number {
-  return performance.now();
-}
+/**
+ * Milliseconds of a monotonic clock. Wall-clock time is for people only, and never used for decisions. It is bound
+ * here, since the guard replaces `performance.now` while rules run.
+ */
+export const monotonicMs: () => number = performance.now.bind(performance);
 
 /** The clock of this machine. */
 export const CLOCK: NodeClock = {
