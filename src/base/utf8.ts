@@ -2,12 +2,14 @@
 const REPLACEMENT = 0xfffd;
 /** Code units per call of `String.fromCharCode`: far below the limits on arguments. */
 const CHUNK_UNITS = 8_192;
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 /**
  * The UTF-8 of a text. Same bytes as the platform's `TextEncoder`, which the core does without. [WHATWG Encoding, §8.3]
  * `onLone` is called with the index of each lone surrogate, which becomes U+FFFD unless it throws.
  */
 export function encodeUtf8(text: string, onLone?: (index: number) => void): Uint8Array {
+  if (!NOT_ASCII.test(text)) return asciiBytes(text);
   // A code unit takes at most three bytes: a surrogate pair takes four for two units.
   const bytes = new Uint8Array(text.length * 3);
   let length = 0;
@@ -47,6 +49,7 @@ export function decodeUtf8(bytes: Uint8Array): string {
 
 /** How long `encodeUtf8(text)` is. */
 export function utf8Bytes(text: string): number {
+  if (!NOT_ASCII.test(text)) return text.length;
   let bytes = 0;
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
@@ -54,6 +57,12 @@ export function utf8Bytes(text: string): number {
     if (isPair) i += 1;
     bytes += isPair ? 4 : unit < 0x80 ? 1 : unit < 0x800 ? 2 : 3;
   }
+  return bytes;
+}
+
+function asciiBytes(text: string): Uint8Array {
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
   return bytes;
 }
 

@@ -1,6 +1,7 @@
 // The messages that replicas of one machine send each other directly, outside the order. They have no checksum of their
 // own, because the frame has one. See docs/reference/formats.md#the-wire.
 import { isCount } from '../proof/tree.ts';
+import { fromByteString, toByteString } from '../proof/trie/byte-string.ts';
 
 /** A seal, and all that a member needs to continue after it. Hashes are in base64. */
 export interface SealOffer {
@@ -64,15 +65,14 @@ const BYTES_MAX = 16_384;
 
 /** Every field is ASCII, so each character becomes one byte. */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
-  const text = JSON.stringify({ format: FORMAT, ...message });
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  return fromByteString(JSON.stringify({ format: FORMAT, ...message }));
 }
 
 /** Returns undefined for what is malformed, or of a later format. */
 export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
-    const fields = JSON.parse(String.fromCharCode(...body));
+    const fields = JSON.parse(toByteString(body));
     const { format, kind, runtime, base, asks, isNew, began, isImported } = fields;
     const { fresh, offers, id, sizes, roots } = fields;
     if (format !== FORMAT) return undefined;

@@ -71,29 +71,29 @@ export class ByteReader {
 
   u8(): number {
     const at = this.#claim(1);
-    return at < 0 ? 0 : byte(this.#bytes, at);
+    return at < 0 ? 0 : (this.#bytes[at] as number);
   }
 
   u16(): number {
     const at = this.#claim(2);
-    return at < 0 ? 0 : byte(this.#bytes, at) * 0x100 + byte(this.#bytes, at + 1);
+    return at < 0 ? 0 : (this.#bytes[at] as number) * 0x100 + (this.#bytes[at + 1] as number);
   }
 
   u32(): number {
     const at = this.#claim(4);
-    return at < 0 ? 0 : u32(this.#bytes, at);
+    return at < 0 ? 0 : readU32(this.#bytes, at);
   }
 
   /** Eight bytes as an integer; above 2^53 - 1 it is `out-of-range`. */
   u64(): number {
     const at = this.#claim(8);
     if (at < 0) return 0;
-    const high = u32(this.#bytes, at);
+    const high = readU32(this.#bytes, at);
     if (high > 0x1f_ffff) {
       this.fail('out-of-range');
       return 0;
     }
-    return high * 0x1_0000_0000 + u32(this.#bytes, at + 4);
+    return high * 0x1_0000_0000 + readU32(this.#bytes, at + 4);
   }
 
   /** The next `count` bytes as a view. */
@@ -109,7 +109,7 @@ export class ByteReader {
     const bytes = this.#bytes;
     const copy = new Uint8Array(count);
     if (count > SHORT_BYTES) copy.set(bytes.subarray(at, at + count));
-    else for (let i = 0; i < count; i += 1) copy[i] = byte(bytes, at + i);
+    else for (let i = 0; i < count; i += 1) copy[i] = bytes[at + i] as number;
     return copy;
   }
 
@@ -136,15 +136,14 @@ export class ByteReader {
   }
 }
 
-// Reads single bytes: creating a DataView costs more than reading a whole message, and moves the buffer of a small array out
-// of the heap.
-function byte(bytes: Uint8Array, at: number): number {
-  return bytes[at] as number;
-}
-
-function u32(bytes: Uint8Array, at: number): number {
-  const low = (byte(bytes, at + 1) << 16) | (byte(bytes, at + 2) << 8) | byte(bytes, at + 3);
-  return byte(bytes, at) * 0x100_0000 + low;
+/**
+ * Reads four bytes that the caller knows to be there. Creating a DataView costs more than reading a whole message, and moves the
+ * buffer of a small array out of the heap.
+ */
+export function readU32(bytes: Uint8Array, at: number): number {
+  const low =
+    ((bytes[at + 1] as number) << 16) | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number);
+  return (bytes[at] as number) * 0x100_0000 + low;
 }
 
 const EMPTY = new Uint8Array(0);

@@ -1,5 +1,5 @@
 import { assert } from '../assert.ts';
-import { DIGEST_BYTES, portableSha256 } from './digest.ts';
+import { DIGEST_BYTES, portableSha256, type Sha256 } from './digest.ts';
 
 /** A running hash absorbs this many digests with one call of SHA-256. */
 export const HASH_BLOCK_INSTANCES = 32;
@@ -31,11 +31,11 @@ export class RunningHash {
   }
 
   /** Adds the digest of the next instance. Returns whether that completed a block. */
-  add(digest: Uint8Array): boolean {
+  add(digest: Uint8Array, sha256: Sha256 = portableSha256): boolean {
     this.#bytes.set(digest, this.#length);
     this.#length += DIGEST_BYTES;
     if (this.#length < this.#bytes.length) return false;
-    this.#bytes.set(portableSha256(this.#bytes));
+    this.#bytes.set(sha256(this.#bytes));
     this.#length = DIGEST_BYTES;
     return true;
   }

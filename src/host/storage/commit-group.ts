@@ -202,9 +202,9 @@ export function chainOn(chain: Uint8Array, parts: readonly Uint8Array[]): Uint8A
 
 /** Checksums one after another, as they stand in their records. */
 export function checksumBytes(checksums: readonly number[]): Uint8Array {
-  const bytes = Buffer.allocUnsafe(4 * checksums.length);
-  let at = 0;
-  for (const checksum of checksums) at = bytes.writeInt32BE(checksum, at);
+  const bytes = new Uint8Array(4 * checksums.length);
+  for (let at = 0; at < bytes.length; at += 1)
+    bytes[at] = (checksums[at >> 2] as number) >> (24 - 8 * (at & 3));
   return bytes;
 }
 

@@ -83,8 +83,7 @@ export const DISK: Disk = {
     };
   },
   open: (path, how) => openFile(path, how === 'new' ? 'wx' : 'r+', 0o600),
-  write: (fd, parts, position) =>
-    writeAll(fd, parts, position, lengthOf(parts) <= SHORT_BYTES ? writevSync : writeSome),
+  write: async (fd, parts, position) => write(fd, parts, position),
   sync: syncData,
   rename,
   syncDirectory: (dir) => syncFolder(dir),
@@ -114,10 +113,10 @@ export const LOG_DISK: Disk =
           return fd;
         },
         async writeDurably(fd, parts, position) {
-          const other = durable.get(fd);
-          if (other !== undefined && lengthOf(parts) >= LONG_BYTES)
-            return writeAll(other, parts, position, writeSome);
-          await DISK.write(fd, parts, position);
+          const other = lengthOf(parts) < LONG_BYTES ? undefined : durable.get(fd);
+          if (other !== undefined) return writeAll(other, parts, position);
+          const writing = write(fd, parts, position);
+          if (writing !== undefined) await writing;
           await DISK.sync(fd);
         },
         async close(fd) {
@@ -133,16 +132,18 @@ function lengthOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }
 
-async function writeAll(
-  fd: number,
-  parts: readonly Uint8Array[],
-  position: number,
-  write: (fd: number, parts: Uint8Array[], position: number) => number | Promise<number>,
-): Promise<void> {
+/** Returns undefined if all is written already, as short writes nearly always are. */
+function write(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> | undefined {
+  const length = lengthOf(parts);
+  const written = length <= SHORT_BYTES && parts.length <= PARTS_MAX ? writevSync(fd, parts, position) : 0;
+  return written === length ? undefined : writeAll(fd, after(parts, written), position + written);
+}
+
+async function writeAll(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> {
   let rest = parts.filter((part) => part.length > 0);
   let at = position;
   while (rest.length > 0) {
-    const written = await write(fd, rest.slice(0, PARTS_MAX), at);
+    const written = await writeSome(fd, rest.slice(0, PARTS_MAX), at);
     if (written === 0) throw new Error('the file took no bytes');
     at += written;
     rest = after(rest, written);

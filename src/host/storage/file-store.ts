@@ -9,6 +9,7 @@ import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
 import { CLOCK } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
 import { CommitGroup } from './commit-group.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
@@ -188,6 +189,7 @@ export class FileStore extends IndexedStore implements Store {
         options.self,
         newSalt(),
         Math.floor(segmentBytes / KEYS_SHARE),
+        nativeSha256,
       );
       const { onNotice = () => undefined, retention = KEEP_ALL } = options;
       const { nowMs = CLOCK.wallMs, stopwatchMs = CLOCK.nowMs } = options;

@@ -422,7 +422,7 @@ export function readSocket(socket: TLSSocket, onBytes: (bytes: Uint8Array) => vo
   socket.on('data', onBytes);
   const handle: unknown = Reflect.get(socket, '_handle');
   if (KEYS === undefined || socket.readableLength > 0 || !takesBuffer(handle)) return;
-  const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
+  const buffer = new Uint8Array(READ_BYTES);
   const onRead: OnRead = (length) => {
     onBytes(buffer.subarray(0, length));
     return true;

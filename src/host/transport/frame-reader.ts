@@ -1,9 +1,12 @@
+import { readU32 } from '../../base/codec/byte-reader.ts';
 import { FRAME_HEADER_BYTES, isOfMember, versionOf } from '../../base/codec/frame.ts';
 import { HANDSHAKE_FRAME_BYTES_MAX } from '../../base/codec/handshake.ts';
 import type { FrameFault } from './reasons.ts';
 
 /** Length of the length field. It counts the bytes after it, including version and kind. */
 const LENGTH_BYTES = 4;
+const VERSION_AT = LENGTH_BYTES;
+const KIND_AT = VERSION_AT + 1;
 /** Lowest valid value of the length field: version and kind without a body. */
 const LENGTH_MIN = FRAME_HEADER_BYTES - LENGTH_BYTES;
 
@@ -72,8 +75,8 @@ export class FrameReader {
     if (length < LENGTH_MIN) return 'empty-frame';
     if (length > Math.max(this.frameBytesMax, HANDSHAKE_FRAME_BYTES_MAX)) return 'frame-too-large';
     if (this.#headerFilled < FRAME_HEADER_BYTES) return undefined;
-    const [, , , , version = 0, kind = 0] = this.#header;
-    if (version !== versionOf(kind)) return 'unknown-version';
+    const kind = this.#header[KIND_AT] as number;
+    if (this.#header[VERSION_AT] !== versionOf(kind)) return 'unknown-version';
     const max = isOfMember(kind) ? this.frameBytesMax : HANDSHAKE_FRAME_BYTES_MAX;
     return length > max ? 'frame-too-large' : undefined;
   }
@@ -83,12 +86,11 @@ export class FrameReader {
     this.#body = EMPTY;
     this.#headerFilled = 0;
     this.frames += 1;
-    return onFrame(this.#header[5] ?? 0, body);
+    return onFrame(this.#header[KIND_AT] as number, body);
   }
 
   #length(): number {
-    const [a = 0, b = 0, c = 0, d = 0] = this.#header;
-    return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+    return readU32(this.#header, 0);
   }
 }
 

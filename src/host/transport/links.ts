@@ -2,6 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
 import { assert } from '../../base/assert.ts';
+import { readU32 } from '../../base/codec/byte-reader.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { requireMember } from '../membership/definition/signatures.ts';
 import { type Address, formatAddress } from '../platform/address.ts';
@@ -272,8 +273,7 @@ function sweepMs(times: LinkTimes): number {
 }
 
 function countFrames(frames: Uint8Array): number {
-  const view = new DataView(frames.buffer, frames.byteOffset, frames.byteLength);
   let count = 0;
-  for (let at = 0; at < frames.length; at += 4 + view.getUint32(at)) count += 1;
+  for (let at = 0; at < frames.length; at += 4 + readU32(frames, at)) count += 1;
   return count;
 }

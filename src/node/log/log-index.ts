@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { bytesEqual } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import type { Digest } from '../../base/crypto/digest.ts';
+import type { Digest, Sha256 } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
@@ -51,14 +51,21 @@ export class LogIndex {
   #firstRow = 0;
 
   /** `salt`: of `PayloadTable`. `keysBytesMax`: how much is remembered of the keys of messages that are kept no more. */
-  constructor(committee: Committee, self: NodeId, salt: number, keysBytesMax = KEYS_BYTES_MAX) {
+  constructor(
+    committee: Committee,
+    self: NodeId,
+    salt: number,
+    keysBytesMax = KEYS_BYTES_MAX,
+    sha256?: Sha256,
+  ) {
     this.payloads = new PayloadTable(salt);
     this.#keys = new IdempotencyKeys(keysBytesMax);
     this.#committee = committee;
     this.#self = self;
     this.order = new DeliveryIndex(committee);
     this.#streams = committee.ids.map(
-      (sender) => new SenderIndex(new StreamHashes((instance) => this.entry(sender, instance)?.digest)),
+      (sender) =>
+        new SenderIndex(new StreamHashes((instance) => this.entry(sender, instance)?.digest, sha256)),
     );
   }
 

@@ -1,3 +1,4 @@
+import type { Sha256 } from '../../base/crypto/digest.ts';
 import { HASH_BLOCK_INSTANCES, RunningHash } from '../../base/crypto/running-hash.ts';
 
 /** The running hash before an instance. */
@@ -12,6 +13,7 @@ interface Known {
  */
 export class StreamHashes {
   readonly #digestOf: (instance: number) => Uint8Array | undefined;
+  readonly #sha256: Sha256 | undefined;
   /** Ascending; all but the first are at the beginning of a block. Empty while the hash is unknown. */
   #known: Known[] = [];
   /** The hash before the lowest undelivered instance. */
@@ -19,8 +21,9 @@ export class StreamHashes {
   #base = 1;
 
   /** `digestOf` returns the digest of a delivered instance, or undefined if it was dropped. */
-  constructor(digestOf: (instance: number) => Uint8Array | undefined) {
+  constructor(digestOf: (instance: number) => Uint8Array | undefined, sha256?: Sha256) {
     this.#digestOf = digestOf;
+    this.#sha256 = sha256;
     this.restartAt(1);
   }
 
@@ -32,7 +35,7 @@ export class StreamHashes {
   /** The next instance was delivered. */
   add(digest: Uint8Array): void {
     this.#base += 1;
-    if (this.#running?.add(digest) === true)
+    if (this.#running?.add(digest, this.#sha256) === true)
       this.#known.push({ instance: this.#base, hash: this.#running.value });
   }
 

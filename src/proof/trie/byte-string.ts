@@ -16,6 +16,7 @@ const NOT_ASCII = /[\u0080-\uffff]/;
 
 /** Copies an array into a byte string. */
 export function toByteString(bytes: Uint8Array): ByteString {
+  if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, undefined, bytes);
   let text = '';
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
     text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + CHUNK_BYTES));
