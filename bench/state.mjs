@@ -2,7 +2,8 @@
 // figures mean.
 // npm run bench -- --state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state, and what agreed rules cost
 // npm run bench -- --state --beside functions [--accounts N]          only what agreed rules cost
-// npm run bench -- --state --beside etcd,cometbft|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
+// npm run bench -- --state --beside floor [--members N]               where the time of a single command goes
+// npm run bench -- --state --beside etcd,cometbft,order|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
 // npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
 // All take [--quick] [--json] [--rounds N] [--dir FOLDER].
 import { spawnSync } from 'node:child_process';
@@ -16,6 +17,7 @@ import { machine, machineLine } from './machine.mjs';
 import { show, spread } from './numbers.mjs';
 import { compareWithFunctions } from './state/agreed.mjs';
 import { compareWithOthers } from './state/beside.mjs';
+import { compareWithFloor } from './state/single.mjs';
 import { compareSizes } from './state/sizes.mjs';
 
 const BANK = 'bench/state/bank.mjs';
@@ -55,9 +57,13 @@ const sizes = (flags.accounts ?? (flags.quick ? quick : usual))
   .map((one) => numberOf('accounts', one, 10));
 if (beside === undefined && sizes.length !== 3)
   refuse('--accounts takes three sizes, such as 1000,10000,100000');
-if (beside?.some((name) => !['etcd', 'cometbft', 'thread', 'functions', 'none'].includes(name)))
-  refuse(`--beside takes etcd, cometbft, thread, functions or none, not ${flags.beside}`);
-for (const alone of ['thread', 'functions'])
+if (
+  beside?.some(
+    (name) => !['etcd', 'cometbft', 'order', 'floor', 'thread', 'functions', 'none'].includes(name),
+  )
+)
+  refuse(`--beside takes etcd, cometbft, order, floor, thread, functions or none, not ${flags.beside}`);
+for (const alone of ['floor', 'thread', 'functions'])
   if (beside?.includes(alone) && beside.length > 1) refuse(`--beside ${alone} takes no other system`);
 
 const interrupted = new AbortController();
@@ -69,8 +75,11 @@ const options = {
   callers: numberOf('callers', flags.callers, 32),
   rounds: numberOf('rounds', flags.rounds ?? (flags.quick ? '1' : '3'), 1),
   etcdServer: flags.etcd,
-  // Four processes that share two cores take this long to compile their code.
+  // Other systems are compared after `firstMs` of load. Parts of the product are compared when most of their code is compiled.
+  firstMs: flags.quick ? 1_000 : 3_000,
   warmUpMs: flags.quick ? 2_000 : 75_000,
+  singleWarmUpMs: flags.quick ? 1_000 : 10_000,
+  singleMs: flags.quick ? 1_000 : 5_000,
   runMs: flags.quick ? 3_000 : 12_000,
   signal: interrupted.signal,
   say,
@@ -93,6 +102,7 @@ function compareWithCommit(given) {
 async function compare() {
   if (flags.against !== undefined) return compareWithCommit(options);
   if (beside?.includes('functions')) return compareWithFunctions({ ...options, accounts: sizes[0] });
+  if (beside?.includes('floor')) return compareWithFloor({ ...options, accounts: sizes[0] });
   if (beside !== undefined) return compareWithOthers(options);
   return [
     ...(await compareSizes(options)),

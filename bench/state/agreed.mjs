@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { show, spread } from '../numbers.mjs';
 import { Bank } from './bank.mjs';
-import { describe } from './beside.mjs';
 import { replay } from './replay.mjs';
+import { describe } from './rounds.mjs';
 import { mean, whole } from './text.mjs';
 
 const GOALS = { valibot: '≥ 0.5', zod: '≥ 0.3' };

@@ -29,7 +29,7 @@ export class Bank {
   }
 
   /** Without accounts the members have no machine, and their callers only broadcast. `rules` names a module of `rules/`. */
-  async start(dir, accounts, members = 4, { rules = 'bank', isAgreed = false } = {}) {
+  async start(dir, accounts, members = 4, { rules = 'bank', isAgreed = false, isDurable = true } = {}) {
     this.#accounts = accounts;
     await mkdir(dir, { recursive: true });
     const built = isAgreed && (await buildRules(new URL(`rules/${rules}.mjs`, import.meta.url)));
@@ -38,7 +38,7 @@ export class Bank {
       ordered: true,
       ...(built && { rules: { bank: built.file } }),
     });
-    await Promise.all(this.#cluster.members.map((_, i) => this.#spawn(i)));
+    await Promise.all(this.#cluster.members.map((_, i) => this.#spawn(i, isDurable)));
     if (accounts === undefined) return;
     await this.all(isAgreed ? 'openMachine' : 'replicate', rules);
     for (let from = 0; from < accounts; from += OPENING) {
@@ -121,10 +121,15 @@ export class Bank {
     return members.map(({ pid }) => pid);
   }
 
-  #spawn(i) {
+  #spawn(i, isDurable = true) {
     const { clusterFile, members } = this.#cluster;
     const { keyFile, dataDir } = members[i];
     this.members[i] = new Helper(new URL('member.mjs', import.meta.url), ['--expose-gc']);
-    return this.members[i].ask('start', { clusterFile, keyFile, dataDir, hasThread: this.#hasThread });
+    return this.members[i].ask('start', {
+      clusterFile,
+      keyFile,
+      dataDir: isDurable && dataDir,
+      hasThread: this.#hasThread,
+    });
   }
 }

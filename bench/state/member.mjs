@@ -12,7 +12,8 @@ import { watchStalls } from './stalls.mjs';
 
 /** One command opens this many accounts. */
 const OPENED = 1_000;
-const KIB = new Uint8Array(1_024).fill(0x61);
+/** As long as a transfer. */
+const MESSAGE = new Uint8Array(32).fill(0x61);
 
 let node;
 let bank;
@@ -61,12 +62,12 @@ serve({
     await bank.prove(keyOf(0));
   },
   sync: async () => void (await bank.sync()),
-  /** Transfers for so long, or until `rest`. Without accounts it broadcasts a kibibyte each time. */
+  /** Transfers for so long, or until `rest`. Without accounts it broadcasts a short message each time. */
   load({ accounts, callers, ms }) {
     untilMs = performance.now() + ms;
     const call =
       accounts === undefined
-        ? () => node.broadcast(KIB, { waitFor: 'ordered' })
+        ? () => node.broadcast(MESSAGE, { waitFor: 'ordered' })
         : () => bank.submit(anyTransfer(accounts));
     return keepCalling(callers, (nowMs) => nowMs < untilMs, call);
   },
