@@ -128,6 +128,7 @@ export type { ApprovalReport } from './proof/definition.ts';
 export type { SignedCommand, UnsignedCommand } from './proof/signed-command.ts';
 export type { Key, KeyPart } from './proof/trie/key.ts';
 export type { ProvenValue } from './proof/trie/proven-value.ts';
+export type { EventsOptions, TopicEvent } from './proof/trie/topic.ts';
 export type { FaultCode } from './protocol/protocol.ts';
 export type { PublicServer } from './server/http/public/server.ts';
 export type { PublicSettings } from './server/http/public/settings.ts';

@@ -8,10 +8,12 @@ import { reasonOf } from '../base/reason.ts';
 import type { Signal } from '../base/signal.ts';
 import { noRecord } from '../node/calls/record.ts';
 import { abortError, ignoreUnhandledClose, withSignal } from '../node/calls/wait.ts';
+import { discloseEvents } from '../proof/events.ts';
 import { hexField, type SignedCommand, signedFields } from '../proof/signed-command.ts';
 import { isCount } from '../proof/tree.ts';
 import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../proof/trie/key.ts';
 import { proofStaysWithin } from '../proof/trie/proof.ts';
+import { type ProvenEvents, proveEvents } from '../proof/trie/proven-events.ts';
 import type { ProvenValue } from '../proof/trie/proven-value.ts';
 import type { StateReader } from '../proof/trie/store.ts';
 import { encodeValue } from '../proof/trie/value.ts';
@@ -25,11 +27,14 @@ import type { SealOffer } from './peer-messages.ts';
 import { type Logged, RelayedCommands, type Verdict } from './relayed-commands.ts';
 import type { Replica } from './replica.ts';
 import { SealDemand } from './seal-demand.ts';
+import { Subscription } from './subscription.ts';
 import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
 
 /** The rules choose the text of a refusal, so its length must be limited here. */
 const MESSAGE_LENGTH_MAX = 1_024;
+const WAIT_MS_MAX = 60_000;
 
+type PageOptions = NonNullable<Parameters<ClientAccess['events']>[1]>;
 type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 
 /**
@@ -76,9 +81,14 @@ export class ClientService implements ClientAccess {
     return this.#driven(this.#prove(key, options), 'the proof');
   }
 
+  events(topic: string, options: PageOptions = {}): Promise<ProvenEvents> {
+    return this.#driven(this.#events(topic, options), 'the events');
+  }
+
   async #relay(signed: SignedCommand, options: RelayOptions): Promise<SignedOutcome> {
-    checkCall('relay', options, ['signal', 'onVerified', 'reuseReceipt']);
-    const { signal, reuseReceipt = false } = options;
+    checkCall('relay', options, ['signal', 'onVerified', 'reuseReceipt', 'topics']);
+    const { signal, reuseReceipt = false, topics = [] } = options;
+    if (!Array.isArray(topics)) throw new QuorumcastError('ERR_USAGE', '`topics` is a list of topics');
     const replica = this.#replica;
     const { part, json } = partOf(signed);
     const { log, client, id, expires, version } = signed;
@@ -111,6 +121,7 @@ export class ClientService implements ClientAccess {
         version,
         command,
         ...JSON.parse(verdict.claim),
+        ...discloseEvents(verdict.events, topics),
         receipt,
       };
     }
@@ -147,7 +158,8 @@ export class ClientService implements ClientAccess {
     const claim = outcome.accepted
       ? { result: outcome.result }
       : { refused: outcome.code, ...messageOf(outcome.error) };
-    return { index, ...entry, claim: JSON.stringify(claim), isRepetition, isAnswered: false };
+    const events = outcome.accepted ? outcome.events : undefined;
+    return { index, ...entry, claim: JSON.stringify(claim), events, isRepetition, isAnswered: false };
   }
 
   /** Each answer gets a new receipt, since clients accept only the signatures of the newest epoch. */
@@ -211,6 +223,26 @@ export class ClientService implements ClientAccess {
         proof: toBase64(state.prove(encoded)),
       };
     });
+  }
+
+  /** Needs a seal only for an event that exists, so subscribers leave an idle cluster quiet. */
+  async #events(name: string, options: PageOptions): Promise<ProvenEvents> {
+    checkCall('events', options, ['from', 'waitMs', 'signal']);
+    const { from = 'start', waitMs = 0, signal } = options;
+    if (!isCount(waitMs) || waitMs > WAIT_MS_MAX)
+      throw new QuorumcastError('ERR_USAGE', `\`waitMs\` is a whole number up to ${WAIT_MS_MAX}`);
+    this.#served();
+    const subscription = new Subscription(this.#replica, name, from, signal);
+    const { topic } = subscription;
+    if (from !== 'now') await subscription.wait(waitMs);
+    const applied = subscription.state();
+    const [after, { last }] = [topic.seek(applied, from), topic.head(applied)];
+    if (last === 0 || (after === last && from !== 'now'))
+      return { topic: name, ...topic.page(applied, last) };
+    const { index } = topic.eventAt(applied, Math.min(after + 1, last));
+    return this.#atSeal('events', { index, ...(signal && { signal }) }, (state) =>
+      proveEvents(state, topic, from),
+    );
   }
 
   /** Reads the newest seal that a quorum has signed, or waits for the first that is recent enough. */

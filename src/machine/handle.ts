@@ -8,9 +8,11 @@ import type { StateChanges } from '../node/calls/feed.ts';
 import type { MachineStatus } from '../node/calls/machines.ts';
 import { noRecord } from '../node/calls/record.ts';
 import { abortError, ignoreUnhandledClose } from '../node/calls/wait.ts';
+import { discloseEvents } from '../proof/events.ts';
 import { isCount } from '../proof/tree.ts';
 import { encodeKey, type Key, USER_SPACE } from '../proof/trie/key.ts';
 import type { ProvenValue } from '../proof/trie/proven-value.ts';
+import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import { aborter } from './abort.ts';
 import type { Applier } from './applier.ts';
 import { type Answer, withEffect } from './calls.ts';
@@ -21,6 +23,7 @@ import type { RangeOptions, StateEntry } from './executor/rules.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';
+import { Subscription } from './subscription.ts';
 import type { OutcomeReceipt, ReplicatedKeys, StateDifference, SubmitOptions } from './types.ts';
 
 const DIFF_KEYS = 100;
@@ -133,7 +136,9 @@ export class MachineHandle
     if (entry === undefined && !outcome.accepted) throw outcome.error;
     try {
       if (entry === undefined) throw this.#notReady('had no outcome log when it applied the command');
-      const claim = outcome.accepted ? { result: copyOf(outcome.result) } : { refused: outcome.code };
+      const claim = outcome.accepted
+        ? { result: copyOf(outcome.result), ...discloseEvents(outcome.events) }
+        : { refused: outcome.code };
       return {
         index,
         command: sent,
@@ -186,6 +191,17 @@ export class MachineHandle
 
   list<Value>(options?: RangeOptions): StateEntry<Value>[] {
     return this.#readable().read((view) => view.range<Value>(options));
+  }
+
+  events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
+    return this.subscribe(topic, options).events() as AsyncGenerator<TopicEvent<Value>, void>;
+  }
+
+  /** `events` for the routes, which read whole pages. */
+  subscribe(topic: string, options: EventsOptions): Subscription {
+    checkCall('events', options, ['from', 'signal']);
+    this.#requireWorking();
+    return new Subscription(this.#replica, topic, options.from ?? 'start', options.signal);
   }
 
   prove(key: Key, options: WithSignal = {}): Promise<ProvenValue> {

@@ -1,4 +1,5 @@
 import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { CommittedEvents } from '../proof/events.ts';
 
 /** The memory limit for commands that are waiting to be ordered. */
 const PENDING_BYTES_MAX = 33_554_432;
@@ -8,6 +9,7 @@ const PENDING_OVERHEAD_BYTES = 1_024;
 /** Verdicts are kept in two generations of this size. */
 const GENERATION_BYTES = 8_388_608;
 const VERDICT_OVERHEAD_BYTES = 320;
+const EVENT_OVERHEAD_BYTES = 400;
 /** The estimated size of an error, including its stack trace. */
 const ERROR_BYTES = 2_048;
 /** A command that was turned away may succeed later. It is ordered again after this much agreed time. */
@@ -20,6 +22,7 @@ export interface Logged {
   readonly leaf: number;
   /** The JSON of `result`, or of `refused` and `message`. */
   readonly claim: string;
+  readonly events?: CommittedEvents | undefined;
   /** Whether this member had relayed the command before. */
   readonly isRepetition: boolean;
   /** Whether a caller has received its receipt. */
@@ -100,6 +103,9 @@ export class RelayedCommands {
     this.#newer.set(digest, verdict);
     this.#newerBytes +=
       VERDICT_OVERHEAD_BYTES + ('claim' in verdict ? 2 * verdict.claim.length : ERROR_BYTES);
+    if ('claim' in verdict)
+      for (const { json } of verdict.events?.events ?? [])
+        this.#newerBytes += EVENT_OVERHEAD_BYTES + 2 * json.length;
     return verdict;
   }
 }

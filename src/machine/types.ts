@@ -3,9 +3,12 @@
 import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import type { FetchProgress, MachineStatus } from '../node/calls/machines.ts';
+import type { OutcomeEvents } from '../proof/events.ts';
 import type { SignedCommand, UnsignedCommand } from '../proof/signed-command.ts';
 import type { Key } from '../proof/trie/key.ts';
+import type { ProvenEvents } from '../proof/trie/proven-events.ts';
 import type { ProvenValue } from '../proof/trie/proven-value.ts';
+import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type {
   Queries,
   QueryArguments,
@@ -62,7 +65,7 @@ export interface Replicated<State, Command, Result, Results = unknown> extends A
 }
 
 /** The outcome of a command, and its proof. The whole object is JSON. */
-export interface OutcomeReceipt<Result = unknown> {
+export interface OutcomeReceipt<Result = unknown> extends OutcomeEvents {
   /** The index of the command in the total order. */
   readonly index: number;
   readonly command: unknown;
@@ -131,6 +134,8 @@ export interface RelayOptions {
    * so that the receipts from then on say `repeated`.
    */
   readonly reuseReceipt?: boolean;
+  /** The topics whose events the answer shows, as names or patterns such as `user/*`. Default: none. */
+  readonly topics?: readonly string[];
 }
 
 /** The calls for external clients, which trust no single member. `servePublic` offers them over HTTP. */
@@ -155,6 +160,14 @@ export interface ClientAccess<Result = unknown> {
     key: Key,
     options?: SealOptions & { readonly shown?: readonly string[] },
   ): Promise<ProvenValue & ProvenSeal>;
+  /**
+   * Proves a page of a topic's events at a seal. If there is none after `from`, it waits up to `waitMs`, by default not at all.
+   * @throws QuorumcastError ERR_CURSOR, ERR_RETENTION; as `seal`
+   */
+  events(
+    topic: string,
+    options?: { readonly from?: string | undefined; readonly waitMs?: number; readonly signal?: Signal },
+  ): Promise<ProvenEvents>;
 }
 
 /** A running state machine of either form. `state` is undefined with `transact`. */
@@ -212,6 +225,11 @@ export interface ReplicatedKeys<
     name: Name,
     ...args: QueryArguments<Named[Name]>
   ): Promise<QueryResult<Named[Name]>>;
+  /**
+   * Follows the events of a topic as they are applied here, each once and in order, until the signal fires or the machine
+   * is closed. @throws QuorumcastError ERR_USAGE, ERR_CURSOR, ERR_RETENTION, ERR_DIVERGED
+   */
+  events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
   /** The value of a key; undefined if it has none. @throws as `query` */
   get<Value = unknown>(key: Key): Value | undefined;
   /** Entries in the order of their keys. @throws as `query` */

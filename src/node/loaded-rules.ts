@@ -1,6 +1,8 @@
 // What `NodePlatform.loadRules` gives to a machine. `machine/sandbox/` implements it.
+
 import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
+import type { Emitted } from '../proof/events.ts';
 import type { StateReader } from '../proof/trie/store.ts';
 
 /** The limits that members agree on together with the rules. */
@@ -77,6 +79,8 @@ export interface Execution {
   readonly writes: string;
   /** The SHA-256 of long `writes`, with one character per byte, if a thread has spared its caller that work. */
   readonly writesDigest?: string;
+  /** Undefined unless the call has emitted events, and returned. */
+  readonly events?: readonly Emitted[] | undefined;
   readonly work: number;
   readonly readWork: number;
   /** Whether a limit on reads or writes has ended the call. */

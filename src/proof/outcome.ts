@@ -142,7 +142,7 @@ export function entrySays(sha256: Sha256, entry: OutcomeEntry, claim: ClaimedOut
 }
 
 /** JSON writes Infinity like null, and `sortedJson` a Date or a Map like `{}`. Such a value would pass for the one that was signed. */
-function isJson(value: unknown): boolean {
+export function isJson(value: unknown): boolean {
   if (typeof value === 'number') return Number.isFinite(value);
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
   if (Array.isArray(value)) return Array.from(value).every(isJson);

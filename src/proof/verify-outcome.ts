@@ -11,6 +11,7 @@ import {
   type VerifiedEpochs,
 } from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
+import { type OutcomeEvents, verifyDisclosed } from './events.ts';
 import { excerpt, type TextInput } from './lines.ts';
 import {
   type ClaimedOutcome,
@@ -37,7 +38,11 @@ export interface MachineTrust extends Omit<Trust, 'policy'> {
  * Options of `verifyOutcome`: the command, and its result or the code of its refusal. A client adds the other fields that it has
  * signed. Without them the receipt may be for somebody else's equal command.
  */
-export interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Partial<CommandSigner> {
+export interface VerifyOutcomeOptions
+  extends MachineTrust,
+    ClaimedOutcome,
+    OutcomeEvents,
+    Partial<CommandSigner> {
   /** The origin of the outcome log. */
   readonly log?: string;
 }
@@ -71,6 +76,8 @@ export interface VerifiedOutcome extends Vouched {
   readonly position: number;
   /** An earlier command had the same idempotency key: the outcome is that one's, and this one changed nothing. */
   readonly repeated: boolean;
+  /** Present if `events` were verified: how many more the command has emitted. */
+  readonly hiddenEvents?: number;
 }
 
 /** Verifies that a command had this outcome. @throws ProofError */
@@ -90,8 +97,10 @@ export function verifyOutcomeWith(
   const other = SIGNED_FIELDS.find((name) => options[name] !== undefined && options[name] !== proven[name]);
   if (other !== undefined)
     throw new ProofError('other-payload', `the receipt is for a command with another "${other}"`);
-  if (signed === undefined) return { ...vouched, from, position, repeated };
-  return { ...vouched, from: signed.client, signed: { ...signed, via: from }, position, repeated };
+  const hasEvents = options.events !== undefined || options.eventProof !== undefined;
+  const hidden = hasEvents && { hiddenEvents: verifyDisclosed(crypto.sha256, entry, options) };
+  if (signed === undefined) return { ...vouched, from, position, repeated, ...hidden };
+  return { ...vouched, from: signed.client, signed: { ...signed, via: from }, position, repeated, ...hidden };
 }
 
 const SIGNED_FIELDS = ['log', 'client', 'id', 'expires', 'version'] as const;

@@ -11,7 +11,14 @@ import { ID_DIGITS, type ListedCommand } from './messages.ts';
 import { isRefusal, REFUSED, Refusal, textOf } from './refusal.ts';
 import type { Cost, Cut } from './revision.ts';
 import type { TransactContext, Transaction } from './rules.ts';
-import { isStackOverflow, readLocally, Session } from './transaction.ts';
+import {
+  COMMAND_EVENTS,
+  isStackOverflow,
+  NO_EVENTS,
+  readLocally,
+  Session,
+  TICK_EVENTS,
+} from './transaction.ts';
 
 /** What `validate` of a Standard Schema returns. */
 interface Validated {
@@ -88,15 +95,18 @@ export class FunctionExecutor implements Executor {
   }
 
   initial(): Transacted {
-    return this.#run((tx) => this.#rules.initial?.(tx));
+    return this.#run((tx) => this.#rules.initial?.(tx), NO_EVENTS);
   }
 
   tick(now: number): Transacted {
-    return this.#run((tx) => this.#rules.onTick?.(tx, now, { log: this.#parts.log }));
+    return this.#run((tx) => this.#rules.onTick?.(tx, now, { log: this.#parts.log }), TICK_EVENTS);
   }
 
   migrate(cursor: string, state: unknown): Transacted {
-    return this.#run((tx) => this.#rules.migrate?.(tx, readText(cursor), { state, log: this.#parts.log }));
+    return this.#run(
+      (tx) => this.#rules.migrate?.(tx, readText(cursor), { state, log: this.#parts.log }),
+      NO_EVENTS,
+    );
   }
 
   query(name: string, args: readonly unknown[]): unknown {
@@ -114,11 +124,12 @@ export class FunctionExecutor implements Executor {
    * Calls a function of the rules in a transaction. The writes are kept only if the function returns undefined or a
    * value that the state could hold.
    */
-  #run(call: (tx: Transaction) => unknown): Transacted {
+  #run(call: (tx: Transaction) => unknown, eventLimits = COMMAND_EVENTS): Transacted {
     const { state, platform, revision } = this.#parts;
     const { guard } = platform;
     const { objections } = guard;
     const session = new Session(state, guard, revision().limits, this.#rules.fractions === true);
+    session.eventLimits = eventLimits;
     let output: string;
     try {
       const result = call(session.tx());
@@ -144,7 +155,7 @@ export class FunctionExecutor implements Executor {
     }
     session.close(true);
     const { work, readWork } = this.#costOf(session, cutOf(session, undefined));
-    return { accepted: true, output, writes: session.writes, work, readWork };
+    return { accepted: true, output, writes: session.writes, events: session.events, work, readWork };
   }
 
   #costOf(measured: Cost, cutBy: Cut | undefined): Cost {

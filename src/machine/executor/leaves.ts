@@ -1,5 +1,6 @@
 import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
 import type { EntryDraft } from '../../node/record/entry-drafts.ts';
+import type { Emitted } from '../../proof/events.ts';
 import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../proof/outcome.ts';
 import type { MachinePlatform } from './platform.ts';
 import type { Signed } from './signed-list.ts';
@@ -13,6 +14,8 @@ export interface Verdict {
   readonly writes: string;
   /** The digest of `writes`, if it is known already. */
   readonly writesDigest?: string | undefined;
+  /** What an accepted call has emitted, if anything. */
+  readonly events?: readonly Emitted[] | undefined;
   readonly repeated?: boolean;
   /**
    * True if the guard or a stack overflow contributed to this refusal, so that other members may have another result.

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { visible } from '../../base/visible.ts';
 import type { Loading } from '../../node/loaded-rules.ts';
+import type { CommittedEvents } from '../../proof/events.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { aborter } from '../abort.ts';
 import { ENGINE_VERSION, LaterRulesError } from '../sandbox/rules-file.ts';
@@ -17,6 +18,7 @@ import {
   MIGRATION_STEPS_MAX,
   type Standing,
 } from './deployment.ts';
+import { EventLog, withCommitment } from './event-log.ts';
 import { Deferred, type Executor } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
@@ -129,6 +131,7 @@ const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force
  * `migrate`, `load`, `save` or `rebase`.
  */
 export class Machine {
+  readonly events: EventLog;
   readonly #options: MachineOptions;
   readonly #state: PendingState;
   readonly #parts: Parts;
@@ -168,6 +171,7 @@ export class Machine {
     const hasObject = imported !== undefined || first?.form === 'plain';
     this.#options = options;
     this.#state = state;
+    this.events = new EventLog(state, platform);
     const version = rules.beginsWithoutRules === true ? 0 : 1;
     this.#deployment = new Deployment(rules.name, state, platform);
     this.#head =
@@ -672,16 +676,20 @@ export class Machine {
   }
 
   #report(call: Call, id: string | undefined, applied: Applied): void {
-    const { outcome } = applied;
     this.#head.work += applied.work;
-    if (applied.hasNoEntry !== true) this.#leaf(call, applied.input, applied);
+    const events = applied.hasNoEntry === true ? undefined : this.#leaf(call, applied.input, applied);
+    const outcome = events && applied.outcome?.accepted ? { ...applied.outcome, events } : applied.outcome;
     if (outcome !== undefined && id !== undefined)
       this.#steps.push({ kind: 'outcome', id, position: call.position, outcome });
   }
 
-  #leaf(call: Call, input: string, verdict: Verdict): void {
-    const leaf = this.#leaves.write(call, input, verdict);
+  /** Stores the events of a call, and writes its entry. */
+  #leaf(call: Call, input: string, verdict: Verdict): CommittedEvents | undefined {
+    const events =
+      verdict.events && this.events.append({ ...call, now: this.now }, verdict.events, verdict.writes);
+    const leaf = this.#leaves.write(call, input, events ? withCommitment(verdict, events) : verdict);
     this.#steps.push({ kind: 'leaf', leaf, mayBeLocal: verdict.mayBeLocal === true });
+    return events;
   }
 
   /**

@@ -43,6 +43,8 @@ export function describeKey(key: ByteString): string {
   const [kind, which] = parts;
   if (kind === 'object') return `piece ${which} of the plain object`;
   if (kind === 'keys' || kind === 'keys-span') return `the idempotency keys of ${which}`;
+  if (kind === 'events')
+    return parts[2] === undefined ? 'the head of a topic' : `event ${parts[2]} of a topic`;
   if (kind === 'client-ids') return 'the ids of the commands of clients';
   if (kind === 'rules') return `the file of version ${which} of the rules`;
   if (kind === 'deployment' || kind === 'uploads' || kind === 'undo') return 'the change to agreed rules';

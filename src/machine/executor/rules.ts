@@ -57,6 +57,11 @@ export interface Transaction extends StateView {
   /** Sets a key to a JSON value. */
   put(key: Key, value: unknown): void;
   delete(key: Key): void;
+  /**
+   * Emits an event, which subscribers of the topic get if the transaction succeeds. A topic has 1 to 128 of A-Z, a-z, 0-9
+   * and `_.:/-`, and a value is JSON of up to 16 KiB. `initial` and `migrate` cannot emit.
+   */
+  emit(topic: string, value: unknown): void;
 }
 
 /** The context that `transact`, `onTick` and `migrate` all receive. */

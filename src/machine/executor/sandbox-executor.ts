@@ -161,7 +161,16 @@ export class SandboxExecutor implements Executor {
     const readWork = cost.readWork + Math.floor(Math.max(0, fuel - FREE_FUEL) / FUEL_PER_WORK);
     const accepted = ending === 'returned';
     const thrown = accepted ? undefined : this.#refusalOf(execution);
-    return { accepted, output, writes, writesDigest, work: cost.work, readWork, thrown };
+    return {
+      accepted,
+      output,
+      writes,
+      writesDigest,
+      events: execution.events,
+      work: cost.work,
+      readWork,
+      thrown,
+    };
   }
 
   #refusalOf(execution: Execution): Refusal {

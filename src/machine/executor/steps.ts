@@ -1,6 +1,7 @@
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { EntryDraft } from '../../node/record/entry-drafts.ts';
 import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import type { CommittedEvents } from '../../proof/events.ts';
 import type { Writes } from '../../proof/trie/store.ts';
 
 /** The members of the epoch in which a message was ordered. */
@@ -25,7 +26,7 @@ export interface OrderedMessage {
 
 /** The outcome of a command, as reported to the member that submitted it. */
 export type Outcome =
-  | { readonly accepted: true; readonly result: unknown }
+  | { readonly accepted: true; readonly result: unknown; readonly events?: CommittedEvents }
   | {
       readonly accepted: false;
       readonly code: string;

@@ -1,6 +1,8 @@
 import { parseJson } from '../../base/parse-json.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { isError } from '../../base/realm.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { checkTopic, type Emitted } from '../../proof/events.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { decodeKey, encodeKey, type Key } from '../../proof/trie/key.ts';
 import { encodeValue } from '../../proof/trie/value.ts';
@@ -21,6 +23,21 @@ const WRITE_WORK = 256;
 const READ_WORK = 32;
 /** Reading or hashing this many characters costs as much as writing one. */
 export const READ_LENGTH_PER_WORK = 4;
+const EVENT_BYTES_MAX = 16_384;
+/** An event writes its record and the head of its topic, and is deleted some day. */
+const EVENT_WORK = 3 * WRITE_WORK;
+
+/** How much one call may emit. `bytes` counts topics and values. */
+export interface EventLimits {
+  readonly count: number;
+  readonly bytes: number;
+}
+
+/** The events of a command travel with its receipt, whereas one tick may meet many deadlines. */
+export const COMMAND_EVENTS: EventLimits = { count: 1_000, bytes: 262_144 };
+export const TICK_EVENTS: EventLimits = { count: 10_000, bytes: 4 * MIB };
+/** `initial` has no entry in the outcome log, and a migration may be undone. */
+export const NO_EVENTS: EventLimits = { count: 0, bytes: 0 };
 
 /**
  * Gives one call of the rules access to the state, and measures and limits its reads and writes.
@@ -39,6 +56,10 @@ export class Session {
   #failure: { readonly error: unknown } | undefined;
   #reads = 0;
   #readLength = 0;
+  #eventBytes = 0;
+  eventLimits = COMMAND_EVENTS;
+  /** Undefined until the call emits. `EventLog` stores them once the call is accepted. */
+  events: Emitted[] | undefined;
   /**
    * Set once the call has exceeded a read limit. Every later use of the state throws this error again, and the call
    * fails even if it returns.
@@ -72,7 +93,8 @@ export class Session {
 
   /** Writes that were rolled back count too, because their keys stay in memory until the next seal. */
   get work(): number {
-    return this.#undo.length * WRITE_WORK + this.writes.length;
+    const eventWork = (this.events?.length ?? 0) * EVENT_WORK + this.#eventBytes;
+    return this.#undo.length * WRITE_WORK + this.writes.length + eventWork;
   }
 
   view(): StateView {
@@ -87,6 +109,7 @@ export class Session {
       get: <Value>(key: Key) => this.#watched(this.#get, key, undefined) as Value | undefined,
       range: <Value>(options?: RangeOptions) =>
         this.#watched(this.#range, options, undefined) as StateEntry<Value>[],
+      emit: (topic, value) => this.#watched(this.#emit, topic, value),
       put: (key, value) => this.#watched(this.#put, key, value),
       delete: (key) => this.#watched(this.#write, key, undefined),
     };
@@ -199,6 +222,31 @@ export class Session {
 
   #put(key: Key, value: unknown): void {
     this.#write(key, this.#encode(value));
+  }
+
+  #emit(topic: string, value: unknown): void {
+    const limits = this.eventLimits;
+    if (limits === NO_EVENTS)
+      throw usage('`initial` and `migrate` cannot emit events', 'emit them from a command');
+    checkTopic(topic);
+    const json = this.#encode(value);
+    this.#checkOpen();
+    const bytes = utf8Bytes(json);
+    if (bytes > EVENT_BYTES_MAX)
+      throw usage(
+        `the value of an event takes at most ${EVENT_BYTES_MAX} bytes as JSON`,
+        'store it, and emit its key',
+      );
+    if (this.events?.length === limits.count || this.#eventBytes + topic.length + bytes > limits.bytes) {
+      this.isFull = true;
+      throw usage(
+        `this call of the rules emits at most ${limits.count} events and ${limits.bytes} bytes`,
+        'spread the work over several commands or ticks',
+      );
+    }
+    this.events ??= [];
+    this.events.push({ topic, json });
+    this.#eventBytes += topic.length + bytes;
   }
 
   #encode(value: unknown): string {

@@ -55,7 +55,7 @@ export class Transactor {
       const { refusal, mayBeLocal, readWork } = done;
       return { ...refused(json, REFUSED.invalid, isOwn && refusal), mayBeLocal, readWork };
     }
-    const { accepted, output, writes, writesDigest, readWork } = done;
+    const { accepted, output, writes, writesDigest, events, readWork } = done;
     let work = COMMAND_WORK + json.length + done.work;
     if (slot !== undefined)
       work += keys.add(
@@ -72,6 +72,7 @@ export class Transactor {
         output,
         writes,
         writesDigest,
+        events,
         work,
         readWork,
         mayBeLocal,
@@ -80,7 +81,18 @@ export class Transactor {
     const outcome = accepted
       ? { accepted, result: readText(output) }
       : { accepted, code: output, error: refusalOf(done.thrown) };
-    return { input: json, accepted, output, writes, writesDigest, work, readWork, mayBeLocal, outcome };
+    return {
+      input: json,
+      accepted,
+      output,
+      writes,
+      writesDigest,
+      events,
+      work,
+      readWork,
+      mayBeLocal,
+      outcome,
+    };
   }
 
   /** Gives the repetition of a refused command a `Refusal` with the original code. */

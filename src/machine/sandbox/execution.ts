@@ -10,7 +10,13 @@ import type { Guard } from '../executor/platform.ts';
 import { isCode, REFUSED, textOf } from '../executor/refusal.ts';
 import type { ReadLimits } from '../executor/revision.ts';
 import type { RangeOptions, Transaction } from '../executor/rules.ts';
-import { Session } from '../executor/transaction.ts';
+import {
+  COMMAND_EVENTS,
+  type EventLimits,
+  NO_EVENTS,
+  Session,
+  TICK_EVENTS,
+} from '../executor/transaction.ts';
 import { type Halt, type Host, halt, type Instance, type Thrown } from './instance.ts';
 import type { HostFunction } from './prelude.ts';
 
@@ -68,6 +74,7 @@ export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, wa
     message,
     stack,
     writes: hasReturned ? session.writes : '',
+    events: hasReturned ? session.events : undefined,
     work: session.work,
     readWork: session.readWork,
     isCut: session.excess !== undefined || (session.isFull && !hasReturned),
@@ -144,6 +151,9 @@ class CallHost {
         return void tx.put(key, parsed(self));
       case 'remove':
         return void tx.delete(key);
+      case 'emit':
+        this.#session.eventLimits = eventLimitsOf(this.#call);
+        return void tx.emit(args[0] as string, parsed(args[1]));
       case 'id':
         this.#ids += 1;
         return this.#hexDigest(`${this.#call.idPrefix}${this.#ids}`).slice(0, ID_DIGITS);
@@ -171,6 +181,11 @@ class CallHost {
       this.ending = { ending: how, output: detail, message, stack: '' };
     else this.ending = threw(message, String(detail).slice(0, MESSAGE_LENGTH_MAX));
   }
+}
+
+function eventLimitsOf({ text }: RulesCall): EventLimits {
+  if (text.startsWith('["initial"') || text.startsWith('["migrate"')) return NO_EVENTS;
+  return text.startsWith('["tick"') ? TICK_EVENTS : COMMAND_EVENTS;
 }
 
 function thrown(reason: string | null, message: string, hint: string): Thrown {

@@ -5,6 +5,7 @@ export const HOST_FUNCTIONS = [
   'put',
   'putJson',
   'remove',
+  'emit',
   'id',
   'log',
   'done',
@@ -24,7 +25,7 @@ export const QUERY_RESULT_MAX = 2_097_152;
  *
  * Every byte of this text, even in a comment, can change how much fuel a call takes. It is part of engine 1.
  */
-export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id, log, done, doneJson, fail) => {
+export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emit, id, log, done, doneJson, fail) => {
   const { apply, construct } = Reflect;
   const { parse, stringify } = JSON;
   const { isArray } = Array;
@@ -107,6 +108,9 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, id,
   };
   const tx = {
     ...view,
+    emit(topic, value) {
+      emit(typeof topic === 'string' && topic.length <= 128 ? topic : '', jsonOf(value));
+    },
     put(key, value) {
       if (!isArray(key)) throw notKey(key);
       if (typeof value === 'number' || typeof value === 'string') apply(put, value, key);

@@ -57,7 +57,7 @@ test('a machine turns calls into the pinned entries and debts', async () => {
   for (const [from, source] of Object.entries(sources)) order.submit(source, 'key', from);
   await member.save();
   expect(JSON.parse(member.store.get(ownKey('statements'))).debts).toEqual([
-    ['p0', 15_940],
+    ['p0', 15_950],
     ['p1', 30_330],
     ['p2', 2_641_257],
   ]);

@@ -1,0 +1,88 @@
+import { type CommittedEvents, commitmentText, type Emitted, eventDigest } from '../../proof/events.ts';
+import { type EventOrigin, encodeRecord, Topic } from '../../proof/trie/topic.ts';
+import type { Verdict } from './leaves.ts';
+import type { PendingState, StoreReader } from './pending.ts';
+import type { MachinePlatform } from './platform.ts';
+
+/** A topic keeps its newest records up to this total length. The value must be the same at all members. */
+const KEPT_LENGTH = 67_108_864;
+
+/**
+ * Stores the events of a machine in its state, so that they are saved, sealed, fetched and recovered with it.
+ *
+ * `Machine` calls `append` for each accepted call that has emitted, just before it writes the call's entry. Subscribers
+ * read `state` at their own pace, and nothing is queued for them.
+ */
+export class EventLog {
+  readonly #state: PendingState;
+  readonly #platform: MachinePlatform;
+  readonly #keptLength: number;
+  readonly #watchers = new Map<string, Set<() => void>>();
+
+  constructor(state: PendingState, platform: MachinePlatform, keptLength = KEPT_LENGTH) {
+    this.#state = state;
+    this.#platform = platform;
+    this.#keptLength = keptLength;
+  }
+
+  get state(): Pick<StoreReader, 'get'> {
+    return this.#state;
+  }
+
+  append(origin: EventOrigin, emitted: readonly Emitted[], writes: string): CommittedEvents {
+    const { hexDigest, guard } = this.#platform;
+    // The store may need the clock, which the guard forbids.
+    guard.lifted = true;
+    try {
+      let topic: Topic | undefined;
+      const events = emitted.map((event) => {
+        if (topic?.name !== event.topic) topic = new Topic(event.topic, hexDigest);
+        const salt = this.#store(topic, origin, event.json);
+        this.#notify(event.topic);
+        return { topic: event.topic, json: event.json, salt, digest: eventDigest(hexDigest, salt, event) };
+      });
+      return { writes: hexDigest(writes), events };
+    } finally {
+      guard.lifted = false;
+    }
+  }
+
+  /** Calls `wake` once, in the middle of the next `append` to this topic. The returned function cancels that. */
+  watch(topic: string, wake: () => void): () => void {
+    const watchers = this.#watchers.get(topic) ?? new Set();
+    this.#watchers.set(topic, watchers.add(wake));
+    return () => {
+      watchers.delete(wake);
+      if (this.#watchers.get(topic)?.size === 0) this.#watchers.delete(topic);
+    };
+  }
+
+  #notify(topic: string): void {
+    for (const wake of this.#watchers.get(topic) ?? []) wake();
+    this.#watchers.delete(topic);
+  }
+
+  /** Adds a record, deletes the oldest ones beyond the limit, and returns the record's hash. */
+  #store(topic: Topic, origin: EventOrigin, json: string): string {
+    const state = this.#state;
+    const head = topic.head(state);
+    const record = encodeRecord(head.hash, origin, json);
+    const hash = this.#platform.hexDigest(record);
+    const last = head.last + 1;
+    let { first, length } = head;
+    state.set(topic.keyOf(last), record);
+    for (length += record.length; length > this.#keptLength; first += 1) {
+      const key = topic.keyOf(first);
+      length -= (state.get(key) as string).length;
+      state.set(key, undefined);
+    }
+    state.set(topic.headKey, JSON.stringify({ first, hash, last, length }));
+    return hash;
+  }
+}
+
+/** Returns the verdict from which the entry of a call with events is written. */
+export function withCommitment(verdict: Verdict, { writes, events }: CommittedEvents): Verdict {
+  const digests = events.map(({ digest }) => digest);
+  return { accepted: verdict.accepted, output: verdict.output, writes: commitmentText(writes, digests) };
+}
