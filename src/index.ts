@@ -105,6 +105,7 @@ export {
   type Transaction,
   type TransactRules,
   type VersionedRules,
+  type WakeContext,
 } from './machine/executor/rules.ts';
 export type {
   ClientAccess,

@@ -96,6 +96,7 @@ export class PendingCalls {
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
+  #syncs = 0;
   #isScheduled = false;
   /**
    * Random digits for future ids. They are drawn in bulk, because a call to the system's generator costs more than a
@@ -109,6 +110,11 @@ export class PendingCalls {
 
   get count(): number {
     return this.#count;
+  }
+
+  /** Whether any of the calls is a command. */
+  get hasCommands(): boolean {
+    return this.#count > this.#syncs;
   }
 
   /** Whether calls are held back or await confirmation, so that they depend on the replica's timer. */
@@ -130,6 +136,7 @@ export class PendingCalls {
       };
       this.#held.add(call);
       this.#count += 1;
+      if (command === undefined) this.#syncs += 1;
       if (signal?.aborted === true) this.#abort(call, signal);
       else if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#abort(call, signal));
       if (this.#isScheduled) return;
@@ -343,6 +350,7 @@ export class PendingCalls {
     call.isSettled = true;
     call.forgetSignal?.();
     this.#count -= 1;
+    if (call.command === undefined) this.#syncs -= 1;
     this.#unconfirmed.delete(call);
     this.#outsideWindow.delete(call);
     const message = call.sentIn;

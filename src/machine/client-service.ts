@@ -19,7 +19,8 @@ import type { StateReader } from '../proof/trie/store.ts';
 import { encodeValue } from '../proof/trie/value.ts';
 import type { Applier } from './applier.ts';
 import { withEffect } from './calls.ts';
-import { obstacleError, untimelyAt } from './executor/client-commands.ts';
+import { ON_DEMAND } from './executor/check-rules.ts';
+import { obstacleError, SEAL_MS, untimelyAt } from './executor/client-commands.ts';
 import { prepareSigned } from './executor/outgoing.ts';
 import { isRefusal, REFUSED } from './executor/refusal.ts';
 import type { SignedPart } from './executor/signed-list.ts';
@@ -33,6 +34,8 @@ import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome
 /** The rules choose the text of a refusal, so its length must be limited here. */
 const MESSAGE_LENGTH_MAX = 1_024;
 const WAIT_MS_MAX = 60_000;
+/** A read waits this long for the agreed time to move. After that the client judges the age of the last seal. */
+const WAKING_MS = 5_000;
 
 type PageOptions = NonNullable<Parameters<ClientAccess['events']>[1]>;
 type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
@@ -94,11 +97,16 @@ export class ClientService implements ClientAccess {
     const { log, client, id, expires, version } = signed;
     const { machine } = this.#served();
     this.#requireLog(log);
-    const obstacle = machine.clients === undefined ? 'closed' : untimelyAt(signed, machine.now);
-    if (obstacle !== undefined) throw obstacleError(obstacle);
+    if (machine.clients === undefined) throw obstacleError('closed');
+    const { isFresh } = replica.time;
+    if (isFresh) this.#requireTimely(signed);
     if (!(await this.#together(replica.signatures.verifyOwn(log, part))))
       throw withEffect(obstacleError('forged'), 'none');
     options.onVerified?.();
+    if (!isFresh) {
+      await replica.time.during(() => this.#awaitTime(Number.POSITIVE_INFINITY, signal));
+      this.#requireTimely(signed);
+    }
     const digest = toBase64(replica.node.ports.platform.sha256(part.bytes));
     for (let isRepetition = false; ; isRepetition = true) {
       const verdict = await this.#verdict(digest, part, isRepetition, signal);
@@ -125,6 +133,18 @@ export class ClientService implements ClientAccess {
         receipt,
       };
     }
+  }
+
+  #requireTimely(signed: SignedCommand): void {
+    const obstacle = untimelyAt(signed, this.#served().machine.now);
+    if (obstacle !== undefined) throw obstacleError(obstacle);
+  }
+
+  /** Waits until the agreed time is fresh, or `patienceMs` have passed. */
+  async #awaitTime(patienceMs: number, signal: Signal | undefined): Promise<void> {
+    const { time, node } = this.#replica;
+    const untilMs = node.ports.clock.nowMs() + patienceMs;
+    while (!time.isFresh && node.ports.clock.nowMs() < untilMs) await time.nextChange(signal);
   }
 
   /**
@@ -255,10 +275,26 @@ export class ClientService implements ClientAccess {
     const { index = 0, time = 0, signal } = options;
     if (!isCount(index) || !isCount(time))
       throw new QuorumcastError('ERR_USAGE', '`index` and `time` are whole numbers');
+    const { machine } = this.#served();
+    if (machine.tickMs !== ON_DEMAND || !machine.hasClients) return this.#readSeal(index, time, signal, read);
+    return this.#replica.time.during(async () => {
+      await this.#awaitTime(time === 0 ? WAKING_MS : Number.POSITIVE_INFINITY, signal);
+      // The machine has made a seal that is this recent, though it may not be committed yet.
+      const sealed = this.#served().machine.now - SEAL_MS;
+      return this.#readSeal(index, Math.max(time, sealed), signal, read);
+    });
+  }
+
+  async #readSeal<Read>(
+    index: number,
+    time: number,
+    signal: Signal | undefined,
+    read: (state: StateReader) => Read,
+  ): Promise<Read & ProvenSeal> {
     const replica = this.#replica;
     for (;;) {
       this.#served();
-      const name = this.#logName();
+      const name = this.logName();
       const { log, sources } = replica;
       const offers = sources?.sealStore.offers ?? [];
       const recent = offers.filter((offer) => offer.index >= index && offer.now >= time);
@@ -295,7 +331,8 @@ export class ClientService implements ClientAccess {
     return served;
   }
 
-  #logName(): string {
+  /** The name of the outcome log, for which clients sign their commands. */
+  logName(): string {
     const { node, signatures } = this.#replica;
     const { record } = node.current.definition;
     if (record === undefined) throw noRecord();
@@ -305,7 +342,7 @@ export class ClientService implements ClientAccess {
   }
 
   #requireLog(log: string): void {
-    const name = this.#logName();
+    const name = this.logName();
     if (log !== name)
       throw new QuorumcastError(
         'ERR_CLUSTER_MISMATCH',

@@ -4,6 +4,7 @@ import type { Applier } from './applier.ts';
 import { BeginningVoter } from './beginning.ts';
 import type { ControlSender } from './control-sender.ts';
 import { Uploader } from './deployment/uploader.ts';
+import { ON_DEMAND } from './executor/check-rules.ts';
 import type { MachineMessages } from './executor/outgoing.ts';
 import type { EpochMembers } from './executor/steps.ts';
 import type { OrderAccess } from './order-access.ts';
@@ -50,7 +51,13 @@ export class ControlScheduler {
   /** True if `announce` should be called now, without waiting for the replica's next tick. */
   get isUrgent(): boolean {
     const { pacer, applier } = this.#options;
-    return pacer.isUrgent || applier.machine.isPaused || applier.machine.tickMs !== this.#ticks?.everyMs;
+    return pacer.isUrgent || applier.machine.isPaused || this.#tickMs !== this.#ticks?.everyMs;
+  }
+
+  /** Undefined unless the rules have regular ticks. The `Timekeeper` serves those with time on demand. */
+  get #tickMs(): number | undefined {
+    const { tickMs } = this.#options.applier.machine;
+    return tickMs === ON_DEMAND ? undefined : tickMs;
   }
 
   /** Broadcasts the messages that are due. `isSealAwaited` is true if a caller at this member is waiting for a seal. */
@@ -58,7 +65,7 @@ export class ControlScheduler {
     const { node, applier, sender } = this.#options;
     const { machine, index, base } = applier;
     this.#time.read();
-    this.#keepTime(machine.tickMs);
+    this.#keepTime(this.#tickMs);
     // Before the outcome log has begun, members may have read from different indexes, and so have counted different votes.
     const mayRevise = machine.awaitsRevision && base !== undefined && this.#revisionTimer.isDue(epoch);
     const ready = sender.isFree('ready', index) ? machine.readyMessage(epoch, mayRevise) : undefined;

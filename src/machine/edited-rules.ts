@@ -26,6 +26,7 @@ export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatfo
               rules.onTick,
               version.tickMs,
               rules.fractions === true,
+              ...(rules.onWake ? [rules.onWake] : []),
             ],
           ];
     digests.set(number, platform.hexDigest(parts.join().replace(/\s+/g, '')).slice(0, DIGITS));

@@ -50,6 +50,8 @@ export type PeerMessage =
   | ({ readonly kind: 'hello'; readonly runtime: string; readonly asks?: boolean } & Standing)
   /** Asks for the peer's latest seals. With `fresh`, the peer should also request a new seal. */
   | { readonly kind: 'want'; readonly fresh: boolean }
+  /** Asks the peer to report its clock for a while. */
+  | { readonly kind: 'time' }
   | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
   | ({ readonly kind: 'proven' } & ProvenOffer)
   /** Asks for the roots of the outcome log at these sizes, or at its end if it is shorter. */
@@ -87,6 +89,7 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
         ...(isImported === true && { isImported }),
       };
     if (kind === 'want') return { kind, fresh: fresh === true };
+    if (kind === 'time') return { kind };
     if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
     if (kind === 'proven') return provenIn(fields);
     if (kind === 'probe' && isCount(id) && isCount(base) && isList(sizes, PROBED_MAX, isCount))

@@ -16,7 +16,7 @@ import { ClockWatch } from './clock-watch.ts';
 import { RetryingDisk } from './committer.ts';
 import { ControlSender } from './control-sender.ts';
 import { divergedError, type Sources } from './divergence.ts';
-import type { CheckedRules } from './executor/check-rules.ts';
+import { type CheckedRules, ON_DEMAND } from './executor/check-rules.ts';
 import type { Machine } from './executor/machine.ts';
 import { MachineMessages } from './executor/outgoing.ts';
 import type { MachinePlatform } from './executor/platform.ts';
@@ -41,9 +41,12 @@ import {
   type PhaseRequest,
 } from './starting-point.ts';
 import { StateFetcher, savedAnew } from './state-fetcher.ts';
+import { Timekeeper } from './timekeeper.ts';
 import { RepairCounter } from './watch.ts';
 
 const TICK_MS = 100;
+/** A longer time between two ticks means that the process was suspended. */
+const SUSPENDED_MS = 5_000;
 
 /** What a replica needs of its JavaScript runtime besides the ports of its node. */
 export interface ReplicaPlatform extends MachinePlatform {
@@ -101,6 +104,7 @@ export class Replica implements HostedMachine {
   readonly node: Node;
   readonly calls: PendingCalls;
   readonly signatures: SignatureChecks;
+  readonly time: Timekeeper;
   /** Notified when the status or the served applier changes, and after each commit. */
   readonly changed = new Condition();
   readonly #options: ReplicaOptions;
@@ -128,6 +132,8 @@ export class Replica implements HostedMachine {
   #lackedVersion: number | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
+  /** When the clocks were last watched. */
+  #watchedMs = 0;
   /** The last divergence. The status still shows it after the repair. */
   #divergence: Divergence | undefined;
   /** What the peers were last told about this machine. */
@@ -191,6 +197,11 @@ export class Replica implements HostedMachine {
       repairs: new RepairCounter(),
       signal,
     };
+    this.time = new Timekeeper({
+      ...this.#parts,
+      applier: () => (this.isCurrent && this.#served?.isEnded === false ? this.#served : undefined),
+      hasCommands: () => this.calls.hasCommands,
+    });
     this.#stopTicks = clock.every(TICK_MS, () => this.#tick());
     for (const warning of rules.warnings) this.#warn(warning);
     this.#running = this.#run();
@@ -277,6 +288,7 @@ export class Replica implements HostedMachine {
     if (phase.kind === 'reordering' || phase.kind === 'fetching') return true;
     if (phase.kind === 'applying' && phase.watch?.isInvestigating === true) return true;
     if (this.#applying?.applier.machine.standing(this.#parts.order.epoch)?.kind === 'awaited') return true;
+    if (this.time.isAwaited) return true;
     return this.#sealWaiters > 0 || this.calls.isHolding || this.#parts.pacer.isUrgent;
   }
 
@@ -504,6 +516,7 @@ export class Replica implements HostedMachine {
     this.#end();
     this.#stopTicks();
     this.#phase = { kind: 'stopped' };
+    this.time.progressed();
     this.node.machines.release();
     this.calls.rejectAll(this.#failed ?? closed(this.name));
     if (this.#failed !== undefined && this.node.state !== 'closed') this.#review();
@@ -528,6 +541,7 @@ export class Replica implements HostedMachine {
       this.changed.notify();
       this.#sendControlMessages();
     } else if (scheduler.isUrgent) this.#sendControlMessages();
+    this.time.progressed();
     this.calls.release();
   }
 
@@ -535,6 +549,8 @@ export class Replica implements HostedMachine {
   #encoder(): Machine | undefined {
     const machine = this.#applying?.applier.machine;
     if (machine === undefined || machine.isPaused || this.refusal !== undefined) return undefined;
+    if (machine.tickMs === ON_DEMAND)
+      return !this.calls.hasCommands || (this.isCurrent && this.time.admits()) ? machine : undefined;
     return machine.tickMs !== undefined && machine.now === 0 ? undefined : machine;
   }
 
@@ -549,6 +565,7 @@ export class Replica implements HostedMachine {
       if (fits(message.offer)) search.receive(from, message);
     } else if (message.kind === 'offers') search.receive(from, { offers: message.offers.filter(fits) });
     else if (message.kind === 'want') this.#offerSeals(from, message.fresh);
+    else if (message.kind === 'time') this.time.peerAsked();
     else this.#applying?.watch?.comparison.receive(from, message);
   }
 
@@ -582,7 +599,8 @@ export class Replica implements HostedMachine {
     }
     if (this.#served === undefined) this.changed.notify();
     this.#review();
-    this.#watchClocks();
+    this.time.tick();
+    this.#watchClocks(nowMs);
     this.calls.confirm(({ base, leaf }) => this.#isShared(base, leaf + 1));
   }
 
@@ -593,8 +611,11 @@ export class Replica implements HostedMachine {
     return 2 * agreeing > names.length + f;
   }
 
-  #watchClocks(): void {
-    this.#clocks.observe(this.#reported === 'running' ? this.#applying?.applier.machine : undefined);
+  #watchClocks(nowMs: number): void {
+    const wasSuspended = nowMs - this.#watchedMs > SUSPENDED_MS;
+    const shouldMove = this.#reported === 'running' && !this.time.isResting && !wasSuspended;
+    this.#watchedMs = nowMs;
+    this.#clocks.observe(shouldMove ? this.#applying?.applier.machine : undefined);
     for (const { message, ...warning } of this.#clocks.warnings(this.#parts.order.epoch))
       this.node.reporter.warn({ ...warning, message: `the state machine "${this.name}": ${message}` });
   }
@@ -621,6 +642,7 @@ export class Replica implements HostedMachine {
       applier: this.#applying?.applier,
       watch: this.#applying?.watch,
       isCurrent: this.isCurrent,
+      hasCommands: this.calls.hasCommands,
       isReordering: this.#phase.kind === 'reordering',
       lackedVersion: this.#lackedVersion,
       clocks: this.#clocks,

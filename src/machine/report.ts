@@ -29,6 +29,8 @@ export interface Observed {
   readonly applier: Applier | undefined;
   readonly watch: DivergenceWatch | undefined;
   readonly isCurrent: boolean;
+  /** Whether commands of this member are waiting for their outcomes. */
+  readonly hasCommands: boolean;
   readonly isReordering: boolean;
   /** The version with functions that this member cannot run, if it has met one in a machine that moves to agreed rules. */
   readonly lackedVersion: number | undefined;
@@ -191,7 +193,9 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
   if (unsavable !== undefined) waits.push(wait('operator', [], sentence(unsavable)));
   if (machine.tickMs !== undefined && machine.now === 0)
     waits.push(wait('time', absent, `commands wait until ${epoch.f + 1} members have told their clocks`));
-  if (machine.isPaused)
+  else if (observed.hasCommands && !machine.isAwake(epoch))
+    waits.push(wait('time', absent, `commands wait until ${2 * epoch.f + 1} members tell their clocks`));
+  if (machine.isPaused && machine.isAwake(epoch))
     waits.push(
       wait(
         'backlog',
@@ -256,9 +260,9 @@ function rulesWaits({ machine }: Applier, { epoch }: Observed): MachineWait[] {
 
 function tickWaits({ machine: { tickFailure } }: Applier): MachineWait[] {
   if (tickFailure === undefined) return [];
-  const { count, text } = tickFailure;
+  const { handler, count, text } = tickFailure;
   const calls = count === 1 ? 'call' : `${count} calls`;
-  return [wait('tick', [], `\`onTick\` threw in its last ${calls}: ${text.slice(0, EXCEPTION_LENGTH)}`)];
+  return [wait('tick', [], `\`${handler}\` threw in its last ${calls}: ${text.slice(0, EXCEPTION_LENGTH)}`)];
 }
 
 function sentence({ message, hint }: QuorumcastError): string {

@@ -30,6 +30,7 @@ export interface RulesSettings {
   readonly fractions: boolean;
   readonly hasInitial: boolean;
   readonly hasTick: boolean;
+  readonly hasWake: boolean;
   readonly hasMigrate: boolean;
   readonly queries: readonly string[];
 }

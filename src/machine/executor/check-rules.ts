@@ -34,6 +34,8 @@ export interface CheckedRules {
 
 /** Messages encode a version in two bytes. */
 const VERSION_MAX = 65_535;
+/** The `tickMs` of rules whose time moves only when it is needed. */
+export const ON_DEMAND = 0;
 const TICK_MS_DEFAULT = 1_000;
 const TICK_MS_MIN = 10;
 const TICK_MS_MAX = 86_400_000;
@@ -128,18 +130,18 @@ function versionOf(fields: Fields, number: number): Version {
 
 function transactVersion(fields: Fields): Version {
   checkTransact(fields);
-  for (const part of ['initial', 'onTick', 'migrate'])
+  for (const part of ['initial', 'onTick', 'onWake', 'migrate'])
     if (fields[part] !== undefined) checkFunction(`\`${part}\``, fields[part]);
   for (const [name, query] of Object.entries(fieldsOf(fields['queries'])))
     checkFunction(`the query "${name}"`, query);
   checkSchema(fields['command']);
   if (fields['fingerprint'] !== undefined && typeof fields['fingerprint'] !== 'string')
     throw usage('`fingerprint` is a text', 'for example the version of the package that holds the rules');
-  const { tickMs = fields['onTick'] === undefined ? undefined : TICK_MS_DEFAULT } = fields;
-  if (tickMs !== undefined && !isInterval(tickMs))
+  const { tickMs = defaultTickMs(fields) } = fields;
+  if (tickMs !== undefined && !isTickMs(tickMs))
     throw usage(
-      `\`tickMs\` is a whole number from ${TICK_MS_MIN} to ${TICK_MS_MAX}`,
-      `${TICK_MS_DEFAULT} suits deadlines of seconds`,
+      `\`tickMs\` is 0, or a whole number from ${TICK_MS_MIN} to ${TICK_MS_MAX}`,
+      'with 0 the time moves only when it is needed',
     );
   if (fields['clients'] !== undefined && typeof fields['clients'] !== 'boolean')
     throw usage(
@@ -148,10 +150,10 @@ function transactVersion(fields: Fields): Version {
     );
   if (fields['resetTime'] !== undefined && typeof fields['resetTime'] !== 'boolean')
     throw usage('`resetTime` is true or false', 'the clocks of the members give the new time');
-  if (fields['clients'] === true && tickMs === undefined)
+  if (fields['onTick'] !== undefined && tickMs === ON_DEMAND)
     throw usage(
-      'rules with `clients` need `tickMs`',
-      `their commands expire in agreed time: add \`tickMs: ${TICK_MS_DEFAULT}\``,
+      '`onTick` is never called with `tickMs: 0`',
+      'name deadlines with `tx.wakeAt`, and handle them in `onWake`',
     );
   return { form: 'transact', rules: fields as unknown as FunctionRules, tickMs };
 }
@@ -167,7 +169,13 @@ function checkTransact({ transact, command }: Fields): void {
     );
 }
 
-function isInterval(ms: unknown): ms is number {
+function defaultTickMs({ onTick, onWake, clients }: Fields): number | undefined {
+  if (onTick !== undefined) return TICK_MS_DEFAULT;
+  return onWake !== undefined || clients === true ? ON_DEMAND : undefined;
+}
+
+function isTickMs(ms: unknown): ms is number {
+  if (ms === ON_DEMAND) return true;
   return typeof ms === 'number' && Number.isInteger(ms) && ms >= TICK_MS_MIN && ms <= TICK_MS_MAX;
 }
 

@@ -27,7 +27,7 @@ export const OPENING = 'c11e0751c11e0751c11e0751c11e0751';
  */
 const IDS_BYTES = 134_217_728;
 /** Clients learn the agreed time from seals, so the machine seals whenever that time passes a multiple of this. */
-const SEAL_MS = 5_000;
+export const SEAL_MS = 5_000;
 
 /** Returns how many leading commands of a message have valid signatures. The count must be the same at all members. */
 export type CountSigned = (message: OrderedMessage) => number;

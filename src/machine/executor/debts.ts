@@ -42,6 +42,11 @@ export class Debts {
     return !this.#paused.has(member);
   }
 
+  /** Pauses a member whatever it owes. */
+  pause(member: string): void {
+    this.#paused.add(member);
+  }
+
   isPaused(member: string): boolean {
     return this.#paused.has(member);
   }

@@ -35,6 +35,8 @@ function wordsOf(message: Control | CommandList | RulesPart): string {
       return 'pays for the work of its commands';
     case 'tick':
       return `its clock shows ${new Date(message.ms).toISOString()}`;
+    case 'rest':
+      return `its clock shows ${new Date(message.ms).toISOString()}, and it rests`;
     case 'ready':
       if (message.fingerprint === OPENING) return 'is ready for the commands of clients';
       if (message.fingerprint === REVISION_VOTE) return 'votes for revision 2 of the machine';

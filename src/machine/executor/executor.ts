@@ -1,3 +1,4 @@
+import type { Key } from '../../proof/trie/key.ts';
 import type { Call, Verdict } from './leaves.ts';
 import type { ListedCommand } from './messages.ts';
 import type { Refusal } from './refusal.ts';
@@ -9,6 +10,7 @@ export interface Settings {
   readonly clients: boolean;
   readonly resetTime: boolean;
   readonly hasTick: boolean;
+  readonly hasWake: boolean;
   readonly queries: readonly string[];
 }
 
@@ -39,7 +41,7 @@ export interface Circumstances {
  * the engine of agreed rules.
  *
  * A transaction keeps either all of its writes or none. An exception of the rules is part of its result, whereas a
- * failure of the store or of the host is thrown. `command`, `tick` and `migrate` may also throw `Deferred`.
+ * failure of the store or of the host is thrown. `command`, `tick`, `wake` and `migrate` may also throw `Deferred`.
  */
 export interface Executor {
   readonly settings: Settings;
@@ -48,6 +50,7 @@ export interface Executor {
   command(listed: ListedCommand, circumstances: Circumstances): Transacted | Rejected;
   initial(): Transacted;
   tick(now: number): Transacted;
+  wake(key: Key, now: number): Transacted;
   /** `cursor` is the output of the step before. `state` is the plain object of the version before, if that had one. */
   migrate(cursor: string, state: unknown): Transacted;
   /** The query must exist. @throws what it throws */

@@ -1,5 +1,6 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
+import type { Key } from '../../proof/trie/key.ts';
 import { encodeValue } from '../../proof/trie/value.ts';
 import { type Parts, silence } from './applied.ts';
 import { SYNCHRONOUS_HINT } from './check-rules.ts';
@@ -54,7 +55,7 @@ class Context implements TransactContext {
   get now(): number {
     if (this.#now !== undefined) return this.#now;
     throw new QuorumcastError('ERR_USAGE', 'these rules have no agreed time', {
-      hint: 'add `tickMs: 1000` to them, and the members tell each other their clocks',
+      hint: 'add `tickMs: 0` to them, and the members tell each other their clocks',
     });
   }
 }
@@ -72,6 +73,7 @@ export class FunctionExecutor implements Executor {
       clients: rules.clients === true,
       resetTime: rules.resetTime === true,
       hasTick: rules.onTick !== undefined,
+      hasWake: rules.onWake !== undefined,
       queries: Object.keys(rules.queries ?? {}),
     };
     this.#rules = rules;
@@ -100,6 +102,10 @@ export class FunctionExecutor implements Executor {
 
   tick(now: number): Transacted {
     return this.#run((tx) => this.#rules.onTick?.(tx, now, { log: this.#parts.log }), TICK_EVENTS);
+  }
+
+  wake(key: Key, now: number): Transacted {
+    return this.#run((tx) => this.#rules.onWake?.(tx, [...key], { now, log: this.#parts.log }));
   }
 
   migrate(cursor: string, state: unknown): Transacted {
@@ -132,7 +138,7 @@ export class FunctionExecutor implements Executor {
     session.eventLimits = eventLimits;
     let output: string;
     try {
-      const result = call(session.tx());
+      const result = call(session.tx(this.settings.hasWake));
       if (silence(result))
         throw new Refusal(REFUSED.async, `the rules returned a promise; ${SYNCHRONOUS_HINT}`);
       if (session.excess !== undefined) throw session.excess;

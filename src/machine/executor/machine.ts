@@ -7,8 +7,9 @@ import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { aborter } from '../abort.ts';
 import { ENGINE_VERSION, LaterRulesError } from '../sandbox/rules-file.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
-import type { CheckedRules } from './check-rules.ts';
+import { type CheckedRules, ON_DEMAND } from './check-rules.ts';
 import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';
+import { type Deadline, Deadlines } from './deadlines.ts';
 import { Debts, type SavedDebts } from './debts.ts';
 import {
   type DeployedRules,
@@ -19,7 +20,7 @@ import {
   type Standing,
 } from './deployment.ts';
 import { EventLog, withCommitment } from './event-log.ts';
-import { Deferred, type Executor } from './executor.ts';
+import { Deferred, type Executor, type Transacted } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
 import { transactSource } from './handlers.ts';
@@ -101,6 +102,16 @@ interface Head {
   cost: number;
 }
 
+/** A clock report that is being applied. */
+interface Passage {
+  /** The agreed time before it. */
+  readonly before: number;
+  readonly due: readonly Deadline[];
+  /** How many of these deadlines have run, and their work. */
+  count: number;
+  work: number;
+}
+
 const HEAD = ownKey('head');
 const STATEMENTS = ownKey('statements');
 /**
@@ -108,6 +119,8 @@ const STATEMENTS = ownKey('statements');
  * at different indexes.
  */
 export const SEAL_WORK = 33_554_432;
+/** After this much work, the remaining deadlines wait for the next clock report. */
+const WAKE_WORK_MAX = SEAL_WORK / 2;
 const RUNNING: MachineCondition = { kind: 'running' };
 const LOADING: MachineCondition = { kind: 'loading' };
 const NO_STEPS: readonly Step[] = [];
@@ -155,8 +168,9 @@ export class Machine {
   #clients: ClientCommands | undefined;
   /** The list that `take` has left unfinished, and the position of its next command. */
   #unfinished: { readonly list: CommandList; position: number } | undefined;
-  /** Set while `take` has left a clock report unfinished: the agreed time before it. */
-  #timeBefore: number | undefined;
+  /** Set while `take` has left a clock report unfinished. */
+  #passage: Passage | undefined;
+  #deadlineQueue: Deadlines | undefined;
   #waiting: Promise<void> | undefined;
   readonly #life = aborter();
   /** True if there is no state: the store was empty, and the rules lack version 1. */
@@ -292,16 +306,38 @@ export class Machine {
   }
 
   /**
-   * Set if the last call of `onTick` threw: the error's text, and the number of consecutive failures since this machine
+   * Set if the last call of `onTick` or `onWake` threw: the error's text, and the number of consecutive failures since this machine
    * was opened.
    */
-  get tickFailure(): { readonly text: string; readonly count: number } | undefined {
+  get tickFailure(): { readonly handler: string; readonly text: string; readonly count: number } | undefined {
     return this.#tickFailure;
   }
 
-  /** How often this member should report its clock; undefined if the rules need no time. */
+  /** How often this member should report its clock, or `ON_DEMAND`; undefined if the rules need no time. */
   get tickMs(): number | undefined {
     return this.#executor?.settings.tickMs;
+  }
+
+  /** False while the time of rules with `ON_DEMAND` may be stale. Commands are then put off. */
+  isAwake(epoch: EpochMembers): boolean {
+    return this.tickMs !== ON_DEMAND || this.#statements.isAwake(epoch);
+  }
+
+  /** With `ON_DEMAND`: whether this member's last clock report was a `tick`. */
+  isTicking(member: string, epoch: EpochMembers): boolean {
+    return this.#statements.isTicking(member, epoch);
+  }
+
+  /** The time of the earliest deadline; infinite if there is none. */
+  get nextDeadline(): number {
+    return this.#deadlines?.next ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Undefined under rules without `onWake`. The deadlines of earlier versions then wait. */
+  get #deadlines(): Deadlines | undefined {
+    if (this.#executor?.settings.hasWake !== true) return undefined;
+    this.#deadlineQueue ??= new Deadlines(this.#state);
+    return this.#deadlineQueue;
   }
 
   /** Whether the rules in force accept commands from clients. */
@@ -339,7 +375,7 @@ export class Machine {
    * machine cannot be saved.
    */
   get isMidway(): boolean {
-    return this.#unfinished !== undefined || this.#timeBefore !== undefined;
+    return this.#unfinished !== undefined || this.#passage !== undefined;
   }
 
   /** Set if the last `take` or `migrate` has left a call of agreed rules to a thread. Never rejects. */
@@ -371,13 +407,14 @@ export class Machine {
 
   #take(message: OrderedMessage, mustPause?: () => boolean): void {
     const decoded = this.#unfinished?.list ?? this.#decode(message.payload);
-    if (this.#timeBefore !== undefined) this.#timePassed(this.#timeBefore, message.index);
+    if (this.#passage !== undefined) this.#timePassed(this.#passage, message.index, mustPause);
     else if (decoded === undefined) {
       if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
     } else if (decoded.kind === 'commands') this.#transact(decoded, message, mustPause);
     else if (decoded.kind === 'command') this.#apply(decoded, message);
     else if (decoded.kind === 'rules') this.#takePart(decoded, message);
-    else this.#control(decoded, message);
+    // Earlier releases do not know a `rest`, so it must have no effect under the rules that they can run.
+    else if (decoded.kind !== 'rest' || this.tickMs === ON_DEMAND) this.#control(decoded, message, mustPause);
   }
 
   /** Returns undefined, and sets `waiting`, if a call of the rules has gone to a thread. */
@@ -575,8 +612,8 @@ export class Machine {
     return binary.encode({ kind: 'resume', padding: Math.max(0, padding) });
   }
 
-  tickMessage(ms: number): Uint8Array {
-    return this.#encode({ kind: 'tick', ms: Math.max(0, Math.floor(ms)) });
+  tickMessage(ms: number, kind: 'tick' | 'rest' = 'tick'): Uint8Array {
+    return this.#encode({ kind, ms: Math.max(0, Math.floor(ms)) });
   }
 
   /**
@@ -613,6 +650,7 @@ export class Machine {
     const transactor = this.#transactor;
     // Only a faulty member sends commands before the first rules.
     if (transactor === undefined) return;
+    if (!this.isAwake(message.epoch)) this.#debts.pause(from);
     const unfinished = this.#unfinished ?? { list, position: 0 };
     const first = unfinished.position;
     this.#unfinished = unfinished;
@@ -704,7 +742,7 @@ export class Machine {
     this.#steps.push({ kind: 'outcome', id: message.id, position: 0, outcome });
   }
 
-  #control(control: Control, { from, index, epoch }: OrderedMessage): void {
+  #control(control: Control, { from, index, epoch }: OrderedMessage, mustPause?: () => boolean): void {
     if (control.kind === 'note') this.#steps.push({ kind: 'note', from, text: control.text });
     else if (control.kind === 'sync') {
       if (from === this.#options.self) this.#steps.push(control);
@@ -717,7 +755,9 @@ export class Machine {
       else if (this.tickMs !== undefined) {
         const before = this.now;
         this.#head.now = Math.max(before, statements.tick(from, control.ms, epoch));
-        this.#timePassed(before, index);
+        statements.setTicking(from, this.tickMs === ON_DEMAND && control.kind === 'tick');
+        const due = (this.now > 0 && this.#deadlines?.due(this.now)) || [];
+        this.#timePassed({ before, due, count: 0, work: 0 }, index, mustPause);
       }
     }
   }
@@ -757,32 +797,53 @@ export class Machine {
     this.#seal(index);
   }
 
-  #timePassed(before: number, index: number): void {
-    this.#timeBefore = before;
-    this.#tick(before, index);
-    this.#timeBefore = undefined;
+  /** Calls `onWake` for the deadlines that are due, and then `onTick`. */
+  #timePassed(passage: Passage, index: number, mustPause?: () => boolean): void {
+    const { before, due } = passage;
+    this.#passage = passage;
+    while (passage.count < due.length && passage.work < WAKE_WORK_MAX) {
+      passage.work += this.#wake(due[passage.count] as Deadline, index, passage.count);
+      passage.count += 1;
+      if (mustPause?.() === true) return;
+    }
+    this.#tick(before, index, passage.count);
+    this.#passage = undefined;
     if (this.#clients?.advance(before, this.now)) this.#seal(index);
   }
 
-  #tick(before: number, index: number): void {
-    const head = this.#head;
-    const { now } = head;
+  /** Runs one deadline, and returns the work of that. */
+  #wake(deadline: Deadline, index: number, position: number): number {
+    const done = this.#guarded(() => (this.#executor as Executor).wake(deadline.key, this.now));
+    this.#deadlines?.remove(deadline);
+    this.#head.work += COMMAND_WORK;
+    this.#reportTimed('onWake', done, index, position);
+    return done.work + done.readWork;
+  }
+
+  #tick(before: number, index: number, position: number): void {
+    const { now } = this;
     const executor = this.#executor;
     if (executor?.settings.hasTick !== true) return;
     const tickMs = executor.settings.tickMs as number;
     // A faulty member can advance the time a millisecond at a time, so `onTick` runs only at multiples of `tickMs`.
     if (Math.floor(now / tickMs) <= Math.floor(before / tickMs)) return;
     const done = this.#guarded(() => executor.tick(now));
+    this.#reportTimed('onTick', done, index, position);
+  }
+
+  #reportTimed(handler: 'onTick' | 'onWake', done: Transacted, index: number, position: number): void {
+    const head = this.#head;
+    const { now } = head;
     const count = (this.#tickFailure?.count ?? 0) + 1;
-    this.#tickFailure = done.accepted ? undefined : { text: textOf(done.thrown), count };
+    this.#tickFailure = done.accepted ? undefined : { handler, text: textOf(done.thrown), count };
     if (done.accepted && done.work === 0) return;
     head.work += COMMAND_WORK + done.work;
-    this.#leaf({ kind: 'tick', index, position: 0, from: '' }, String(now), done);
+    this.#leaf({ kind: 'tick', index, position, from: '' }, String(now), done);
     if (done.accepted) return;
-    this.#warn('tick', {
+    this.#warn(handler, {
       code: 'QUORUMCAST_RULES',
-      message: `\`onTick\` of the state machine "${this.#parts.name}" threw: ${visible(textOf(done.thrown))}`,
-      hint: 'its writes were discarded, and it is called again at the next tick',
+      message: `\`${handler}\` of the state machine "${this.#parts.name}" threw: ${visible(textOf(done.thrown))}`,
+      hint: `its writes were discarded, and it is ${handler === 'onTick' ? 'called again at the next tick' : 'not called again for this deadline'}`,
     });
   }
 
@@ -994,8 +1055,9 @@ export class Machine {
     if (this.hasClients && this.#clients === undefined) return { version, fingerprint: OPENING, force: true };
     const next = rules.versions.get(version);
     if (next?.form !== 'transact') return NOT_READY;
-    const { migrate, onTick, fractions = false } = next.rules;
-    const source = [transactSource(next.rules), migrate, onTick, next.tickMs, fractions]
+    const { migrate, onTick, onWake, fractions = false } = next.rules;
+    const wake = onWake === undefined ? [] : [onWake];
+    const source = [transactSource(next.rules), migrate, onTick, next.tickMs, fractions, ...wake]
       .join()
       .replace(/\s+/g, '');
     const flags = (['clients', 'resetTime'] as const).filter((flag) => next.rules[flag] === true);

@@ -20,6 +20,8 @@ export type Control =
   | { readonly kind: 'resume'; readonly padding: number }
   /** The sender's clock, in milliseconds since 1970. */
   | { readonly kind: 'tick'; readonly ms: number }
+  /** The same, and the sender sends no further ticks until the time is needed again. */
+  | { readonly kind: 'rest'; readonly ms: number }
   /** The sender has this version of the rules. Version 0 withdraws the announcement. */
   | {
       readonly kind: 'ready';
@@ -85,7 +87,7 @@ export const ID_DIGITS = 32;
 export const SEAL_NUMBERS = 8;
 const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
-const CLOCK_MS_MAX = 8_640_000_000_000_000;
+export const CLOCK_MS_MAX = 8_640_000_000_000_000;
 const FORMAT = 1;
 const KINDS = {
   commands: 1,
@@ -96,6 +98,7 @@ const KINDS = {
   note: 6,
   signed: 7,
   rules: 8,
+  rest: 9,
   resume: 15,
 } as const;
 /** A part of a rules file must fit into a value of the state, in base64. */
@@ -135,7 +138,7 @@ export class BinaryMessages {
     const writer = new ByteWriter().raw(this.#head).u8(KINDS[message.kind]);
     if (message.kind === 'sync') writer.raw(bytesOfId(message.id));
     else if (message.kind === 'ask') writer.u8(message.seal);
-    else if (message.kind === 'tick') writer.u64(message.ms);
+    else if (message.kind === 'tick' || message.kind === 'rest') writer.u64(message.ms);
     else if (message.kind === 'resume') writer.raw(new Uint8Array(message.padding));
     else if (message.kind === 'note') writer.raw(this.#platform.bytesOf(message.text));
     else if (message.kind === 'ready')
@@ -218,6 +221,10 @@ export class BinaryMessages {
         return { kind: 'resume', padding: reader.view(reader.remaining).length };
       case KINDS.tick:
         return controlOf({ kind: 'tick', ms: reader.u64() });
+      case KINDS.rest: {
+        const ms = reader.u64();
+        return isCount(ms, CLOCK_MS_MAX) ? { kind: 'rest', ms } : undefined;
+      }
       case KINDS.ready:
         return { kind: 'ready', version: reader.u16(), force: reader.u8() === 1, fingerprint: id() };
       case KINDS.note:

@@ -62,7 +62,8 @@ export class MachineMessages {
   isCall(payload: Uint8Array): boolean {
     const message = this.binary.decode(payload) ?? this.json?.decode(payload);
     return (
-      message !== undefined && !['ask', 'tick', 'ready', 'note', 'resume', 'rules'].includes(message.kind)
+      message !== undefined &&
+      !['ask', 'tick', 'rest', 'ready', 'note', 'resume', 'rules'].includes(message.kind)
     );
   }
 

@@ -46,6 +46,7 @@ export function describeKey(key: ByteString): string {
   if (kind === 'events')
     return parts[2] === undefined ? 'the head of a topic' : `event ${parts[2]} of a topic`;
   if (kind === 'client-ids') return 'the ids of the commands of clients';
+  if (kind === 'deadlines') return `the deadline of ${JSON.stringify(parts.slice(2))}`;
   if (kind === 'rules') return `the file of version ${which} of the rules`;
   if (kind === 'deployment' || kind === 'uploads' || kind === 'undo') return 'the change to agreed rules';
   return 'the version, time and counters of the machine';

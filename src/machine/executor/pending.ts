@@ -98,6 +98,7 @@ export class PendingState {
   #gaps: Gap[] = [];
   #snapshots: PendingState[] = [];
   #former: Map<ByteString, string | undefined> | undefined;
+  #watched: { readonly prefix: ByteString; readonly onWrite: () => void } | undefined;
 
   constructor(store: StoreReader) {
     this.#store = store;
@@ -122,9 +123,15 @@ export class PendingState {
     return writes.get(key) ?? (writes.has(key) ? undefined : UNWRITTEN);
   }
 
+  /** Calls back whenever a key with this prefix is set or deleted. A state has at most one such listener. */
+  watch(prefix: ByteString, onWrite: () => void): void {
+    this.#watched = { prefix, onWrite };
+  }
+
   /** Sets a key, or deletes it if `value` is undefined. */
   set(key: ByteString, value: string | undefined): void {
     if (this.#snapshots.length > 0) this.#keepForSnapshots(key);
+    if (this.#watched !== undefined && key.startsWith(this.#watched.prefix)) this.#watched.onWrite();
     if (this.#former?.has(key) === false) this.#former.set(key, this.get(key));
     const { writes } = this.#top;
     const { size } = writes;

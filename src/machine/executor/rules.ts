@@ -62,9 +62,14 @@ export interface Transaction extends StateView {
    * and `_.:/-`, and a value is JSON of up to 16 KiB. `initial` and `migrate` cannot emit.
    */
   emit(topic: string, value: unknown): void;
+  /**
+   * Names a deadline: `onWake` is called with `key` once the agreed time has reached `time`, in milliseconds since 1970.
+   * Naming a deadline that is already waiting has no effect.
+   */
+  wakeAt(time: number, key: Key): void;
 }
 
-/** The context that `transact`, `onTick` and `migrate` all receive. */
+/** The context that `transact`, `onTick`, `onWake` and `migrate` all receive. */
 export interface RulesContext {
   /**
    * Writes a line to this member's log. The call has no effect on the state and never throws. Excess lines are dropped.
@@ -88,7 +93,7 @@ export interface TransactContext extends CommandContext, RulesContext {
   readonly via?: string | undefined;
   /**
    * The agreed time in milliseconds since 1970. The time never decreases, except through `resetTime`. Reading it throws
-   * unless the rules have `tickMs` or `onTick`.
+   * unless the rules have `clients`, `onWake`, `onTick` or `tickMs`.
    */
   readonly now: number;
   /**
@@ -96,6 +101,12 @@ export interface TransactContext extends CommandContext, RulesContext {
    * or as random numbers.
    */
   readonly id: () => string;
+}
+
+/** The context that `onWake` receives. */
+export interface WakeContext extends RulesContext {
+  /** The agreed time, which is that of the deadline or later. */
+  readonly now: number;
 }
 
 /** The context that `migrate` receives. */
@@ -135,14 +146,16 @@ export interface TransactRules<
   transact(tx: Transaction, command: Command, context: TransactContext): Result;
   readonly queries?: Named;
   /**
-   * The interval at which members exchange their clocks to agree on `context.now`. Default: 1,000 with `onTick`,
-   * otherwise never.
+   * The interval at which members exchange their clocks to agree on `context.now`. With 0 they do so only when the
+   * time is needed. Default: 1,000 with `onTick`, otherwise 0 with `clients` or `onWake`, otherwise never.
    */
   readonly tickMs?: number;
   /** Called when the agreed time has reached another multiple of `tickMs`. */
   onTick?(tx: Transaction, now: number, context: RulesContext): void;
+  /** Called once for each deadline of `tx.wakeAt`, in a transaction of its own. */
+  onWake?(tx: Transaction, key: Key, context: WakeContext): void;
   /**
-   * Whether the machine also accepts commands signed by clients, which any member may relay. Requires `tickMs`.
+   * Whether the machine also accepts commands signed by clients, which any member may relay.
    * Default: false.
    */
   readonly clients?: boolean;

@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Execution, LoadedRules, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import type { Key } from '../../proof/trie/key.ts';
 import type { Parts } from './applied.ts';
 import { type Circumstances, Deferred, type Executor, type Rejected, type Transacted } from './executor.ts';
 import { readText } from './flat-json.ts';
@@ -52,6 +53,10 @@ export class SandboxExecutor implements Executor {
 
   tick(now: number): Transacted {
     return this.#settle(this.#execute(`["tick",${now}]`, this.settings.limits.tickFuel));
+  }
+
+  wake(key: Key, now: number): Transacted {
+    return this.#settle(this.#execute(JSON.stringify(['wake', key, now]), this.settings.limits.tickFuel));
   }
 
   migrate(cursor: string): Transacted {

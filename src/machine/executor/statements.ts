@@ -11,6 +11,8 @@ export interface SavedStatements {
   readonly asked: readonly string[];
   readonly clocks: readonly (readonly [string, number])[];
   readonly readies: readonly (readonly [string, Ready])[];
+  /** Left out if it is empty. */
+  readonly ticking?: readonly string[];
 }
 
 /**
@@ -27,6 +29,8 @@ export class Statements {
   readonly asked: Set<string>;
   readonly #clocks: Map<string, number>;
   readonly #readies: Map<string, Ready>;
+  /** With time on demand: the members whose last report was a `tick`, and who have thereby promised another. */
+  readonly #ticking: Set<string>;
 
   constructor(saved?: SavedStatements) {
     this.#epoch = saved?.epoch ?? 0;
@@ -34,6 +38,7 @@ export class Statements {
     this.asked = new Set(saved?.asked);
     this.#clocks = new Map(saved?.clocks);
     this.#readies = new Map(saved?.readies);
+    this.#ticking = new Set(saved?.ticking);
   }
 
   save(): SavedStatements {
@@ -43,6 +48,7 @@ export class Statements {
       asked: [...this.asked].sort(),
       clocks: byName(this.#clocks),
       readies: byName(this.#readies),
+      ...(this.#ticking.size > 0 && { ticking: [...this.#ticking].sort() }),
     };
   }
 
@@ -51,7 +57,7 @@ export class Statements {
     if (number === this.#epoch) return;
     this.#epoch = number;
     this.asked.clear();
-    this.#clocks.clear();
+    this.forgetClocks();
     this.#readies.clear();
   }
 
@@ -94,7 +100,22 @@ export class Statements {
     return [...this.#clocks.values()].sort((a, b) => b - a)[f] ?? 0;
   }
 
+  setTicking(member: string, isTicking: boolean): void {
+    if (isTicking) this.#ticking.add(member);
+    else this.#ticking.delete(member);
+  }
+
+  isTicking(member: string, epoch: EpochMembers): boolean {
+    return epoch.number === this.#epoch && this.#ticking.has(member);
+  }
+
+  /** Whether 2f+1 members tick. Then f+1 correct ones do, and the (f+1)-th highest reading is as recent as theirs. */
+  isAwake({ number, f }: EpochMembers): boolean {
+    return number === this.#epoch && this.#ticking.size > 2 * f;
+  }
+
   forgetClocks(): void {
+    this.#ticking.clear();
     this.#clocks.clear();
   }
 

@@ -29,6 +29,7 @@ const TRANSACT: Form = {
   queries: never,
   tickMs: Number.isInteger,
   onTick: isFunction,
+  onWake: isFunction,
   clients: isBoolean,
   fractions: isBoolean,
   migrate: isFunction,

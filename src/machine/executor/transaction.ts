@@ -6,6 +6,7 @@ import { checkTopic, type Emitted } from '../../proof/events.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { decodeKey, encodeKey, type Key } from '../../proof/trie/key.ts';
 import { encodeValue } from '../../proof/trie/value.ts';
+import { deadlineKey } from './deadlines.ts';
 import type { Before, PendingState } from './pending.ts';
 import type { Guard } from './platform.ts';
 import { FIRST_REVISION, type ReadLimits } from './revision.ts';
@@ -104,7 +105,8 @@ export class Session {
     };
   }
 
-  tx(): Transaction {
+  /** `hasWake` is false for rules that could not handle a deadline. */
+  tx(hasWake = true): Transaction {
     return {
       get: <Value>(key: Key) => this.#watched(this.#get, key, undefined) as Value | undefined,
       range: <Value>(options?: RangeOptions) =>
@@ -112,6 +114,7 @@ export class Session {
       emit: (topic, value) => this.#watched(this.#emit, topic, value),
       put: (key, value) => this.#watched(this.#put, key, value),
       delete: (key) => this.#watched(this.#write, key, undefined),
+      wakeAt: hasWake ? (time, key) => this.#watched(this.#wakeAt, time, key) : refuseDeadline,
     };
   }
 
@@ -261,7 +264,15 @@ export class Session {
 
   #write(key: Key, text: string | undefined): void {
     this.#checkOpen();
-    const encoded = encodeKey(key);
+    this.#set(encodeKey(key), text);
+  }
+
+  #wakeAt(time: number, key: Key): void {
+    this.#checkOpen();
+    this.#set(deadlineKey(time, key), 'true');
+  }
+
+  #set(encoded: ByteString, text: string | undefined): void {
     const entry = `${encoded.length}:${encoded}${text === undefined ? '-' : `${text.length}:${text}`}`;
     if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > this.#writtenLengthMax) {
       this.isFull = true;
@@ -322,6 +333,10 @@ export function writesIn(writes: string): [key: ByteString, value: string | unde
 
 export function isStackOverflow(thrown: unknown): boolean {
   return isError(thrown) && thrown.name === 'RangeError' && String(thrown.message).includes('call stack');
+}
+
+function refuseDeadline(): never {
+  throw usage('these rules cannot name a deadline', 'add onWake(tx, key, context) to them');
 }
 
 const PAGES_HINT = 'read it in pages, with `limit` and `after`';

@@ -154,6 +154,8 @@ class CallHost {
       case 'emit':
         this.#session.eventLimits = eventLimitsOf(this.#call);
         return void tx.emit(args[0] as string, parsed(args[1]));
+      case 'wakeAt':
+        return void tx.wakeAt(self as number, key);
       case 'id':
         this.#ids += 1;
         return this.#hexDigest(`${this.#call.idPrefix}${this.#ids}`).slice(0, ID_DIGITS);

@@ -6,6 +6,7 @@ export const HOST_FUNCTIONS = [
   'putJson',
   'remove',
   'emit',
+  'wakeAt',
   'id',
   'log',
   'done',
@@ -25,7 +26,7 @@ export const QUERY_RESULT_MAX = 2_097_152;
  *
  * Every byte of this text, even in a comment, can change how much fuel a call takes. It is part of engine 1.
  */
-export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emit, id, log, done, doneJson, fail) => {
+export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emit, wakeAt, id, log, done, doneJson, fail) => {
   const { apply, construct } = Reflect;
   const { parse, stringify } = JSON;
   const { isArray } = Array;
@@ -120,6 +121,11 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
       if (!isArray(key)) throw notKey(key);
       apply(remove, undefined, key);
     },
+    wakeAt(time, key) {
+      if (rules.onWake === undefined) throw usage('these rules cannot name a deadline', 'add onWake(tx, key, context) to them');
+      if (!isArray(key)) throw notKey(key);
+      apply(wakeAt, typeof time === 'number' ? time : -1, key);
+    },
   };
 
   const say = (text) => log(Object(text) === text ? '[not a text: use JSON.stringify]' : String(text).slice(0, 1000));
@@ -137,7 +143,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     }
     get now() {
       if (this.#now !== null) return this.#now;
-      throw usage('these rules have no agreed time', 'add ${'`tickMs: 1000`'} to them, and the members tell each other their clocks');
+      throw usage('these rules have no agreed time', 'add ${'`tickMs: 0`'} to them, and the members tell each other their clocks');
     }
   }
 
@@ -226,6 +232,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     },
     initial: () => finish(rules.initial?.(tx)),
     tick: (call) => finish(rules.onTick?.(tx, call[1], { log: say })),
+    wake: (call) => finish(rules.onWake(tx, call[1], { now: call[2], log: say })),
     migrate: (call) => finish(rules.migrate?.(tx, call[1], { state: undefined, log: say })),
     query([, name, args]) {
       const result = rules.queries[name](view, ...args.map((arg) => arg[0]));
@@ -249,7 +256,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
       if (types.length === 0) checkFunction('"transact"', rules.transact);
       for (const type of types) checkFunction('"transact.' + type + '"', rules.transact[type]);
       if (types.length > 0 && rules.command === undefined) throw 'rules with a function for each type need a schema as "command"';
-      for (const name of ['initial', 'onTick', 'migrate']) if (rules[name] !== undefined) checkFunction('"' + name + '"', rules[name]);
+      for (const name of ['initial', 'onTick', 'onWake', 'migrate']) if (rules[name] !== undefined) checkFunction('"' + name + '"', rules[name]);
       const queries = keys(fieldsOf(rules.queries));
       for (const name of queries) checkFunction('the query "' + name + '"', rules.queries[name]);
       if (rules.command !== undefined) {
@@ -257,15 +264,15 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
         if (typeof schema?.validate !== 'function') throw '"command" is not a Standard Schema; make it with valibot 1, zod 3.24 or later, or ArkType 2';
         if (rules.command.async === true) throw 'the schema "command" is asynchronous; ' + SYNCHRONOUS;
       }
-      const { name, onTick, tickMs = onTick && 1000, clients = false, resetTime = false } = rules;
+      const { name, onTick, onWake, clients = false, resetTime = false, tickMs = onTick ? 1000 : onWake || clients ? 0 : undefined } = rules;
       if (name !== undefined && !(typeof name === 'string' && /^[a-z0-9][a-z0-9-]{0,31}$/.test(name)))
         throw '"name" has 1 to 32 of a-z, 0-9 and "-"';
-      if (tickMs !== undefined && !(isInteger(tickMs) && tickMs >= 10 && tickMs <= 86400000))
-        throw '"tickMs" is a whole number from 10 to 86400000';
+      if (tickMs !== undefined && tickMs !== 0 && !(isInteger(tickMs) && tickMs >= 10 && tickMs <= 86400000))
+        throw '"tickMs" is 0, or a whole number from 10 to 86400000';
       if (typeof clients !== 'boolean') throw '"clients" is true or false';
       if (typeof resetTime !== 'boolean') throw '"resetTime" is true or false';
-      if (clients && tickMs === undefined) throw 'rules with "clients" need "tickMs", because their commands expire in agreed time';
-      const has = [rules.initial, onTick, rules.migrate].map((part) => part !== undefined);
+      if (onTick && tickMs === 0) throw '"onTick" is never called with "tickMs: 0"; name deadlines with tx.wakeAt, and handle them in "onWake"';
+      const has = [rules.initial, onTick, onWake, rules.migrate].map((part) => part !== undefined);
       done(name, tickMs, clients, resetTime, rules.fractions === true, ...has, ...queries);
     },
     // Zod prepares each part of a schema when it is first used. Unless that is in the image, every command pays for it.

@@ -72,10 +72,10 @@ class Loader {
     this.instance = Instance.blank(engine, limits.memoryMiB);
     if (this.#check(this.instance.boot(code, LOAD_FUEL, this.#answer))) this.call('settings');
     const [name, tickMs, ...rest] = this.#results;
-    const [clients, resetTime, fractions, hasInitial, hasTick, hasMigrate] = rest
-      .splice(0, 6)
+    const [clients, resetTime, fractions, hasInitial, hasTick, hasWake, hasMigrate] = rest
+      .splice(0, 7)
       .map((flag) => flag === true);
-    const flags = { clients, resetTime, fractions, hasInitial, hasTick, hasMigrate };
+    const flags = { clients, resetTime, fractions, hasInitial, hasTick, hasWake, hasMigrate };
     this.settings = { name, tickMs, ...flags, queries: rest.map(String) } as RulesSettings;
   }
 

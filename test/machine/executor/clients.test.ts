@@ -217,8 +217,8 @@ test('after a reset of the time no command gets a second outcome', () => {
   expect([desk.relay(applied), desk.relay(desk.sign(PAY))]).toEqual(['(forgotten)', '10']);
 });
 
-test('rules with `clients` need a time, and differ in their fingerprint', () => {
-  for (const wrong of [{ tickMs: undefined }, { clients: 'yes' }])
+test('rules with `clients` are checked, and differ in their fingerprint', () => {
+  for (const wrong of [{ tickMs: -1 }, { clients: 'yes' }])
     expect(thrownBy(() => checkRules(ledger(wrong))).code).toBe('ERR_USAGE');
   const [open, closed] = [true, false].map((clients) =>
     new Member({

@@ -127,7 +127,7 @@ test.each([
   ['no rules', undefined],
   ['a name', { ...COUNTER, name: 'No/Name' }],
   ['a schema', { ...COUNTER, command: {} }],
-  ['an interval', { ...COUNTER, tickMs: 0 }],
+  ['an interval', { ...COUNTER, tickMs: 1 }],
   ['no versions', { versions: {} }],
   ['a missing version', { versions: { 1: COUNTER, 3: COUNTER } }],
   ['a later plain object', { versions: { 1: COUNTER, 2: { initial() {}, apply() {} } } }],

@@ -95,7 +95,7 @@ test.each([
   ['{ transact() {}, queries: { a: 1 } }', /query "a" is not a function/],
   ['{ transact() {}, command: {} }', /Standard Schema/],
   ['{ transact() {}, tickMs: 1 }', /"tickMs"/],
-  ['{ transact() {}, clients: true }', /need "tickMs"/],
+  ['{ transact() {}, onTick() {}, tickMs: 0 }', /never called/],
   ["{ transact() {}, name: 'My Bank' }", /"name"/],
   ["(RegExp.prototype.test = () => true, { transact() {}, name: '../bank' })", /"name"/],
   ["{ transact() {}, queries: { ['a'.repeat(65537)]() {} } }", /more than 65536 characters/],
