@@ -18,6 +18,7 @@ export type {
   TestNodeState,
   TestNodeStatus,
 } from './lab/testing/api.ts';
+export type { TestClient, TestClientOptions } from './lab/testing/client.ts';
 export { createTestCluster, type TestCluster } from './lab/testing/cluster.ts';
 export { PredictableCoin, type PredictableCoinOptions } from './lab/testing/coin.ts';
 export { CONFORMANCE, type ConformanceCheck, type ConformanceSubject } from './lab/testing/conformance.ts';

@@ -14,13 +14,12 @@ import {
 } from '../proof/signed-command.ts';
 import { encodeKey, type Key } from '../proof/trie/key.ts';
 import { verifyValueWith } from '../proof/trie/proven-value.ts';
-import { encodeValue } from '../proof/trie/value.ts';
 import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
 import { aborted, afterSending, ClientError, RefusedError } from './errors.ts';
 import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';
 import { formatMemory, parseMemory } from './memory.ts';
-import { duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
+import { argument, copyOf, duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
 import { OrderReader } from './order.ts';
 import { Recency } from './recency.ts';
 import { Miss, type Source } from './source.ts';
@@ -264,14 +263,6 @@ function epochOf({ epoch }: { readonly epoch: number }): number {
   return epoch;
 }
 
-/**
- * Copies a value through the encoding that members hash. This also rejects `1e999`, which parses as Infinity and would
- * pass for null.
- */
-function copyOf(value: unknown): unknown {
-  return JSON.parse(encodeValue(value));
-}
-
 /** Copies a result or a value from a member's answer. @throws Miss if no machine could have produced it */
 function claimed(value: unknown): unknown {
   try {
@@ -304,12 +295,4 @@ function otherVersion(own: number, inForce: number): ClientError {
   if (own < inForce) return new ClientError('ERR_CLUSTER_MISMATCH', message, { hint: UPDATE_HINT });
   const hint = 'try again when the members have changed to it';
   return new ClientError('ERR_NOT_READY', message, { hint, retryable: true });
-}
-
-function argument<Value>(name: string, check: () => Value): Value {
-  try {
-    return check();
-  } catch (error) {
-    throw usage(`the ${name} is invalid: ${(error as Error).message}`);
-  }
 }

@@ -1,6 +1,8 @@
 import { checkCall } from '../base/call-options.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { COMMAND_LIFE_MS_MAX } from '../proof/signed-command.ts';
+import { encodeValue } from '../proof/trie/value.ts';
+import type { ClientKey } from './key.ts';
 import type { MembersOptions } from './members.ts';
 import type { ClientOptions } from './types.ts';
 
@@ -14,7 +16,7 @@ export interface Settings extends MembersOptions {
   readonly clock: () => number;
 }
 
-const DEFAULT_MS = { patienceMs: 2_000, timeoutMs: 30_000, lifetimeMs: 60_000, maxAgeMs: 30_000 };
+export const DEFAULT_MS = { patienceMs: 2_000, timeoutMs: 30_000, lifetimeMs: 60_000, maxAgeMs: 30_000 };
 const OPTIONS = [
   'digest',
   'urls',
@@ -46,7 +48,7 @@ export function settingsOf(options: ClientOptions): Settings {
   for (const [name, value] of Object.entries({ clock, fetch, onFault }))
     if (value !== undefined && value !== null && typeof value !== 'function')
       throw usage(`the option ${name} is a function`);
-  if (key !== undefined && (typeof key?.sign !== 'function' || !/^[0-9a-f]{64}$/.test(key.publicKey)))
+  if (key !== undefined && !isKey(key))
     throw usage('the option key is not a signing key', 'use `generateKey()` or `loadKey(text)`');
   const ms = (name: keyof typeof DEFAULT_MS, max: number): number =>
     duration(name, options[name] ?? DEFAULT_MS[name], max);
@@ -99,6 +101,27 @@ function baseOf(name: string, text: string): string {
     `urls[${name}] is not a valid URL for a member`,
     'write it as https://acme.example, without a query or a password',
   );
+}
+
+export function isKey(key: ClientKey): boolean {
+  return typeof key?.sign === 'function' && /^[0-9a-f]{64}$/.test(key.publicKey);
+}
+
+/**
+ * Copies a value through the encoding that members hash. This also rejects `1e999`, which parses as Infinity and would
+ * pass for null.
+ */
+export function copyOf(value: unknown): unknown {
+  return JSON.parse(encodeValue(value));
+}
+
+/** Runs the check of an argument. @throws QuorumcastError ERR_USAGE */
+export function argument<Value>(name: string, check: () => Value): Value {
+  try {
+    return check();
+  } catch (error) {
+    throw usage(`the ${name} is invalid: ${(error as Error).message}`);
+  }
 }
 
 export function usage(message: string, hint = ''): QuorumcastError {

@@ -2,9 +2,9 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
-import type { Node } from '../../node/node.ts';
 import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { EPOCH } from './options.ts';
+import { runningNodes } from './replicas.ts';
 import type { VirtualWorld } from './world.ts';
 
 /** A minute of virtual time. */
@@ -67,11 +67,6 @@ export async function awaitAgreed(world: VirtualWorld, all: readonly AgreedRules
         });
       await world.pass(1);
     }
-}
-
-function runningNodes(world: VirtualWorld): Node[] {
-  const { committee, byzantine } = world.plan;
-  return committee.ids.flatMap((id) => (world.isDown(id) || byzantine.has(id) ? [] : [world.node(id)]));
 }
 
 function statusesOf(world: VirtualWorld, machine: string): MachineStatus[] {

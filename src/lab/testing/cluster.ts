@@ -2,12 +2,16 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { portableCrypto } from '../../base/crypto/ed25519.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
+import type { ClientKey } from '../../client/key.ts';
 import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
+import { CLOCK_MS_MAX } from '../../machine/executor/messages.ts';
 import { clusterInfo, TICK_MS } from '../../node/calls/status.ts';
 import { formatPolicy } from '../../proof/policy.ts';
 import type { Lie } from '../simulator/adversary/adversary.ts';
 import { agree, awaitAgreed } from './agreed-rules.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
+import { type TestClient, type TestClientOptions, VirtualClient } from './client.ts';
+import { jump } from './jump.ts';
 import { handleOf } from './node.ts';
 import { memberOf, planOf, type TestClusterOptions } from './options.ts';
 import { VirtualWorld } from './world.ts';
@@ -115,6 +119,26 @@ export class TestCluster implements AsyncDisposable {
     }
     this.#requireOpen();
     await this.#world.pass(Math.ceil(forMs / TICK_MS));
+  }
+
+  /**
+   * Moves the clocks ahead by `ms`, rounded up to a multiple of 50, without running through the time between. It stops
+   * at the deadlines of `tx.wakeAt`, so `onWake` sees their times. `onTick` is called at each stop and at the end.
+   */
+  async jump(ms: number): Promise<void> {
+    if (!(typeof ms === 'number' && ms >= 0 && this.nowMs + ms < CLOCK_MS_MAX))
+      throw new UsageError(`jump takes milliseconds, 0 or more, not ${ms}`);
+    this.#requireOpen();
+    await jump(this.#world, Math.ceil(ms / TICK_MS));
+  }
+
+  /**
+   * Returns a user of a state machine with `clients: true`. A name stands for a key that is the same in every test.
+   * Give the type of the rules to type commands and results.
+   */
+  client<Rules = unknown>(key: ClientKey | string, options: TestClientOptions = {}): TestClient<Rules> {
+    this.#requireOpen();
+    return new VirtualClient(this.#world, key, options) as TestClient as TestClient<Rules>;
   }
 
   /** Delivers one message in flight, chosen by the seed. False if there is none. No time passes. */

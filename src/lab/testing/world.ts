@@ -257,6 +257,11 @@ export class VirtualWorld {
     }
   }
 
+  /** Moves the clocks by this many ticks in which nothing runs. */
+  skip(ticks: number): void {
+    this.#ticks += ticks;
+  }
+
   /** Delivers what is in flight, and what programs send in answer. */
   async #deliverAll(): Promise<void> {
     for (let round = 0; round < ROUNDS_PER_TICK; round += 1) {

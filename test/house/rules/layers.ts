@@ -51,6 +51,10 @@ const PORTABLE = /^src\/(?:base|protocol|proof|node|machine|client)\//;
 /** The folders of the core that stand on a package: portable hashing, a curve with pairings, and the distance of two names. */
 const MAY_USE_PACKAGES = ['base/crypto', 'protocol/bls', 'node/calls'];
 
+/** The client of a test cluster shares the types, errors and checks of the real one, and none of its requests. */
+const TEST_CLIENT = /^src\/lab\/testing\/(?:client|cluster)\.ts$/;
+const CLIENT_TERMS = /^src\/client\/(?:errors|key|options|types)\.ts$/;
+
 const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 
 /** Whether a path under `src/` belongs to the core. */
@@ -99,6 +103,7 @@ function relativeComplaint(path: string, { specifier, isLazy }: Import): string 
   const target = posix.join(posix.dirname(path), specifier);
   if (!target.startsWith('src/')) return `${specifier} leaves src/`;
   if (!target.endsWith('.ts')) return `${specifier} does not end in .ts`;
+  if (TEST_CLIENT.test(path) && CLIENT_TERMS.test(target)) return undefined;
   if (isCore(path) && !isCore(target)) return `the core does not import ${specifier}`;
   if (WEB.test(path) && !PORTABLE.test(target)) return `what runs in browsers does not import ${specifier}`;
   // The commands of the laboratory load an entry point from a copy that has a planted bug, and so need its type.

@@ -1,0 +1,165 @@
+import { assert } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
+import { portableCrypto } from '../../base/crypto/ed25519.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { RefusedError } from '../../client/errors.ts';
+import type { ClientKey } from '../../client/key.ts';
+import { argument, copyOf, DEFAULT_MS, duration, isKey, usage } from '../../client/options.ts';
+import type { CallOptions, Client, ClientOptions, Outcome, ReadValue } from '../../client/types.ts';
+import { ClientService } from '../../machine/client-service.ts';
+import type { Replica } from '../../machine/replica.ts';
+import { verifyCheckpoint } from '../../proof/checkpoint.ts';
+import { parseReceipt } from '../../proof/receipt.ts';
+import { COMMAND_LIFE_MS_MAX, commandBytes, type SignedCommand } from '../../proof/signed-command.ts';
+import { encodeKey, type Key } from '../../proof/trie/key.ts';
+import { EPOCH } from './options.ts';
+import { runningReplicas } from './replicas.ts';
+import type { VirtualWorld } from './world.ts';
+
+/** Options of `TestCluster.client`. */
+export interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
+  /** The name of the state machine. Default: the only one that runs. */
+  readonly machine?: string;
+}
+
+/** A user of a test cluster. Its calls, results and refusals are those of `createClient`. */
+export interface TestClient<Rules = unknown> extends Omit<Client<Rules>, 'ordered' | 'memory'> {
+  /** What the rules see as `context.client`. */
+  readonly publicKey: string;
+}
+
+/** Ten seconds of virtual time. */
+const PATIENCE_TICKS = 200;
+
+/** Implements `TestClient` by calling the `ClientService` of a correct member directly, in virtual time. */
+export class VirtualClient implements TestClient {
+  readonly publicKey: string;
+  readonly #world: VirtualWorld;
+  readonly #key: ClientKey;
+  readonly #machine: string | undefined;
+  readonly #lifetimeMs: number;
+
+  /** @throws QuorumcastError ERR_USAGE */
+  constructor(world: VirtualWorld, key: ClientKey | string, options: TestClientOptions) {
+    checkCall('client', options, ['machine', 'lifetimeMs']);
+    if (typeof key !== 'string' && !isKey(key))
+      throw usage('a client needs a name or a signing key', "for example cluster.client('alice')");
+    this.#world = world;
+    this.#key = typeof key === 'string' ? keyNamed(key) : key;
+    this.publicKey = this.#key.publicKey;
+    this.#machine = options.machine;
+    this.#lifetimeMs = duration(
+      'lifetimeMs',
+      options.lifetimeMs ?? DEFAULT_MS.lifetimeMs,
+      COMMAND_LIFE_MS_MAX,
+    );
+  }
+
+  async submit(command: unknown, options: CallOptions = {}): Promise<Outcome> {
+    checkCall('submit', options, SIGNAL_ONLY);
+    return this.send(await this.sign(command, options), options);
+  }
+
+  async sign(given: unknown, options: CallOptions = {}): Promise<SignedCommand> {
+    checkCall('sign', options, SIGNAL_ONLY);
+    const command = argument('command', () => copyOf(given));
+    const replica = await this.#replica();
+    const { platform } = replica.node.ports;
+    const unsigned = {
+      log: new ClientService(replica).logName(),
+      client: this.publicKey,
+      id: toHex(platform.random(16)),
+      expires: Math.floor(replica.time.estimate + this.#lifetimeMs),
+      version: replica.status().version,
+      command,
+    };
+    return { ...unsigned, signature: toHex(await this.#key.sign(commandBytes(platform.sha256, unsigned))) };
+  }
+
+  async send(signed: SignedCommand, options: CallOptions = {}): Promise<Outcome> {
+    checkCall('send', options, SIGNAL_ONLY);
+    const replica = await this.#replica();
+    const { message, ...answer } = await new ClientService(replica).relay(signed, signalIn(options));
+    const outcome = { ...signed, result: undefined, ...answer, ...vouchedBy(replica, answer.receipt) };
+    const { refused } = outcome;
+    if (refused === undefined) return outcome;
+    const { now = 0, version } = replica.status();
+    const retryable =
+      refused === 'expired' ? now > signed.expires : refused === 'other-version' && version > signed.version;
+    throw new RefusedError(
+      refused,
+      { ...outcome, result: undefined },
+      { retryable, unsignedMessage: message },
+    );
+  }
+
+  /** Unlike a real client's read, this one includes all that the member has applied, whoever has caused it. */
+  async get<Value>(key: Key, options: CallOptions = {}): Promise<ReadValue<Value>> {
+    checkCall('get', options, SIGNAL_ONLY);
+    argument('key', () => encodeKey(key));
+    const replica = await this.#replica();
+    const { index: applied, seal } = replica.status();
+    const least = replica.served?.machine.unsealedWork === 0 ? (seal?.index ?? applied) : applied;
+    const proven = await new ClientService(replica).prove(key, { ...signalIn(options), index: least });
+    const { index, now, proof, receipt } = proven;
+    const value = proven.value as Value | undefined;
+    return { key: proven.key, value, index, now, proof, receipt, ...vouchedBy(replica, receipt) };
+  }
+
+  /** Runs the cluster until a correct member serves clients and reaches a quorum that runs the machine. */
+  async #replica(): Promise<Replica> {
+    const world = this.#world;
+    const { n, f } = world.plan.committee;
+    if (world.closed) throw new QuorumcastError('ERR_CLOSED', 'this cluster is closed');
+    for (let ticks = 0; ticks < PATIENCE_TICKS; ticks += 1) {
+      await world.pass(Math.min(ticks, 1));
+      const replicas = this.#replicas();
+      const serving = replicas.find(({ node, served, isCurrent, refusal }) => {
+        const reached = replicas.filter((other) => world.isLinked(node.id, other.node.id)).length + 1;
+        const isOpen = served?.machine.clients !== undefined && served.machine.now > 0;
+        return isOpen && isCurrent && refusal === undefined && 2 * reached > n + f;
+      });
+      if (serving !== undefined) return serving;
+    }
+    throw new QuorumcastError('ERR_TIMEOUT', 'no member of this cluster can serve a client', {
+      hint: 'the rules need `clients: true`, and a quorum of correct members must be connected and run them',
+      retryable: true,
+    });
+  }
+
+  #replicas(): Replica[] {
+    const replicas = runningReplicas(this.#world).filter(({ name }) => name === (this.#machine ?? name));
+    const names = [...new Set(replicas.map(({ name }) => name))];
+    if (names.length === 1) return replicas;
+    if (names.length > 1)
+      throw usage(`this cluster runs ${names.join(' and ')}`, 'name one in the option machine');
+    throw usage(
+      `no member runs ${this.#machine === undefined ? 'a state machine' : `the state machine "${this.#machine}"`}`,
+      'call `replicate` or `openMachine` for each of `cluster.nodes` first',
+    );
+  }
+}
+
+/** The same name gives the same key in every test. Such a key is no secret. */
+function keyNamed(name: string): ClientKey {
+  const pair = portableCrypto.keyPair(portableCrypto.sha256(encodeUtf8(`quorumcast/test-client/1\0${name}`)));
+  return { publicKey: toHex(pair.publicKey), sign: pair.sign };
+}
+
+function vouchedBy(
+  { node, name }: Replica,
+  receipt: string,
+): Pick<Outcome, 'machine' | 'member' | 'epoch' | 'signers'> {
+  const policy = node.record?.cosigning.policy;
+  assert(policy !== undefined, 'an ordered test cluster has a record');
+  const { checkpoint } = parseReceipt(receipt);
+  const signers = verifyCheckpoint(portableCrypto, checkpoint, { ...policy, origin: checkpoint.origin });
+  return { machine: name, member: node.name, epoch: EPOCH, signers };
+}
+
+function signalIn({ signal }: CallOptions): { readonly signal?: Signal } {
+  return signal === undefined ? {} : { signal };
+}

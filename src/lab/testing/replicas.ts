@@ -1,0 +1,14 @@
+import { Replica } from '../../machine/replica.ts';
+import type { Node } from '../../node/node.ts';
+import type { VirtualWorld } from './world.ts';
+
+/** The correct members that are up. */
+export function runningNodes(world: VirtualWorld): Node[] {
+  const { committee, byzantine } = world.plan;
+  return committee.ids.flatMap((id) => (world.isDown(id) || byzantine.has(id) ? [] : [world.node(id)]));
+}
+
+/** The replicas of all state machines at these members. */
+export function runningReplicas(world: VirtualWorld): Replica[] {
+  return runningNodes(world).flatMap(({ machines }) => machines.all.filter((one) => one instanceof Replica));
+}
