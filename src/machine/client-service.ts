@@ -260,12 +260,10 @@ export class ClientService implements ClientAccess {
     if (last === 0 || (after === last && from !== 'now'))
       return { topic: name, ...topic.page(applied, last) };
     const { index } = topic.eventAt(applied, Math.min(after + 1, last));
-    return this.#atSeal('events', { index, ...(signal && { signal }) }, (state) =>
-      proveEvents(state, topic, from),
-    );
+    return this.#readSeal(index, 0, signal, (state) => proveEvents(state, topic, from));
   }
 
-  /** Reads the newest seal that a quorum has signed, or waits for the first that is recent enough. */
+  /** Like `#readSeal`, but first has the time of a resting machine brought up to the present. */
   async #atSeal<Read>(
     call: string,
     options: SealOptions,
@@ -285,6 +283,7 @@ export class ClientService implements ClientAccess {
     });
   }
 
+  /** Reads the newest seal that a quorum has signed, or waits for the first that is recent enough. */
   async #readSeal<Read>(
     index: number,
     time: number,

@@ -26,7 +26,7 @@ export interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
 }
 
 /** A user of a test cluster. Its calls, results and refusals are those of `createClient`. */
-export interface TestClient<Rules = unknown> extends Omit<Client<Rules>, 'ordered' | 'memory'> {
+export interface TestClient<Rules = unknown> extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'get'> {
   /** What the rules see as `context.client`. */
   readonly publicKey: string;
 }

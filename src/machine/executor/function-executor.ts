@@ -105,7 +105,7 @@ export class FunctionExecutor implements Executor {
   }
 
   wake(key: Key, now: number): Transacted {
-    return this.#run((tx) => this.#rules.onWake?.(tx, [...key], { now, log: this.#parts.log }));
+    return this.#run((tx) => this.#rules.onWake?.(tx, [...key], { now, log: this.#parts.log }), TICK_EVENTS);
   }
 
   migrate(cursor: string, state: unknown): Transacted {

@@ -187,7 +187,7 @@ class CallHost {
 
 function eventLimitsOf({ text }: RulesCall): EventLimits {
   if (text.startsWith('["initial"') || text.startsWith('["migrate"')) return NO_EVENTS;
-  return text.startsWith('["tick"') ? TICK_EVENTS : COMMAND_EVENTS;
+  return text.startsWith('["tick"') || text.startsWith('["wake"') ? TICK_EVENTS : COMMAND_EVENTS;
 }
 
 function thrown(reason: string | null, message: string, hint: string): Thrown {
