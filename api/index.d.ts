@@ -37,6 +37,7 @@ export {
   EpochLink,
   EpochMemberView,
   EpochsView,
+  EventsOptions,
   Evidence,
   FaultCode,
   FetchProgress,
@@ -108,6 +109,7 @@ export {
   StateMachine,
   StateView,
   SubmitOptions,
+  TopicEvent,
   TransactContext,
   TransactRules,
   Transaction,
@@ -115,6 +117,7 @@ export {
   VERSION,
   VersionedRules,
   VoteOptions,
+  WakeContext,
   approveCluster,
   awaitAdmission,
   buildRules,
@@ -631,6 +634,8 @@ interface StateView {
 interface Transaction extends StateView {
     put(key: Key, value: unknown): void;
     delete(key: Key): void;
+    emit(topic: string, value: unknown): void;
+    wakeAt(time: number, key: Key): void;
 }
 interface RulesContext {
     readonly log: (text: string) => void;
@@ -641,6 +646,9 @@ interface TransactContext extends CommandContext, RulesContext {
     readonly via?: string | undefined;
     readonly now: number;
     readonly id: () => string;
+}
+interface WakeContext extends RulesContext {
+    readonly now: number;
 }
 interface MigrationContext extends RulesContext {
     readonly state: unknown;
@@ -663,6 +671,7 @@ interface TransactRules<Command = unknown, Result = unknown, Named extends Queri
     readonly queries?: Named;
     readonly tickMs?: number;
     onTick?(tx: Transaction, now: number, context: RulesContext): void;
+    onWake?(tx: Transaction, key: Key, context: WakeContext): void;
     readonly clients?: boolean;
     readonly fractions?: boolean;
     migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
@@ -756,7 +765,7 @@ interface Replicated<State, Command, Result, Results = unknown> extends AsyncDis
     }): Promise<void>;
     close(): Promise<void>;
 }
-interface OutcomeReceipt<Result = unknown> {
+interface OutcomeReceipt<Result = unknown> extends OutcomeEvents {
     readonly index: number;
     readonly command: unknown;
     readonly result?: Result;
@@ -791,6 +800,7 @@ interface RelayOptions {
     readonly signal?: Signal;
     readonly onVerified?: () => void;
     readonly reuseReceipt?: boolean;
+    readonly topics?: readonly string[];
 }
 interface ClientAccess<Result = unknown> {
     readonly accepted: boolean;
@@ -799,6 +809,11 @@ interface ClientAccess<Result = unknown> {
     prove(key: Key, options?: SealOptions & {
         readonly shown?: readonly string[];
     }): Promise<ProvenValue & ProvenSeal>;
+    events(topic: string, options?: {
+        readonly from?: string | undefined;
+        readonly waitMs?: number;
+        readonly signal?: Signal;
+    }): Promise<ProvenEvents>;
 }
 interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown, Results = unknown> extends Replicated<State, Command, Result, Results> {
     readonly name: string;
@@ -818,6 +833,7 @@ interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, S
     readonly queries: readonly string[];
     query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
     queryAsync<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): Promise<QueryResult<Named[Name]>>;
+    events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     get<Value = unknown>(key: Key): Value | undefined;
     list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
     prove(key: Key, options?: {
@@ -1419,6 +1435,15 @@ interface ApprovalReport {
     readonly need: number;
 }
 
+// proof/events
+interface OutcomeEvents {
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly eventProof?: string;
+}
+
 // proof/fork
 interface ForkDocument {
     quorumcast: 'fork';
@@ -1477,12 +1502,49 @@ interface TreeHead {
 type KeyPart = string | number | boolean;
 type Key = readonly KeyPart[];
 
+// proof/trie/proven-events
+interface ProvenEvents extends EventPage {
+    readonly topic: string;
+    readonly receipt?: string;
+    readonly proof?: {
+        readonly head: TopicHead;
+        readonly previous: string;
+        readonly paths: readonly string[];
+    };
+}
+
 // proof/trie/proven-value
 interface ProvenValue {
     readonly key: Key;
     readonly value?: unknown;
     readonly proof: string;
     readonly receipt: string;
+}
+
+// proof/trie/topic
+interface TopicEvent<Value = unknown> {
+    readonly topic: string;
+    readonly number: number;
+    readonly index: number;
+    readonly position: number;
+    readonly now: number;
+    readonly value: Value;
+    readonly cursor: string;
+}
+interface EventsOptions {
+    readonly from?: string | undefined;
+    readonly signal?: Signal | undefined;
+}
+interface EventPage {
+    readonly events: readonly TopicEvent[];
+    readonly cursor: string;
+    readonly more: boolean;
+}
+interface TopicHead {
+    readonly first: number;
+    readonly hash: string;
+    readonly last: number;
+    readonly length: number;
 }
 
 // protocol/broadcast/bracha

@@ -15,6 +15,8 @@ export {
   TestBroadcastManyOptions,
   TestBroadcastOptions,
   TestBroadcastRange,
+  TestClient,
+  TestClientOptions,
   TestCluster,
   TestClusterInfo,
   TestClusterOptions,
@@ -288,6 +290,103 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
+// client/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+
+// client/requests/endpoint
+interface FetchInit {
+    readonly method: string;
+    readonly headers: Record<string, string>;
+    readonly body?: Uint8Array<ArrayBuffer> | string;
+    readonly signal: AbortSignal;
+    readonly redirect: 'manual';
+}
+interface FetchResponse {
+    readonly status: number;
+    readonly headers: {
+        get(name: string): string | null;
+    };
+    readonly body: {
+        getReader(): {
+            read(): Promise<{
+                readonly done?: boolean;
+                readonly value?: Uint8Array | undefined;
+            }>;
+        };
+    } | null;
+}
+type Fetch = (url: string, init: FetchInit) => Promise<FetchResponse>;
+
+// client/types
+interface ClientOptions {
+    readonly digest: string;
+    readonly urls: readonly string[] | Readonly<Record<string, string>>;
+    readonly machine?: string;
+    readonly version?: number | undefined;
+    readonly key?: ClientKey | undefined;
+    readonly onFault?: ((fault: Fault) => void) | undefined;
+    readonly memory?: string | null | undefined;
+    readonly patienceMs?: number;
+    readonly timeoutMs?: number;
+    readonly lifetimeMs?: number;
+    readonly maxAgeMs?: number;
+    readonly clock?: () => number;
+    readonly fetch?: Fetch;
+}
+type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
+interface Fault {
+    readonly member: string;
+    readonly kind: FaultKind;
+    readonly detail: string;
+}
+interface CallOptions {
+    readonly signal?: Signal | undefined;
+}
+interface Vouched {
+    readonly machine: string;
+    readonly index: number;
+    readonly epoch: number;
+    readonly signers: readonly Signer[];
+    readonly receipt: string;
+    readonly member: string;
+}
+interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
+    readonly result: Result;
+    readonly refused?: string;
+}
+interface ReadValue<Value = unknown> extends Vouched {
+    readonly key: Key;
+    readonly value: Value | undefined;
+    readonly now: number;
+    readonly proof: string;
+}
+interface OrderedOptions extends CallOptions {
+    readonly from?: number | 'now';
+    readonly payloads?: boolean;
+    readonly pollMs?: number;
+}
+interface OrderedMessage {
+    readonly index: number;
+    readonly from: string;
+    readonly seq: number;
+    readonly digest: string;
+    readonly payload: Uint8Array | undefined;
+}
+type CommandFor<Rules, Type> = unknown extends Rules ? unknown : TypedCommand<CommandOf<Rules>, ResultsOf<Rules>, Type>;
+type ResultFor<Rules, Type> = unknown extends Rules ? unknown : TypedResult<ResultOf<Rules>, ResultsOf<Rules>, Type>;
+type OutcomeFor<Rules, Type> = Outcome<ResultFor<Rules, Type>, CommandFor<Rules, Type>>;
+interface Client<Rules = unknown> {
+    submit<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
+    sign<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules, Type>>>;
+    send<Type extends keyof ResultsOf<Rules>>(signed: SignedCommand<CommandFor<Rules, Type>>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
+    get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
+    ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
+    memory(): string;
+}
+
 // lab/simulator/adversary/adversaries
 declare const ADVERSARIES: {
     readonly equivocate: {
@@ -346,6 +445,14 @@ type TestClusterInfo = ClusterInfo;
 type TestNodeStatus = NodeStatus;
 type TestNodeState = NodeState;
 
+// lab/testing/client
+interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
+    readonly machine?: string;
+}
+interface TestClient<Rules = unknown> extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'get'> {
+    readonly publicKey: string;
+}
+
 // lab/testing/cluster
 declare function createTestCluster(options?: TestClusterOptions): Promise<TestCluster>;
 declare class TestCluster implements AsyncDisposable {
@@ -363,6 +470,8 @@ declare class TestCluster implements AsyncDisposable {
     agreeOnRules(rules: RulesFiles): Promise<void>;
     settle(): Promise<void>;
     run(forMs?: number): Promise<void>;
+    jump(ms: number): Promise<void>;
+    client<Rules = unknown>(key: ClientKey | string, options?: TestClientOptions): TestClient<Rules>;
     step(): boolean;
     disconnect(a: number, b: number): void;
     connect(a: number, b: number): void;
@@ -430,6 +539,54 @@ type RulesFiles = Readonly<Record<string, Uint8Array | string | {
     readonly file: Uint8Array | string;
     readonly version: number;
 }>>;
+
+// machine/executor/rules
+interface CommandSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: Output;
+        } | undefined;
+    };
+}
+type TypeOf<Command> = Command extends {
+    readonly type: infer Type extends string;
+} ? Type : never;
+type VersionsOf<Rules> = Rules extends {
+    readonly versions: infer All;
+} ? All[keyof All] : Rules;
+type InputOf<One> = One extends {
+    transact(tx: never, command: infer Command, context: never): unknown;
+} ? One extends {
+    readonly command?: CommandSchema<infer Input, unknown>;
+} ? unknown extends Input ? Command : Input : Command : One extends {
+    apply(state: never, command: infer Command, context: never): unknown;
+} ? Command : One extends {
+    readonly command: CommandSchema<infer Input, unknown>;
+} ? Input : never;
+type OutputOf<One, Type = string> = One extends {
+    transact(...args: never[]): infer Result;
+} ? Result : One extends {
+    apply(...args: never[]): infer Result;
+} ? Result : One extends {
+    readonly transact: infer Table;
+} ? QueryResult<Table[Type & keyof Table]> : never;
+type HandledBy<One> = One extends {
+    readonly transact: infer Table;
+} ? keyof Table : never;
+type ResultsOf<Rules> = [HandledBy<VersionsOf<Rules>>] extends [never] ? unknown : 0 extends 1 & Rules ? unknown : {
+    [Type in TypeOf<CommandOf<Rules>>]: OutputOf<VersionsOf<Rules>, Type>;
+};
+type TypedCommand<Command, Results, Type> = Results extends object ? Command extends {
+    readonly type: string;
+} ? Command & {
+    readonly type: Type;
+} : Command : Command;
+type TypedResult<Result, Results, Type> = Results extends object ? keyof Results extends Type ? Result : Results[Type & keyof Results] : Result;
+type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;
@@ -906,6 +1063,12 @@ interface RecordView {
     readonly bytes: number;
 }
 
+// proof/checkpoint
+interface Signer {
+    readonly name: string;
+    readonly time: number;
+}
+
 // proof/fork
 interface ForkDocument {
     quorumcast: 'fork';
@@ -916,6 +1079,23 @@ interface ForkDocument {
         proof: string[];
     } | undefined;
 }
+
+// proof/signed-command
+interface UnsignedCommand<Command = unknown> {
+    readonly log: string;
+    readonly client: string;
+    readonly id: string;
+    readonly expires: number;
+    readonly version: number;
+    readonly command: Command;
+}
+interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
+    readonly signature: string;
+}
+
+// proof/trie/key
+type KeyPart = string | number | boolean;
+type Key = readonly KeyPart[];
 
 // protocol/broadcast/bracha
 type Phase = 'init' | 'echoed' | 'readied' | 'delivered';

@@ -151,6 +151,15 @@ declare class ProofError extends QuorumcastError {
     constructor(reason: ProofReason, message: string, hint?: string);
 }
 
+// proof/events
+interface OutcomeEvents {
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly eventProof?: string;
+}
+
 // proof/fork
 interface ForkDocument {
     quorumcast: 'fork';
@@ -232,7 +241,7 @@ interface MachineTrust extends Omit<Trust, 'policy'> {
     readonly machine: string;
     readonly beginning?: number | undefined;
 }
-interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Partial<CommandSigner> {
+interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, OutcomeEvents, Partial<CommandSigner> {
     readonly log?: string;
 }
 interface Vouched {
@@ -251,6 +260,7 @@ interface VerifiedOutcome extends Vouched {
     };
     readonly position: number;
     readonly repeated: boolean;
+    readonly hiddenEvents?: number;
 }
 interface VerifiedSeal extends Vouched {
     readonly version: number;
