@@ -17,7 +17,7 @@ import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { machineText, reasonLines } from '../machine-text.ts';
 import { holderOf } from '../port-holder.ts';
 import { freeRow, isPortFree } from '../ports.ts';
-import { voteForChanged } from '../rules/dev-vote.ts';
+import { voteForChanged } from '../dev/vote.ts';
 import { type RulesInput, readAllRules, rulesOption } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';

@@ -6,7 +6,7 @@ import type { Cli } from '../cli.ts';
 import type { MemberProcess } from '../cluster-processes.ts';
 import { NodeClient } from '../http-client.ts';
 import { listMachines } from '../state/client.ts';
-import type { RulesInput } from './input.ts';
+import type { RulesInput } from '../rules/input.ts';
 
 /** Lets the members of `dev` vote for those of the rules that are not in force. It has the keys of all. */
 export async function voteForChanged(
