@@ -5,6 +5,7 @@ import type { QuorumcastErrorCode } from '../host/platform/errors.ts';
 import { track } from './children.ts';
 import { type ClusterFolder, type MemberFolder, writeNodes } from './cluster-folder.ts';
 import { CommandError } from './command-error.ts';
+import type { RulesOutput } from './dev/rules-output.ts';
 
 /** How members are started. */
 export interface ProcessOptions {
@@ -17,6 +18,8 @@ export interface ProcessOptions {
   readonly publicPorts?: ReadonlyMap<string, number> | undefined;
   /** Called for every process that ended unexpectedly. */
   readonly onLost?: (member: MemberProcess, exit: ProcessExit) => void;
+  /** Called for what the rules log at a member, and for each refusal of a command that came through it. */
+  readonly onRulesOutput?: (member: MemberProcess, output: RulesOutput) => void;
 }
 
 /** How a process ended. */
@@ -86,7 +89,10 @@ export class MemberProcess {
     // Prevents unhandled rejections: callers that do not wait for this use `exited`.
     this.listening.catch(() => undefined);
     this.ready.catch(() => undefined);
-    this.#child.on('message', (news: News) => this.#hear(news));
+    this.#child.on('message', (news: News | RulesOutput) => {
+      if (news.event === 'log' || news.event === 'refused') options.onRulesOutput?.(this, news);
+      else this.#hear(news);
+    });
   }
 
   get name(): string {

@@ -17,6 +17,7 @@ import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.t
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Began, SealOffer } from './peer-messages.ts';
 import type { EarlierMessages } from './recorded-order.ts';
+import type { RulesLog } from './rules-log.ts';
 import type { Diverged, Saved } from './saved.ts';
 import { type SealPacer, UNSEALED_MS_MAX } from './seal-pacer.ts';
 
@@ -73,6 +74,7 @@ export interface ApplierOptions {
   readonly onDeployed: (step: Deployed, index: number) => void;
   readonly onWarning: (warning: RulesWarning) => void;
   readonly onLog: (logged: LoggedLines, index: number) => void;
+  readonly onRefused: RulesLog['refused'];
 }
 
 /**
@@ -477,6 +479,7 @@ export class Applier {
       if (step.kind === 'outcome') {
         const entry = leaf === undefined || this.#base === undefined ? undefined : { base: this.#base, leaf };
         calls.answer(step.id, step.position, { index, outcome: step.outcome, entry });
+        if (step.refused !== undefined) this.#options.onRefused(step.refused, step.outcome, index);
       } else if (step.kind === 'sync' && this.machine.isPaused) calls.putOff(step.id, 0);
       else if (step.kind === 'sync') calls.synced(step.id, index);
       else if (step.kind === 'put-off') calls.putOff(step.id, step.position);

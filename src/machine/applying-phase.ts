@@ -161,6 +161,7 @@ export class ApplyingPhase {
       onDeployed: (step, index) => this.#reportDeployed(step, index),
       onWarning,
       onLog: (logged, index) => rulesLog.write(logged, index),
+      onRefused: (...refusal) => rulesLog.refused(...refusal),
     });
     const { version } = applier.machine;
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))

@@ -126,6 +126,11 @@ export class EventReporter {
     this.#logger?.info('machine.log', line);
   }
 
+  /** Refusals are ordinary, and quote their commands, so only a log for debugging has them. */
+  rulesRefused(refusal: Record<string, string | number>): void {
+    this.#logger?.debug('machine.refused', refusal);
+  }
+
   /** At the start, when nobody listens yet. */
   positionLost(consumer: string): void {
     const hint =

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,9 @@ import { ClusterProcesses, type MemberProcess, type ProcessExit } from '../clust
 import { quorumText } from '../cluster-text.ts';
 import { ClusterWatch } from '../cluster-watch.ts';
 import { CommandError, usage } from '../command-error.ts';
+import { runCompanion } from '../dev/companion.ts';
+import { showRulesOutput } from '../dev/rules-output.ts';
+import { RulesReloader } from '../dev/rules-reloader.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom } from '../files.ts';
 import { DEFAULT_URL, NodeClient } from '../http-client.ts';
@@ -17,8 +21,7 @@ import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { machineText, reasonLines } from '../machine-text.ts';
 import { holderOf } from '../port-holder.ts';
 import { freeRow, isPortFree } from '../ports.ts';
-import { voteForChanged } from '../dev/vote.ts';
-import { type RulesInput, readAllRules, rulesOption } from '../rules/input.ts';
+import { type RulesInput, rulesOption } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
@@ -35,6 +38,7 @@ export interface DevOptions {
   readonly machine?: readonly string[];
   readonly dir?: string;
   readonly keep?: boolean;
+  readonly exec?: string;
   readonly open?: boolean;
   readonly byzantine?: readonly string[];
   readonly logLevel: string;
@@ -46,22 +50,24 @@ const HTTP_DEFAULT = 7_480;
 const PUBLIC_DEFAULT = 7_580;
 
 /** Runs all members of a cluster on this machine until Ctrl-C. */
-export async function run(cli: Cli, _args: readonly string[], options: DevOptions): Promise<ExitCode> {
+export async function run(cli: Cli, args: readonly string[], flags: DevOptions): Promise<ExitCode> {
+  const options = { ...flags, rules: [...args, ...(flags.rules ?? [])] };
   const signal = interruptSignal();
   const began = performance.now();
   const { dir, keep } = options;
   const machines = (options.machine ?? []).map((file) => pathFrom(cli.cwd, file));
   const isReused = dir !== undefined && (await exists(join(pathFrom(cli.cwd, dir), 'cluster.json')));
-  if (options.public !== undefined && machines.length === 0 && options.rules === undefined && !isReused)
+  if (options.public !== undefined && machines.length === 0 && options.rules.length === 0 && !isReused)
     throw usage(
       '--public serves the clients of a state machine',
       'add --rules FILE or --machine FILE, with rules that have `clients: true`',
     );
   // A mistake in the rules is reported once, and before there is a cluster.
   if ((await unlessAborted(loadMachines(machines), signal)) === undefined) return EXIT.ok;
-  const rules = await unlessAborted(readAllRules(cli, options.rules), signal);
+  const reloader = new RulesReloader(cli, options.rules);
+  const rules = await unlessAborted(reloader.build(), signal);
   if (rules === undefined) return EXIT.ok;
-  const life = { began, signal, machines, rules };
+  const life = { began, signal, machines, rules, reloader, isReused };
   if (dir === undefined && keep !== true)
     return inTemporaryFolder('dev', (path) => live(cli, options, { ...life, dir: path, temporary: true }));
   const path = dir === undefined ? await mkdtemp(join(tmpdir(), 'quorumcast-dev-')) : pathFrom(cli.cwd, dir);
@@ -74,22 +80,37 @@ interface Life {
   readonly signal: AbortSignal;
   readonly machines: readonly string[];
   readonly rules: readonly RulesInput[];
+  readonly reloader: RulesReloader;
+  readonly isReused: boolean;
   readonly temporary: boolean;
 }
 
 async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode> {
   const { terminal } = cli;
-  const { signal, machines, rules } = life;
+  const { machines, rules, reloader } = life;
+  const ending = new AbortController();
+  const { signal } = ending;
+  setMaxListeners(0, signal);
+  void aborted(life.signal).then(() => ending.abort());
   const folder = await prepare(life, options);
   requireOrder(folder.definition, [...machines, ...(options.rules ?? [])]);
   const byzantine = await liars(options.byzantine ?? [], folder);
   await requirePorts(folder);
+  // Empty until the members are ready, since they log old lines again while they replay their logs.
+  let speakers: readonly MemberProcess[] = [];
+  let companion: Promise<boolean> | undefined;
   const processes = await ClusterProcesses.start(folder, {
     byzantine,
     logLevel: options.logLevel,
     machines,
     publicPorts: await publicPortsOf(options, folder),
     onLost: (member, exit) => tellLost(terminal, member, exit, machines),
+    onRulesOutput: (member, output) => {
+      // All members log the same lines, but only the one that took a command reports its refusal.
+      const speaker = speakers.find(({ running }) => running);
+      if (speaker !== undefined && (member === speaker || output.event === 'refused'))
+        showRulesOutput(terminal, output);
+    },
   });
   try {
     introduce(terminal, processes, byzantine, life);
@@ -98,23 +119,28 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     const watching = new ClusterWatch(terminal, honest, signal).run();
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
-    if (!signal.aborted) await unlessAborted(voteForChanged(cli, honest, rules), signal);
+    speakers = honest;
+    if (!signal.aborted) await unlessAborted(reloader.deploy(honest, rules), signal);
     if (!signal.aborted) {
       const running = await tellMachines(terminal, honest);
+      if (running > 0) tellState(terminal, life, options);
       tellReady(terminal, processes, life, running > 0);
       if (options.open === true) openBrowser(pageOf(processes.members));
+      if (options.exec !== undefined) companion = runCompanion(cli, options.exec, processes, signal);
+      void reloader.follow(honest, signal);
     }
-    await Promise.race([aborted(signal), ended]);
+    await Promise.race([aborted(signal), ended, companion ?? ended]);
   } finally {
     if (signal.aborted) terminal.talk('closing');
+    ending.abort();
     await processes.stopAll();
   }
-  return signal.aborted ? EXIT.ok : EXIT.failed;
+  return (await companion) === true || life.signal.aborted ? EXIT.ok : EXIT.failed;
 }
 
 /** Opens an existing folder, or creates a new one. */
-async function prepare({ dir, rules }: Life, options: DevOptions): Promise<ClusterFolder> {
-  if (await exists(join(dir, 'cluster.json'))) {
+async function prepare({ dir, rules, isReused }: Life, options: DevOptions): Promise<ClusterFolder> {
+  if (isReused) {
     const folder = await openClusterFolder(dir);
     refuseOther(folder, options);
     return folder;
@@ -279,6 +305,21 @@ async function tellMachines(terminal: Terminal, members: readonly MemberProcess[
     else terminal.warn(text);
   }
   return machines.length;
+}
+
+/** Says where the state comes from, how long it lasts, and what a save does. */
+function tellState(terminal: Terminal, { dir, isReused, temporary }: Life, options: DevOptions): void {
+  const { rules = [], machine = [] } = options;
+  const origin = isReused ? 'the state is that of the last run' : 'the state is new';
+  terminal.talk(
+    temporary
+      ? `${origin}, and is removed at the end; --dir DIR keeps it`
+      : `${origin}, and is kept; to begin anew, stop and delete ${options.dir ?? dir}`,
+  );
+  if (rules.length > 0)
+    terminal.talk(`watching ${rules.join(', ')}: a save brings new rules, and keeps the state`);
+  if (machine.length > 0)
+    terminal.talk('the functions of --machine are not reloaded; agreed rules (--rules) are');
 }
 
 function tellReady(

@@ -18,6 +18,7 @@ import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';
 import { describeError } from '../command-error.ts';
 import { refuseRootIn } from '../data-owner.ts';
+import { forwardingRulesOutput } from '../dev/rules-output.ts';
 import { EXIT, type ExitCode, exitCodeOf } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
@@ -86,10 +87,11 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const service = await loadNodeService();
   const rules = await unlessAborted(loadMachines(config.machines), signal);
   if (rules === undefined) throw new QuorumcastError('ERR_CLOSED', 'interrupted before the start');
-  const logger = service.createLogger({
+  const log = service.createLogger({
     ...config.log,
     fields: { node: identity.name, epoch: cluster.epoch },
   });
+  const logger = options.exitWithParent === true ? forwardingRulesOutput(log, tellParent) : log;
   const internals = await internalsOf(cli, options, cluster, logger);
   const parts = { service, token, logger };
   const early: { http?: HttpServer | undefined } = {};

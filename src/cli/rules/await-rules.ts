@@ -18,7 +18,7 @@ const POLL_MS = 100;
 
 /** Follows rules whose epoch has begun, until they are in force at this node, have failed, or the time is over. */
 export async function awaitRules(
-  terminal: Terminal,
+  terminal: Terminal | undefined,
   node: NodeClient,
   rules: AgreedRules,
   untilMs: number,
@@ -29,7 +29,7 @@ export async function awaitRules(
     const progress = progressOf(rules, status);
     if (progress.code !== EXIT.unknown || performance.now() >= untilMs) return progress;
     const isMigrating = status?.waitsFor.some(({ code }) => code === 'migration') === true;
-    if (isMigrating && !wasMigrating) terminal.talk(`${rules.machine} migrates to version ${rules.version}`);
+    if (isMigrating && !wasMigrating) terminal?.talk(`${rules.machine} migrates to version ${rules.version}`);
     wasMigrating ||= isMigrating;
     await pause(POLL_MS, signal);
     if (signal.aborted) throw interrupted();

@@ -16,13 +16,21 @@ export interface RulesInput {
   readonly machine: string;
   readonly digest: string;
   readonly file: Uint8Array;
+  readonly hasMigrate: boolean;
 }
 
+/** Is told each path on which the rules depend, before it is read. */
+type OnPath = (path: string) => void;
+
 /** Reads the rules of several machines. @throws CommandError, QuorumcastError */
-export async function readAllRules(cli: Cli, words: readonly string[] = []): Promise<readonly RulesInput[]> {
+export async function readAllRules(
+  cli: Cli,
+  words: readonly string[] = [],
+  onPath?: OnPath,
+): Promise<readonly RulesInput[]> {
   const all: RulesInput[] = [];
   for (const word of words) {
-    const rules = await readRules(cli, word);
+    const rules = await readRules(cli, word, onPath);
     const earlier = words[all.findIndex(({ machine }) => machine === rules.machine)];
     if (earlier !== undefined)
       throw usage(
@@ -35,12 +43,13 @@ export async function readAllRules(cli: Cli, words: readonly string[] = []): Pro
 }
 
 /** Reads or builds rules, and loads them as a member would. @throws CommandError, QuorumcastError */
-export async function readRules(cli: Cli, word: string): Promise<RulesInput> {
+export async function readRules(cli: Cli, word: string, onPath?: OnPath): Promise<RulesInput> {
   const path = pathFrom(cli.cwd, word);
+  onPath?.(path);
   const bytes = await readBytes(path);
   const isSource = !isRulesFile(bytes) && loaderOf(path) !== undefined;
-  const { file, rules } = isSource ? await build(cli, path) : await load(path, bytes);
-  return { machine: rules.name ?? 'state', digest: rules.digest, file };
+  const { file, rules } = isSource ? await build(cli, path, onPath) : await load(path, bytes);
+  return { machine: rules.name ?? 'state', digest: rules.digest, file, hasMigrate: rules.hasMigrate };
 }
 
 /** Returns the library's option `rules`. Where `versionOf` gives no version, the definition decides. */
@@ -76,9 +85,9 @@ interface Loaded {
 }
 
 // Bundler and engine are large, so only commands that were given rules import them.
-async function build({ cwd, terminal }: Cli, path: string): Promise<Loaded> {
+async function build({ cwd, terminal }: Cli, path: string, onPath?: OnPath): Promise<Loaded> {
   const { buildRulesFile } = await import('../../host/bundler/build.ts');
-  const built = await buildRulesFile(path, { cwd });
+  const built = await buildRulesFile(path, { cwd, onPath });
   for (const { message, hint } of built.warnings) terminal.warn(`${message}\n  -> ${hint}`);
   return built;
 }

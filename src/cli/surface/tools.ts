@@ -93,7 +93,11 @@ function dev(program: Command, lazily: LoadCommand): void {
   program
     .command('dev')
     .summary('run a whole cluster on this machine')
-    .description('Runs a cluster of processes on loopback, until Ctrl-C, and prints deliveries and events.')
+    .description(
+      'Runs a cluster of processes on loopback, until Ctrl-C, and prints deliveries, events, refusals and what rules ' +
+        'log. When you save agreed rules, the members vote for them, and keep their state.',
+    )
+    .argument('[rules...]', 'the same as --rules')
     .option('-m, --members <n>', 'how many members; default 4, or those of --dir', integer(1, 32))
     .option(
       '-f, --faulty <f>',
@@ -112,6 +116,10 @@ function dev(program: Command, lazily: LoadCommand): void {
     .option('--public [port]', 'serve clients, and show them all; first port 7580', localPort)
     .option('-d, --dir <dir>', 'folder to keep and to reuse')
     .option('--keep', 'do not remove the temporary folder')
+    .option(
+      '--exec <command>',
+      'run this beside the cluster, with CLUSTER_DIGEST and CLUSTER_URLS; end with it',
+    )
     .option('--open', 'open the first member in the browser')
     .option('-b, --byzantine <member=kind>', 'equivocate, silent or withhold; repeatable', collect)
     .addOption(
@@ -122,7 +130,7 @@ function dev(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"ready","dir","digest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, and events as {"event":"evidence","member","detail"}',
+        '{"event":"ready","dir","digest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, {"event":"log","machine","index","text"}, {"event":"refused","machine","index","from","command","code","message"}, {"event":"reloaded","machine","version","digest","state"}, {"event":"not-reloaded","reason"}, {"event":"unchanged"}, and events as {"event":"evidence","member","detail"}',
       ),
     )
     .action(lazily(() => import('../commands/dev.ts')));

@@ -26,6 +26,13 @@ export interface Build {
   readonly warnings: readonly { readonly message: string; readonly hint: string }[];
 }
 
+interface BuildOptions {
+  readonly cwd: string;
+  readonly limits?: Partial<RulesLimits> | undefined;
+  /** Is told each path on which the result depends, also if the build fails. */
+  readonly onPath?: ((path: string) => void) | undefined;
+}
+
 interface Bundle {
   readonly code: string;
   readonly sourceMap: string;
@@ -40,13 +47,13 @@ interface Bundle {
  */
 export async function buildRulesFile(
   source: string,
-  { cwd, limits = {} }: { readonly cwd: string; readonly limits?: Partial<RulesLimits> | undefined },
+  { cwd, limits = {}, onPath }: BuildOptions,
 ): Promise<Build> {
   const entry = entryOf(resolve(cwd, source));
   // This refuses a wrong limit before the slow part.
   const { length: headBytes } = encodeRulesFile({ code: '', limits }, nativeSha256);
   const bundler = await loadBundler();
-  const graph = new ModuleGraph(entry);
+  const graph = new ModuleGraph(entry, onPath);
   const bundled = await bundle(bundler, entry, graph).catch((error: unknown) => {
     const { errors } = error as Partial<BuildFailure>;
     if (errors === undefined) throw bundlerFailed(error);

@@ -1,5 +1,5 @@
 import { isBuiltin } from 'node:module';
-import { dirname } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type {
   ImportKind,
   OnLoadResult,
@@ -33,10 +33,15 @@ const OWN_QUESTION = 'own-question';
  */
 export class ModuleGraph {
   readonly #entry: string;
+  readonly #onPath: (path: string) => void;
   readonly #found = new Map<string, Found>();
 
-  /** `entry` is the real path of the first file. */
-  constructor(entry: string) {
+  /**
+   * `entry` is the real path of the first file. `onPath` is told each file before it is read, and the folders in which a
+   * missing one may appear.
+   */
+  constructor(entry: string, onPath: (path: string) => void = () => undefined) {
+    this.#onPath = onPath;
     this.#entry = entry;
   }
 
@@ -75,7 +80,10 @@ export class ModuleGraph {
     if (kind === 'dynamic-import' && importer?.kind === 'source')
       return refuse('rules cannot wait for `import()`', 'write an `import` statement at the top of the file');
     const found = await build.resolve(specifier, { kind, resolveDir, pluginData: OWN_QUESTION });
-    if (found.errors.length > 0 || found.external) return missing(specifier, importer);
+    if (found.errors.length > 0 || found.external) {
+      for (const path of placesOf(specifier, resolveDir)) this.#onPath(path);
+      return missing(specifier, importer);
+    }
     if (loaderOf(found.path) === undefined)
       return refuse(`rules cannot import "${specifier}"`, 'they can import JavaScript, TypeScript and JSON');
     const added = this.#add(found.path);
@@ -100,6 +108,7 @@ export class ModuleGraph {
     if (module === undefined)
       return refuse('rules cannot import a path that is computed', 'import each file by its name');
     const { path } = module;
+    this.#onPath(path);
     try {
       return { contents: readModule(path), loader: loaderOf(path) ?? 'js', resolveDir: dirname(path) };
     } catch (cause) {
@@ -132,6 +141,14 @@ export class ModuleGraph {
     }
     return undefined;
   }
+}
+
+/** Returns the paths that change when a missing import is written or installed. */
+function placesOf(specifier: string, dir: string): string[] {
+  if (/^[./]/.test(specifier)) return [resolve(dir, specifier), dirname(resolve(dir, specifier))];
+  const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1);
+  const above = dirname(dir) === dir ? [] : placesOf(specifier, dirname(dir));
+  return [join(dir, 'node_modules', ...name), join(dir, 'node_modules', '.package-lock.json'), ...above];
 }
 
 function missing(specifier: string, importer: Module | undefined): OnResolveResult {

@@ -717,8 +717,14 @@ export class Machine {
     this.#head.work += applied.work;
     const events = applied.hasNoEntry === true ? undefined : this.#leaf(call, applied.input, applied);
     const outcome = events && applied.outcome?.accepted ? { ...applied.outcome, events } : applied.outcome;
-    if (outcome !== undefined && id !== undefined)
-      this.#steps.push({ kind: 'outcome', id, position: call.position, outcome });
+    if (outcome === undefined || id === undefined) return;
+    const step = { kind: 'outcome', id, position: call.position, outcome } as const;
+    if (outcome.accepted || applied.repeated === true || applied.hasNoEntry === true) this.#steps.push(step);
+    else
+      this.#steps.push({
+        ...step,
+        refused: { from: call.signed?.client ?? call.from, command: applied.input },
+      });
   }
 
   /** Stores the events of a call, and writes its entry. */

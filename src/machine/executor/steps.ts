@@ -34,6 +34,14 @@ export type Outcome =
       readonly error: unknown;
     };
 
+/** A command that was refused for the first time, for the member's log. */
+export interface RefusedCommand {
+  /** The name of the member, or the key of the client. */
+  readonly from: string;
+  /** The command as JSON. */
+  readonly command: string;
+}
+
 /** A frozen set of writes. Batches must be committed in the order in which the machine returned them. */
 export interface Batch {
   readonly writes: Writes;
@@ -56,7 +64,13 @@ export type Step =
    * Reported only for this member's own commands, directly after the command's leaf if it has one. `position` is the
    * command's place in its message.
    */
-  | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
+  | {
+      readonly kind: 'outcome';
+      readonly id: string;
+      readonly position: number;
+      readonly outcome: Outcome;
+      readonly refused?: RefusedCommand;
+    }
   /**
    * This member is paused, so the commands of its message from `position` on had no effect. They may be sent again once
    * it has resumed.

@@ -1,0 +1,52 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { toHex } from '../../base/bytes.ts';
+import type { Cli } from '../cli.ts';
+import type { ClusterProcesses } from '../cluster-processes.ts';
+import { unlessAborted } from '../interrupt.ts';
+
+/** How long the command may take to end before it is killed. */
+const STOP_MS = 3_000;
+
+/**
+ * Runs the shell command of `--exec`, such as the server of a page, and tells it how clients reach the cluster. Resolves
+ * with whether it has succeeded. When the signal fires, the command is ended with all that it has started.
+ */
+export async function runCompanion(
+  { cwd, env, terminal }: Cli,
+  command: string,
+  { folder, members }: ClusterProcesses,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const hasGroup = process.platform !== 'win32';
+  const child = spawn(command, {
+    cwd,
+    shell: true,
+    detached: hasGroup,
+    env: {
+      ...env,
+      CLUSTER_DIGEST: toHex(folder.definition.digest),
+      CLUSTER_URLS: members.flatMap((member) => member.public ?? []).join(),
+    },
+    // Its input closes even if this process is killed, which servers such as Vite take as the sign to end.
+    stdio: ['pipe', terminal.json ? process.stderr : 'inherit', 'inherit'],
+  });
+  const end = (how: NodeJS.Signals): void => {
+    try {
+      if (child.pid !== undefined) process.kill(hasGroup ? -child.pid : child.pid, how);
+    } catch {
+      // Nothing of it is left.
+    }
+  };
+  const kill = (): void => end('SIGKILL');
+  const exited = once(child, 'exit');
+  process.once('exit', kill);
+  await unlessAborted(exited, signal);
+  if (!signal.aborted && child.exitCode !== 0)
+    terminal.warn(`\`${command}\` ended (${child.signalCode ?? `code ${child.exitCode}`})`);
+  end('SIGTERM');
+  await unlessAborted(exited, AbortSignal.timeout(STOP_MS));
+  kill();
+  process.off('exit', kill);
+  return child.exitCode === 0;
+}

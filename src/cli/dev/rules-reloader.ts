@@ -1,0 +1,135 @@
+import { codeOf } from '../../base/realm.ts';
+import type { Cli } from '../cli.ts';
+import type { MemberProcess } from '../cluster-processes.ts';
+import { describeError } from '../command-error.ts';
+import { EXIT } from '../exit.ts';
+import { NodeClient } from '../http-client.ts';
+import { awaitRules } from '../rules/await-rules.ts';
+import { type RulesInput, readAllRules } from '../rules/input.ts';
+import { listMachines } from '../state/client.ts';
+import { SourceWatch } from './source-watch.ts';
+import { voteFor } from './vote.ts';
+
+/** How long a vote and its migration are followed. */
+const DEPLOY_MS = 120_000;
+
+/**
+ * Keeps the rules of a development cluster equal to their sources. New rules take the same way as in production: a vote,
+ * the next version, and `migrate` over the state that is there.
+ *
+ * `dev` calls `build` before it starts the members, `deploy` once they are ready, and then `follow`. One reload runs at a
+ * time, and a save during it causes another. Rules that do not build or migrate change nothing.
+ */
+export class RulesReloader {
+  readonly #cli: Cli;
+  readonly #files: readonly string[];
+  #watch = new SourceWatch();
+  /** The message of the last build, if it has failed. */
+  #failure: string | undefined;
+
+  constructor(cli: Cli, files: readonly string[]) {
+    this.#cli = cli;
+    this.#files = files;
+  }
+
+  /** @throws CommandError, QuorumcastError for a mistake in the rules */
+  build(): Promise<readonly RulesInput[]> {
+    this.#watch = new SourceWatch();
+    return readAllRules(this.#cli, this.#files, this.#watch.add);
+  }
+
+  /** Puts those of the rules into force that are not, and returns whether there were any. `members`: the correct ones. */
+  async deploy(members: readonly MemberProcess[], rules: readonly RulesInput[]): Promise<boolean> {
+    const { terminal } = this.#cli;
+    const [first, ...others] = await answering(members);
+    if (first === undefined || rules.length === 0) return false;
+    const node = new NodeClient(first.http);
+    const machines = await listMachines(node);
+    const changed = rules.filter(({ machine, digest }) =>
+      machines.every(({ name, rules: inForce }) => name !== machine || inForce?.digest !== digest),
+    );
+    if (changed.length === 0) return false;
+    terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
+    const untilMs = performance.now() + DEPLOY_MS;
+    for (const agreed of await voteFor(this.#cli, [first, ...others], changed, untilMs)) {
+      const { machine, version, digest } = agreed;
+      // A member refuses to vote on the next version before it runs this one.
+      const progress = await Promise.all(
+        [first, ...others].map(({ http }) => awaitRules(undefined, new NodeClient(http), agreed, untilMs)),
+      );
+      const trouble = progress.find(({ code }) => code !== EXIT.ok);
+      if (trouble !== undefined) {
+        terminal.emit(
+          { event: 'not-reloaded', machine, reason: trouble.text },
+          terminal.style('red', trouble.text),
+        );
+        continue;
+      }
+      const hasMigrate = changed.some((one) => one.machine === machine && one.hasMigrate);
+      const state = version === 1 ? 'new' : hasMigrate ? 'migrated' : 'kept';
+      terminal.emit(
+        { event: 'reloaded', machine, version, digest, state },
+        terminal.style('green', `${machine} runs version ${version} of its rules; ${STATE_TEXT[state]}`),
+      );
+      if (state === 'migrated')
+        terminal.warn('`migrate` runs again with every change of the rules: remove it before your next save');
+    }
+    return true;
+  }
+
+  /** Reloads after every save, until the signal fires. */
+  async follow(members: readonly MemberProcess[], signal: AbortSignal): Promise<void> {
+    const { terminal } = this.#cli;
+    while (this.#files.length > 0) {
+      await this.#watch.changed(signal);
+      if (signal.aborted) return;
+      try {
+        const rules = await this.#rebuild();
+        if (rules !== undefined && !signal.aborted && !(await this.deploy(members, rules)))
+          terminal.emit({ event: 'unchanged' }, 'the saved rules are those in force');
+      } catch (error) {
+        if (!signal.aborted) terminal.error(error);
+      }
+    }
+  }
+
+  /** Prints a mistake instead of throwing it. */
+  async #rebuild(): Promise<readonly RulesInput[] | undefined> {
+    const { terminal } = this.#cli;
+    const before = this.#failure;
+    this.#failure = undefined;
+    try {
+      return await this.build();
+    } catch (error) {
+      this.#failure = describeError(error).message;
+      // While an import is missing its whole folder is watched, in which editors also write files of their own.
+      if (this.#failure === before) return undefined;
+      terminal.error(error);
+      terminal.emit(
+        { event: 'not-reloaded', reason: this.#failure },
+        'not reloaded: the earlier rules go on, with their state',
+      );
+      return undefined;
+    }
+  }
+}
+
+const STATE_TEXT = {
+  new: 'it is a new machine, with a new state',
+  kept: 'the state is kept',
+  migrated: '`migrate` has converted the state',
+} as const;
+
+/** A member whose process has ended may have been started again by hand. */
+async function answering(members: readonly MemberProcess[]): Promise<MemberProcess[]> {
+  const found: MemberProcess[] = [];
+  for (const member of members) {
+    try {
+      await new NodeClient(member.http).json('/v1/epochs');
+      found.push(member);
+    } catch (error) {
+      if (codeOf(error) !== 'ERR_UNREACHABLE') throw error;
+    }
+  }
+  return found;
+}

@@ -1,0 +1,40 @@
+import { statSync } from 'node:fs';
+import { pause } from '../../client/requests/pause.ts';
+
+const POLL_MS = 150;
+
+/**
+ * Notices when the files of one build change. The build calls `add` before it reads a path, so a save during the build is
+ * not missed.
+ *
+ * It compares the status of paths, because the system's notifications lose a file that an editor replaces by renaming, and
+ * do not cross the mounts of many containers.
+ */
+export class SourceWatch {
+  readonly #stamps = new Map<string, string>();
+
+  /** The path may be a folder, and need not exist. */
+  readonly add = (path: string): void => {
+    if (!this.#stamps.has(path)) this.#stamps.set(path, stampOf(path));
+  };
+
+  /** Resolves when a path has changed and the editor has finished writing, or when the signal fires. */
+  async changed(signal: AbortSignal): Promise<void> {
+    const built = [...this.#stamps.values()].join();
+    for (let last = built; !signal.aborted; ) {
+      await pause(POLL_MS, signal);
+      const now = [...this.#stamps.keys()].map(stampOf).join();
+      if (now !== built && now === last) return;
+      last = now;
+    }
+  }
+}
+
+function stampOf(path: string): string {
+  try {
+    const { ino, size, mtimeMs, ctimeMs } = statSync(path);
+    return `${ino} ${size} ${mtimeMs} ${ctimeMs}`;
+  } catch {
+    return 'missing';
+  }
+}

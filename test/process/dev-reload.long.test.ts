@@ -1,0 +1,104 @@
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../src/cli/ports.ts';
+import { alive, begin, jsonLines, quorumcast, temporaryFolder, until } from '../cli/harness.ts';
+
+// One member is enough here. The test of the tutorial reloads four.
+
+const counter = ({ from = './step.ts', more = '' } = {}) => `import { Refusal } from 'quorumcast';
+import { STEP } from '${from}';
+export default {
+  name: 'counter',
+  transact(tx, text: string, { log }) {
+    log(text);
+    if (text.startsWith('no')) throw new Refusal('unwanted', text);
+    if (text === 'bug') throw new Error('a bug');
+    tx.put(['sum'], (tx.get(['sum']) ?? 0) + STEP);
+    return tx.get(['sum']);
+  },
+  ${more}
+};`;
+
+test('dev follows every save, and says what becomes of rules, state and commands', {
+  timeout: 300_000,
+}, async () => {
+  const cwd = temporaryFolder();
+  const [port, http] = (await freePorts(2)).map(String);
+  const save = (name: string, text: string) => writeFileSync(join(cwd, name), text);
+  const submit = async (text = 'add') =>
+    (await quorumcast(['state', 'submit', JSON.stringify(text), '--http', http])).stdout.trim();
+  const start = (...more: string[]) => {
+    const flags = `-m 1 --dir data --port ${port} --http ${http} --log-level silent`;
+    const running = begin(['dev', 'rules.ts', ...flags.split(' '), ...more], { cwd });
+    onTestFinished(() => void running.child.kill('SIGINT'));
+    return running;
+  };
+  save('rules.ts', counter());
+  save('step.ts', 'export const STEP = 1;');
+  const { output, child, result } = start('--exec', 'sleep 300 & echo "companion $!"; wait');
+  let seen = 0;
+  const says = async (text: string) => {
+    await until(`dev says ${text}`, () => output.stdout.includes(text, seen)).catch((cause) => {
+      throw new Error(output.stdout + output.stderr, { cause });
+    });
+    seen = output.stdout.indexOf(text, seen) + text.length;
+  };
+  await says('companion');
+  expect(output.stderr).toContain('the state is new, and is kept; to begin anew, stop and delete data');
+  expect(await submit()).toBe('1');
+  await says('[counter] add\n');
+  await submit('no\u001b[2J\nready');
+  await says('[counter] refused unwanted: no');
+  await submit('bug');
+  await says('  p0 sent "bug"');
+  expect(output.stdout).toMatch(/refused exception: .*a bug.*rules\.ts:8/);
+  expect(output.stdout).not.toContain('\u001b');
+  expect(output.stdout).not.toContain('\nready');
+
+  // An editor replaces an imported file by renaming, and does so again during the vote.
+  for (const step of [5, 10]) {
+    save('step.ts~', `export const STEP = ${step};`);
+    renameSync(join(cwd, 'step.ts~'), join(cwd, 'step.ts'));
+    await until('the vote begins', () => output.stderr.includes('the members vote'));
+  }
+  await says('counter runs version 3 of its rules; the state is kept');
+  expect(await submit()).toBe('11');
+
+  save('step.ts', 'export const STEP = ;');
+  await says('not reloaded');
+  expect(await submit()).toBe('21');
+  expect(output.stderr).toContain('step.ts:1');
+  save('step.ts', 'export const STEP = 10;');
+  await says('the saved rules are those in force');
+  rmSync(join(cwd, 'rules.ts'));
+  await says('not reloaded');
+
+  // The import comes before its file, and even before its folder.
+  save('rules.ts', counter({ from: './lib/step' }));
+  await says('not reloaded');
+  mkdirSync(join(cwd, 'lib'));
+  save('lib/step.ts', 'export const STEP = 100;');
+  await says('version 4');
+  expect(await submit()).toBe('121');
+
+  save('rules.ts', counter({ more: "migrate(tx) { tx.put(['sum'], 0); throw new Error('halfway'); }" }));
+  await says('counter: version 5');
+  expect(await submit()).toBe('221');
+  save('rules.ts', counter({ more: "migrate(tx) { tx.put(['sum'], -tx.get(['sum'])); }" }));
+  await says('counter runs version 5 of its rules; `migrate` has converted the state');
+  expect(await submit()).toBe('-211');
+  expect(output.stderr).toContain('remove it before your next save');
+
+  child.kill('SIGINT');
+  expect((await result).code).toBe(0);
+  await until('the companion has ended', () => !alive(Number(/companion (\d+)/.exec(output.stdout)[1])));
+
+  // Rules that changed meanwhile are voted on at the start, and a companion that fails ends the cluster.
+  save('rules.ts', counter());
+  const again = await start('--json', '--exec', 'echo $CLUSTER_DIGEST; exit 3').result;
+  expect(again).toMatchObject({ code: 1, stderr: expect.stringMatching(/^[0-9a-f]{64}\n$/) });
+  expect(jsonLines(again.stdout).filter(({ machine }) => machine !== undefined)).toMatchObject([
+    { event: 'reloaded', version: 6, state: 'kept' },
+  ]);
+});
