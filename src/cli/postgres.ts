@@ -100,6 +100,11 @@ function printer(terminal: Terminal): (event: BridgeEvent) => void {
     if (terminal.json) return terminal.emit(event, '');
     switch (event.event) {
       case 'messages':
+        if (event.machine !== undefined)
+          return progress(
+            `history of ${event.machine}`,
+            `quorumcast.outcomes: ${event.machine} up to index ${event.index}`,
+          );
         return progress('', `quorumcast.messages: up to index ${event.index}`);
       case 'state':
         return progress(event.machine, `quorumcast.state: ${event.machine} at index ${event.index}`);
@@ -112,6 +117,10 @@ function printer(terminal: Terminal): (event: BridgeEvent) => void {
         sent += event.rows;
         return progress('', `quorumcast.outbox: ${sent} broadcast so far`);
       case 'skipped':
+        if (event.machine !== undefined)
+          return terminal.warn(
+            `the outcomes of ${event.machine} at the indexes ${event.from} to ${event.to} are left out for good`,
+          );
         return terminal.warn(`the messages ${event.from} to ${event.to} are left out for good`);
       case 'refused':
         return terminal.warn(`row ${event.id} cannot be broadcast: ${event.message}`);

@@ -7,7 +7,7 @@ import type { HashedEntries } from '../node/record/merkle-log.ts';
 import { encodeSealEntry } from '../proof/outcome.ts';
 import type { StateStore } from '../proof/trie/store.ts';
 import { EntryHasher, RUN_ENTRIES_MAX } from './entry-hasher.ts';
-import type { Batch } from './executor/steps.ts';
+import type { Batch, CallTexts } from './executor/steps.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import { encodeSaved, type Saved } from './saved.ts';
@@ -28,8 +28,10 @@ type Item =
   | Commit
   | { readonly rebase: number }
   | typeof OFFER
+  | typeof HISTORY
   | (() => void);
 const OFFER = 'offer';
+const HISTORY = 'history';
 
 export interface CommitterOptions {
   readonly node: Node;
@@ -146,6 +148,13 @@ export class Committer {
     if (this.#hasher.isFull) this.flush();
   }
 
+  /** Keeps the texts of an entry. If many gather before a commit, writing them counts as one, so that applying waits for the disk. */
+  texts(base: number, leaf: number, texts: CallTexts): void {
+    if (this.#isStopped || !this.#options.log.history.add(base, leaf, texts)) return;
+    this.#commits += 1;
+    this.#push(HISTORY);
+  }
+
   commit(commit: Commit): void {
     this.flush();
     this.#commits += 1;
@@ -217,6 +226,7 @@ export class Committer {
       const item = await waiting;
       if (this.#isStopped) return;
       if (item === OFFER) log.offer();
+      else if (item === HISTORY) await this.#flushHistory();
       else if (typeof item === 'function') item();
       else if ('entries' in item) {
         log.appendHashed(item);
@@ -229,6 +239,13 @@ export class Committer {
     const { clock } = this.#options.node.ports;
     // A driven clock would not call back unless somebody waits.
     if (clock.driven === undefined) await new Promise<void>((resolve) => clock.soon(resolve));
+  }
+
+  async #flushHistory(): Promise<void> {
+    const { log, disk } = this.#options;
+    await disk.write(() => log.history.flush());
+    this.#commits -= 1;
+    this.#progress.notify();
   }
 
   async #rebase(base: number): Promise<void> {

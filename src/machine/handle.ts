@@ -4,7 +4,7 @@ import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
 import { parseJson } from '../base/parse-json.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../base/signal.ts';
-import type { StateChanges } from '../node/calls/feed.ts';
+import type { HistoryPage, StateChanges } from '../node/calls/feed.ts';
 import type { MachineStatus } from '../node/calls/machines.ts';
 import { noRecord } from '../node/calls/record.ts';
 import { abortError, ignoreUnhandledClose } from '../node/calls/wait.ts';
@@ -20,6 +20,7 @@ import { ClientService } from './client-service.ts';
 import { differingKeys } from './divergence.ts';
 import type { Machine } from './executor/machine.ts';
 import type { RangeOptions, StateEntry } from './executor/rules.ts';
+import { type HistoryRequest, readHistory } from './history-feed.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';
@@ -310,6 +311,10 @@ export class MachineHandle
     } finally {
       forget();
     }
+  }
+
+  history(request: HistoryRequest): Promise<HistoryPage> {
+    return readHistory(this.#replica, request);
   }
 
   close(): Promise<void> {

@@ -9,18 +9,28 @@ import type { Node } from '../node/node.ts';
 import type { Certified, Cosigning } from '../node/record/cosigning.ts';
 import { type HashedEntries, MerkleLog } from '../node/record/merkle-log.ts';
 import type { LeafRange } from '../node/record/ranges.ts';
-import { decodeOutcomeEntry } from '../proof/outcome.ts';
+import { type CommittedEvents, commitmentText } from '../proof/events.ts';
+import { type CallEntry, decodeOutcomeEntry, type OutcomeEntry } from '../proof/outcome.ts';
 import { formatReceipt } from '../proof/receipt.ts';
 import { leafHash, TreeEdge, type TreeHead, verifyInclusion } from '../proof/tree.ts';
 import type { StateReader } from '../proof/trie/store.ts';
 import { DamageReport } from './damage-report.ts';
+import { eventsIn } from './executor/events-text.ts';
+import type { MachinePlatform } from './executor/platform.ts';
+import type { CallTexts } from './executor/steps.ts';
+import { HistoryLog } from './history-log.ts';
 import { blockBefore } from './outcome-block.ts';
 import { outcomesOf, type Saved } from './saved.ts';
 
 /** A member without a data directory keeps at least this many entries. */
 const VOLATILE_ENTRIES = 65_536;
+/** It keeps this much of their texts. */
+const VOLATILE_HISTORY_BYTES = 4_194_304;
 const DAMAGE_HINT =
   'check the disk, and ask another member for lost receipts. The state and new receipts are not affected, and a restart ends this report';
+
+/** Texts that match their entry, with the events decoded. */
+export type CheckedTexts = CallTexts & { readonly committed: CommittedEvents | undefined };
 
 type Position = NonNullable<Saved['log']>;
 
@@ -35,6 +45,9 @@ type Position = NonNullable<Saved['log']>;
  * position are computed again, and losing earlier entries loses only their receipts.
  */
 export class OutcomeLog {
+  /** The texts of recent entries. */
+  readonly history: HistoryLog;
+  readonly #codec: MachinePlatform;
   readonly #node: Node;
   readonly #machine: string;
   readonly #log: MerkleLog;
@@ -49,7 +62,16 @@ export class OutcomeLog {
   /** True if the log has lost its head, and with it the note that names the base of its entries. */
   #isBaseLost: boolean;
 
-  private constructor(node: Node, machine: string, log: MerkleLog, damage: DamageReport) {
+  private constructor(
+    node: Node,
+    machine: string,
+    log: MerkleLog,
+    damage: DamageReport,
+    history: HistoryLog,
+    codec: MachinePlatform,
+  ) {
+    this.history = history;
+    this.#codec = codec;
     this.#node = node;
     this.#machine = machine;
     this.#log = log;
@@ -59,7 +81,12 @@ export class OutcomeLog {
   }
 
   /** `state` is the stored state, whose last commit says how many entries there should be. @throws QuorumcastError */
-  static async open(node: Node, machine: string, state: StateReader): Promise<OutcomeLog> {
+  static async open(
+    node: Node,
+    machine: string,
+    state: StateReader,
+    codec: MachinePlatform,
+  ): Promise<OutcomeLog> {
     const { storage, platform } = node.ports;
     const { sha256, textHash } = platform;
     const folder = storage.openFolder(`${machine}.outcomes`);
@@ -70,7 +97,18 @@ export class OutcomeLog {
       damage.add(`${path} is damaged or missing${receipts}`, DAMAGE_HINT);
     };
     const log = await MerkleLog.open({ folder, sha256, textHash, onDamage });
-    const outcomes = new OutcomeLog(node, machine, log, damage);
+    const history = await HistoryLog.open({
+      folder: storage.openFolder(`${machine}.history`),
+      sha256,
+      codec,
+      retentionBytes: storage.historyBytes ?? VOLATILE_HISTORY_BYTES,
+      onDamage: (path) =>
+        damage.add(
+          `${path} is damaged`,
+          'check the disk, and let a sink copy these outcomes from another member',
+        ),
+    });
+    const outcomes = new OutcomeLog(node, machine, log, damage, history, codec);
     const until = outcomesOf(state);
     if (until > 0 && log.note === undefined && damage.text === undefined)
       onDamage([{ from: 0, until }], folder.path);
@@ -222,7 +260,12 @@ export class OutcomeLog {
     const base = this.#base;
     if (base === undefined) return undefined;
     const edge = await this.#log.edgeAt(this.size);
-    await this.#log.flush(encodeUtf8(String(base)));
+    // Both must have ended before a failed flush is tried again.
+    for (const flushed of await Promise.allSettled([
+      this.#log.flush(encodeUtf8(String(base))),
+      this.history.flush(),
+    ]))
+      if (flushed.status === 'rejected') throw flushed.reason;
     if (this.#node.ports.storage.files === undefined)
       await this.#log.prune(Math.max(0, edge.size - VOLATILE_ENTRIES));
     return { base, size: edge.size, edge: toBase64(edge.toBytes()) };
@@ -234,6 +277,63 @@ export class OutcomeLog {
 
   entry(leaf: number): Promise<Uint8Array> {
     return this.#log.entry(leaf);
+  }
+
+  /** Returns the entries from a leaf on, up to `until` or to the first that this member lacks. */
+  decoded(from: number, until: number): Promise<OutcomeEntry[]> {
+    const log = this.#log;
+    return log.aroundGaps(async () => {
+      const end = Math.min(until, log.size, log.missing.find((gap) => gap.until > from)?.from ?? until);
+      if (from < log.first || end <= from) return [];
+      return (await log.entries(from, end - from)).map((bytes) => {
+        const entry = decodeOutcomeEntry(bytes);
+        assert(entry !== undefined, 'a correct member has made this entry');
+        return entry;
+      });
+    });
+  }
+
+  /** Returns the texts of an entry; undefined if this member has none that match its digests. */
+  async textsOf(leaf: number, { input, output, writes }: CallEntry): Promise<CheckedTexts | undefined> {
+    const texts = this.#base === undefined ? undefined : await this.history.get(this.#base, leaf);
+    const matches = (text: string, digest: Uint8Array): boolean => {
+      const own = this.#codec.digest(text);
+      return digest.every((byte, at) => byte === own.charCodeAt(at));
+    };
+    if (texts === undefined || !matches(texts.input, input) || !matches(texts.output, output))
+      return undefined;
+    const committed = eventsIn(texts.events, this.#codec.hexDigest);
+    const digests = committed?.events.map(({ digest }) => digest) ?? [];
+    return committed && !matches(commitmentText(committed.writes, digests), writes)
+      ? undefined
+      : { ...texts, committed };
+  }
+
+  /** Returns the first leaf from this one on that is not known to be missing. */
+  firstStored(leaf: number): number {
+    const least = Math.max(leaf, this.#log.first);
+    return this.#log.missing.find(({ from, until }) => from <= least && least < until)?.until ?? least;
+  }
+
+  /** Returns the first leaf that has, or if it is missing may have, a higher index than this. */
+  firstAfter(index: number): Promise<number> {
+    return this.#log.aroundGaps(() => this.#firstFrom(index + 1, 0));
+  }
+
+  /** A missing entry sorts with the next stored one, so the search ends before any gap that may hold this index. */
+  async #firstFrom(index: number, first: number): Promise<number> {
+    let [low, high] = [first, this.size];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const entry = await this.#entryAt(this.firstStored(middle));
+      if (entry !== undefined && entry.index < index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  async #entryAt(leaf: number): Promise<OutcomeEntry | undefined> {
+    return leaf < this.size ? decodeOutcomeEntry(await this.#log.entry(leaf)) : undefined;
   }
 
   /** As `blockBefore`. */
@@ -250,25 +350,13 @@ export class OutcomeLog {
   }
 
   async #search(index: number, position: number): Promise<number | undefined> {
-    const log = this.#log;
-    const { first, size, missing } = log;
-    const skipGap = (leaf: number): number =>
-      missing.find(({ from, until }) => from <= leaf && leaf < until)?.until ?? leaf;
-    const entryAt = async (leaf: number) =>
-      leaf < size ? decodeOutcomeEntry(await log.entry(leaf)) : undefined;
-    // A missing entry sorts with the next stored one, so the search ends before any gap that may hold this index.
-    let [low, high] = [first, size];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      const entry = await entryAt(skipGap(middle));
-      if (entry !== undefined && entry.index < index) low = middle + 1;
-      else high = middle;
-    }
+    const { first, size } = this.#log;
+    const low = await this.#firstFrom(index, first);
     let mayBeLost = low === first && (first > 0 || index <= (this.#base ?? 0));
     for (let leaf = low; leaf < size; leaf += 1) {
-      mayBeLost ||= skipGap(leaf) > leaf;
-      leaf = skipGap(leaf);
-      const entry = await entryAt(leaf);
+      mayBeLost ||= this.firstStored(leaf) > leaf;
+      leaf = this.firstStored(leaf);
+      const entry = await this.#entryAt(leaf);
       if (entry?.index !== index) break;
       if (entry.kind === 'command' && entry.position === position) return leaf;
     }

@@ -395,7 +395,7 @@ export class Replica implements HostedMachine {
     const { node, name, order, peers, signal } = this.#parts;
     this.#sealStore = await SealStore.open(node, name, false);
     const { store } = this.#sealStore;
-    this.#log = await OutcomeLog.open(node, name, store);
+    this.#log = await OutcomeLog.open(node, name, store, this.#options.platform);
     while (order.first === undefined && !signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
     const { request, resumption } = await findStartingPoint({ node, name, order, peers, store, signal });

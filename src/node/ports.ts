@@ -118,6 +118,8 @@ export interface StoragePort<Definition extends EpochDefinition> {
   openState(name: string, options: OpenStateOptions): Promise<StateStore>;
   /** Returns the folder of this name, such as `record`. It has one user at a time. */
   openFolder(name: string): Folder;
+  /** How much of each machine's commands and results is kept. By default it is little, as suits memory. */
+  readonly historyBytes?: number;
   /** Returns the upper bound for the log of this epoch in bytes; 0 if it is not on a disk. */
   boundBytes(cluster: Definition): number;
   /** Remembers that the node has stopped with this error, if that forbids using the log again. Never rejects. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { toBase64 } from '../../src/base/base64.ts';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
+import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
 import { blockBefore, checkBlock } from '../../src/machine/outcome-block.ts';
 import { OutcomeLog } from '../../src/machine/outcome-log.ts';
 import { MemoryFolder } from '../../src/node/record/folder.ts';
@@ -20,7 +21,7 @@ async function written() {
   const node = (await Scene.open({ n: 1 })).node(0);
   const folder = new MemoryFolder('kv.outcomes');
   node.ports.storage.openFolder = () => folder;
-  const open = () => OutcomeLog.open(node, 'kv', NEW_STATE);
+  const open = () => OutcomeLog.open(node, 'kv', NEW_STATE, MACHINE_PLATFORM);
   const log = await open();
   await log.continueAt(await positionAt(0));
   while (log.size < 1_000) log.append(entryAt(log.size));

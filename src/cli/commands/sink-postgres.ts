@@ -1,4 +1,5 @@
 import { sinkToPostgres } from '../../client/bridges/sink.ts';
+import { sinkSchema } from '../../client/bridges/tables.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { type PostgresOptions, withPostgres } from '../postgres.ts';
@@ -6,28 +7,40 @@ import { type PostgresOptions, withPostgres } from '../postgres.ts';
 /** Options of `sink postgres`. */
 export interface SinkCommandOptions extends PostgresOptions {
   readonly machine?: string | true;
+  readonly history?: string | true;
+  readonly printSql?: boolean;
   readonly messages: boolean;
   readonly skipGap?: boolean;
 }
 
-/** Copies the order and states into PostgreSQL. */
+/** Copies the order, states and histories into PostgreSQL. */
 export async function run(
   cli: Cli,
   [operand]: readonly string[],
   options: SinkCommandOptions,
 ): Promise<ExitCode> {
   const { messages, skipGap, follow } = options;
+  if (options.printSql === true) {
+    const sql = sinkSchema();
+    cli.terminal.emit({ sql }, sql);
+    return EXIT.ok;
+  }
+  const lists = [options.machine, options.history];
   // In `--machine URL` the parser takes the URL for the name.
-  const isUrl = operand === undefined && String(options.machine).includes('://');
-  const [url, machine] = isUrl ? [String(options.machine), true as const] : [operand, options.machine];
-  const machines = machine === true ? 'all' : machine?.split(',');
+  const url = operand ?? lists.map(String).find((list) => list.includes('://'));
+  const [machines, history] = lists.map((list) =>
+    list === true || (list !== undefined && list === url) ? 'all' : list?.split(','),
+  );
   const report = await withPostgres(cli, url, options, (pool, shared) =>
-    sinkToPostgres(pool, { ...shared, machines, messages, skipGap }),
+    sinkToPostgres(pool, { ...shared, machines, history, messages, skipGap }),
   );
   const lines = [
     ...(messages ? [`quorumcast.messages has the order up to index ${report.index}`] : []),
     ...Object.entries(report.machines).map(
       ([name, index]) => `quorumcast.state has ${name} at index ${index}`,
+    ),
+    ...Object.entries(report.history ?? {}).map(
+      ([name, index]) => `quorumcast.outcomes and quorumcast.events have ${name} up to index ${index}`,
     ),
   ];
   if (!follow) cli.terminal.emit({ event: 'done', ...report }, lines.join('\n'));

@@ -23,13 +23,18 @@ export function bridgeCommands(program: Command, lazily: LoadCommand): void {
       '-m, --machine [names]',
       'also copy these states into quorumcast.state, with commas; without a name, all',
     )
-    .option('--no-messages', 'copy only states')
+    .option(
+      '--history [names]',
+      'also copy the commands of these machines into quorumcast.outcomes, and their events into quorumcast.events',
+    )
+    .option('--no-messages', 'copy only states and histories')
     .option('--no-follow', 'end when the database has all that is there now')
-    .option('--skip-gap', 'if the member lacks the next messages, do without them for good')
+    .option('--skip-gap', 'if the member lacks the next messages or outcomes, do without them for good')
+    .option('--print-sql', 'only print the SQL that creates the tables')
     .addHelpText(
       'after',
       jsonHelp(
-        `{"event":"messages","index","rows"}, {"event":"state","machine","index","keys"}, {"event":"copying","machine","keys"}, {"event":"skipped","from","to"}, ${WAITING}; with --no-follow at last {"event":"done","index","machines":{}}`,
+        `{"event":"messages","index","rows"}, {"event":"state","machine","index","keys"}, {"event":"copying","machine","keys"}, {"event":"skipped","from","to"}, ${WAITING}; with --no-follow at last {"event":"done","index","machines":{},"history":{}}. For a history, "messages" and "skipped" have "machine". With --print-sql {"sql"}`,
       ),
     );
   reach(sink).action(lazily(() => import('../commands/sink-postgres.ts')));

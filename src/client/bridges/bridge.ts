@@ -12,14 +12,14 @@ const PATIENCE_MS = 30_000;
 
 /** What a bridge tells its operator. */
 export type BridgeEvent =
-  /** A transaction has written so many rows of `quorumcast.messages`, up to this index. */
-  | { readonly event: 'messages'; readonly index: number; readonly rows: number }
+  /** A transaction has written so many rows of `quorumcast.messages`, or of the history of `machine`, up to this index. */
+  | { readonly event: 'messages'; readonly index: number; readonly rows: number; readonly machine?: string }
   /** So many keys of a state were compared or written, and `quorumcast.state` now shows this index. */
   | { readonly event: 'state'; readonly machine: string; readonly index: number; readonly keys: number }
   /** All keys of a state are being compared, and so many are done. Readers still see the state before. */
   | { readonly event: 'copying'; readonly machine: string; readonly keys: number }
-  /** The option `skipGap` has left out these indexes. */
-  | { readonly event: 'skipped'; readonly from: number; readonly to: number }
+  /** The option `skipGap` has left out these indexes: of the messages, or of the history of `machine`. */
+  | { readonly event: 'skipped'; readonly from: number; readonly to: number; readonly machine?: string }
   /** So many rows of the outbox are broadcast and marked. */
   | { readonly event: 'sent'; readonly rows: number }
   /** This row of the outbox can never be broadcast, and has the reason in its column `error`. */

@@ -21,7 +21,7 @@ const HINTS: Readonly<Record<string, string>> = {
   '28P01': PASSWORD_HINT,
   '3D000': 'create the database first',
   '42501':
-    'the user needs CREATE on the database once, and then the right to read and write the tables of the schema quorumcast',
+    'the user needs CREATE on the database once (or let its owner run what `quorumcast sink postgres --print-sql` prints), and then the right to read and write the tables of the schema quorumcast',
   '42P01': 'a table was dropped: start again, which creates it',
   '53100': 'make room on the disk of the database',
   '55P03': 'another bridge or session holds a lock on a table of the schema quorumcast: see pg_stat_activity',

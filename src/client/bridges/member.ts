@@ -1,12 +1,21 @@
+import { parseJson } from '../../base/parse-json.ts';
 import { ERROR_CODES, QuorumcastError } from '../../base/quorumcast-error.ts';
 import { visible } from '../../base/visible.ts';
-import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../../node/calls/feed.ts';
+import {
+  FEED_FORMAT,
+  type FeedHead,
+  type HistoryPage,
+  type OrderPageHead,
+  type StateChanges,
+} from '../../node/calls/feed.ts';
 import { Endpoint, HttpError, type HttpRequest } from '../requests/endpoint.ts';
 
 /** How long one request waits for something new. */
 const WAIT = '25s';
 /** How long a broadcast is waited for before the operator hears of it. */
 const BROADCAST_TIMEOUT = '5s';
+/** How long a quorum may take to sign outcomes before the operator hears of it. */
+const SIGNING_WAIT = '10s';
 /** A member waits at most a minute for its state. */
 const DEADLINE_MS = 70_000;
 const LINE_FEED = 0x0a;
@@ -85,9 +94,23 @@ export class Member {
     return this.#head(await this.#ask(`/v1/machines/${encodeURIComponent(machine)}/feed?${query}`));
   }
 
-  async machines(): Promise<string[]> {
-    const { machines } = this.#json<{ machines: { name: string }[] }>(await this.#ask('/v1/machines'));
-    return machines.map(({ name }) => name);
+  /** Reads the outcomes and events after a place. `how` is as in `state`. */
+  async history(
+    machine: string,
+    { index, cursor }: OrderPlace,
+    how: 'current' | 'wait',
+  ): Promise<FeedHead & HistoryPage> {
+    const query = new URLSearchParams({
+      after: String(index),
+      ...(cursor !== undefined && { cursor }),
+      ...(how === 'current' ? { current: 'true', wait: SIGNING_WAIT } : { wait: WAIT }),
+    });
+    return this.#head(await this.#ask(`/v1/machines/${encodeURIComponent(machine)}/history?${query}`));
+  }
+
+  async machines(): Promise<{ name: string; form: string }[]> {
+    return this.#json<{ machines: { name: string; form: string }[] }>(await this.#ask('/v1/machines'))
+      .machines;
   }
 
   /** Lets the member keep the messages after this index. */
@@ -144,6 +167,10 @@ export class Member {
           new URL(url).pathname === '/'
             ? 'upgrade that member; the others may stay as they are'
             : 'the proxy must take its own path off the requests; or the member runs an earlier release',
+      });
+    if (status === 404 && route.endsWith('/history') && !this.#served.has(route))
+      return new QuorumcastError('ERR_NOT_FOUND', `the member at ${url} keeps no history of this machine`, {
+        hint: 'upgrade that member; the others may stay as they are',
       });
     if (status === 410 && route.startsWith('/v1/feeds/'))
       return new QuorumcastError('ERR_GAP', `a gap: ${visible(problem.detail)}`, {
@@ -202,7 +229,7 @@ export class Member {
 
   #json<Value>(bytes: Buffer): Value {
     try {
-      return JSON.parse(bytes.toString('utf8')) as Value;
+      return parseJson(bytes.toString('utf8')) as Value;
     } catch {
       throw this.#stranger();
     }

@@ -2,6 +2,7 @@ import { checkCall } from '../../base/call-options.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { BRIDGE_OPTIONS, Bridge, type BridgeOptions } from './bridge.ts';
 import type { PostgresClient, PostgresPool } from './database.ts';
+import { sinkHistory } from './history-sink.ts';
 import { sinkMessages } from './message-sink.ts';
 import { sinkState } from './state-sink.ts';
 
@@ -9,9 +10,11 @@ import { sinkState } from './state-sink.ts';
 export interface SinkOptions extends BridgeOptions {
   /** The state machines whose keys go into `quorumcast.state`. `all`: those that the member runs at the start. */
   readonly machines?: readonly string[] | 'all' | undefined;
-  /** If false, only states are copied. */
+  /** The state machines whose commands go into `quorumcast.outcomes`, and whose events into `quorumcast.events`. `all`: those with `transact`. */
+  readonly history?: readonly string[] | 'all' | undefined;
+  /** If false, only states and histories are copied. */
   readonly messages?: boolean | undefined;
-  /** If the member lacks the next messages at the start, the sink does without them for good. */
+  /** If the member lacks the next messages or outcomes at the start, the sink does without them for good. */
   readonly skipGap?: boolean | undefined;
 }
 
@@ -21,10 +24,12 @@ export interface SinkReport {
   readonly index: number | undefined;
   /** By machine, the index of its state in `quorumcast.state`. */
   readonly machines: Readonly<Record<string, number>>;
+  /** With the option `history`: by machine, the index up to which its outcomes and events are copied. */
+  readonly history?: Readonly<Record<string, number>>;
 }
 
 /**
- * Copies the order, and the states of machines, from a member into PostgreSQL, exactly once. It creates its tables. With a `Pool` it
+ * Copies the order, and the states and histories of machines, from a member into PostgreSQL, exactly once. It creates its tables. With a `Pool` it
  * outlasts a restart of the database; a `Client` must be connected, and serve nothing else meanwhile. The report is empty if a
  * signal has ended a sink that follows.
  * @throws QuorumcastError ERR_GAP, ERR_CLUSTER_MISMATCH, ERR_DIVERGED, ERR_CONFIG, ERR_UNREACHABLE, ERR_NOT_FOUND, ERR_USAGE
@@ -33,29 +38,44 @@ export async function sinkToPostgres(
   client: PostgresClient | PostgresPool,
   options: SinkOptions = {},
 ): Promise<SinkReport> {
-  checkCall('sinkToPostgres', options, [...BRIDGE_OPTIONS, 'machines', 'messages', 'skipGap']);
-  const { machines: wanted = [], messages = true, skipGap = false } = options;
-  if (wanted !== 'all' && !Array.isArray(wanted))
-    throw new QuorumcastError('ERR_USAGE', "`machines` is a list of names, or 'all'");
-  if (!messages && wanted.length === 0)
+  checkCall('sinkToPostgres', options, [...BRIDGE_OPTIONS, 'machines', 'history', 'messages', 'skipGap']);
+  const { machines: wanted = [], history = [], messages = true, skipGap = false } = options;
+  for (const [option, names] of Object.entries({ machines: wanted, history }))
+    if (names !== 'all' && !Array.isArray(names))
+      throw new QuorumcastError('ERR_USAGE', `\`${option}\` is a list of names, or 'all'`);
+  if (!messages && wanted.length === 0 && history.length === 0)
     throw new QuorumcastError('ERR_USAGE', 'without messages and without a machine there is nothing to copy');
   const report = { index: undefined as number | undefined, machines: {} as Record<string, number> };
+  const copied: Record<string, number> = {};
   await Bridge.run(client, options, async (bridge) => {
     const names = wanted.length === 0 ? [] : await bridge.persist(() => machinesOf(bridge, wanted));
-    const parts = names.map(async (name) => {
+    const historic =
+      history.length === 0 ? [] : await bridge.persist(() => machinesOf(bridge, history, 'keys'));
+    const histories = historic.map(async (name) => {
+      copied[name] = await sinkHistory(bridge, name, skipGap);
+    });
+    const states = names.map(async (name) => {
       report.machines[name] = await sinkState(bridge, name);
     });
     const order = async (): Promise<void> => {
       report.index = await sinkMessages(bridge, skipGap);
     };
-    await bridge.together(messages ? [order(), ...parts] : parts);
+    await bridge.together([...(messages ? [order()] : []), ...states, ...histories]);
   });
-  return report;
+  return history.length === 0 ? report : { ...report, history: copied };
 }
 
-async function machinesOf({ member }: Bridge, wanted: readonly string[] | 'all'): Promise<readonly string[]> {
-  const running = await member.machines();
-  const names = wanted === 'all' ? running : [...new Set(wanted)];
+/** With `form`, `all` stands for the machines of that form. If there is none, the member will say what is wrong with the others. */
+async function machinesOf(
+  { member }: Bridge,
+  wanted: readonly string[] | 'all',
+  form?: string,
+): Promise<readonly string[]> {
+  const machines = await member.machines();
+  const running = machines.map(({ name }) => name);
+  const fitting = machines.filter((machine) => machine.form === form).map(({ name }) => name);
+  const all = fitting.length > 0 ? fitting : running;
+  const names = wanted === 'all' ? all : [...new Set(wanted)];
   if (names.length > 0 && names.every((name) => running.includes(name))) return names;
   throw new QuorumcastError(
     'ERR_NOT_FOUND',

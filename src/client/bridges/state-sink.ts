@@ -1,8 +1,8 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { FeedHead } from '../../node/calls/feed.ts';
 import { encodeKey, type Key } from '../../proof/trie/key.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray, type Sql } from './database.ts';
+import { requireUtf8, storable } from './jsonb.ts';
 import type { StatePage } from './member.ts';
 import {
   fileOf,
@@ -38,8 +38,6 @@ const DELETE_OTHERS = `
 
 /** Every encoded key lies between these. */
 const [BEFORE_ALL, AFTER_ALL] = [Buffer.alloc(0), Buffer.of(0xff)];
-/** The escapes of JSON. The group matches those that `jsonb` refuses: NUL, and half a surrogate pair, which alone is escaped. */
-const ESCAPES = /\\(?:(u0000|ud[89a-f][0-9a-f]{2})|.)/g;
 
 /** Copies a state into `quorumcast.state`. Resolves to the index that the table shows, unless the bridge follows. */
 export function sinkState(bridge: Bridge, machine: string): Promise<number> {
@@ -142,9 +140,8 @@ async function writePage(sql: Sql, machine: string, { entries, range }: StatePag
 /** Returns the JSON of the columns `key`, `value` and `exact`. */
 function rowOf([key, json]: StatePage['entries'][number]): string {
   const exact = `[${JSON.stringify(key)},${json}]`;
-  if (!exact.includes('\\u')) return exact;
-  const storable = exact.replace(ESCAPES, (text, refused) => (refused === undefined ? text : '\ufffd'));
-  return storable === exact ? exact : `${storable.slice(0, -1)},${JSON.stringify(exact)}]`;
+  const row = storable(exact);
+  return row === exact ? exact : `${row.slice(0, -1)},${JSON.stringify(exact)}]`;
 }
 
 /** The bytes of a key sort as the machine's keys do, and keep keys apart that `jsonb` cannot. */
@@ -158,19 +155,4 @@ function idsOf(entries: StatePage['entries']): Buffer {
     Buffer.from(ids.join(''), 'latin1'),
     ids.map(({ length }) => length),
   );
-}
-
-/** In another encoding any user could stop the sink with one character. */
-async function requireUtf8(sql: Sql): Promise<void> {
-  const [{ encoding = '' } = {}] = await sql<{ encoding: string }>(
-    "select current_setting('server_encoding') as encoding",
-  );
-  if (encoding !== 'UTF8')
-    throw new QuorumcastError(
-      'ERR_CONFIG',
-      `this database has the encoding ${encoding}, and a state needs UTF8`,
-      {
-        hint: 'create one with `createdb --encoding UTF8 --template template0`',
-      },
-    );
 }

@@ -36,6 +36,35 @@ const TABLES = {
       exact text,
       id bytea not null,
       primary key (machine, id)) with (fillfactor = 85)`,
+  // Members refuse every copy of a client's command that comes too late. The index keeps the first.
+  outcomes: `
+    create table quorumcast.outcomes (
+      machine text collate "C" not null,
+      index bigint not null,
+      position integer not null,
+      time timestamptz,
+      sender text not null,
+      client text,
+      id text,
+      command jsonb not null,
+      result jsonb,
+      refused text,
+      exact text,
+      primary key (machine, index, position));
+    create unique index outcomes_too_late on quorumcast.outcomes (machine, client, id)
+      where refused in ('expired', 'other-version')`,
+  events: `
+    create table quorumcast.events (
+      machine text collate "C" not null,
+      index bigint not null,
+      position integer,
+      entry bigint not null,
+      ordinal integer not null,
+      time timestamptz,
+      topic text not null,
+      value jsonb not null,
+      exact text,
+      primary key (machine, index, entry, ordinal))`,
   outbox: `
     create table quorumcast.outbox (
       id bigint generated always as identity primary key,
@@ -50,8 +79,18 @@ const TABLES = {
     create index outbox_in_doubt on quorumcast.outbox (id) where sender is not null and sent_at is null and error is null`,
 } as const;
 
-/** Which table a position belongs to, and for a state, which machine. */
-export type PositionName = 'messages' | 'outbox' | `state/${string}`;
+type Table = keyof typeof TABLES;
+
+/** Returns the SQL that creates those tables of a sink that are missing. */
+export function sinkSchema(): string {
+  const { outbox: _, ...tables } = TABLES;
+  return `${['create schema quorumcast', ...Object.values(tables)].join(';\n')};`
+    .replaceAll('\n    ', '\n')
+    .replaceAll(/create (schema|table|unique index)/g, '$& if not exists');
+}
+
+/** Which tables a position belongs to, and for a state or a history, which machine. */
+export type PositionName = 'messages' | 'outbox' | `${'state' | 'history'}/${string}`;
 
 /**
  * What a position was written for. It is stored as the key `notes` of the column `cluster`, so that tables of earlier releases need
@@ -66,13 +105,15 @@ export interface Notes {
   readonly file?: string | undefined;
   /** The number of keys of a state. */
   readonly rows?: number | undefined;
+  /** The highest indexes of a history in its two tables. */
+  readonly last?: readonly number[] | undefined;
 }
 
 /** How far a table has the cluster's data. It moves in the same transaction as they do. */
 export interface Position {
   readonly name: PositionName;
   readonly index: number;
-  /** The fingerprint of the order, or the cursor of a state. */
+  /** The fingerprint of the order, or the cursor of a state or a history. */
   readonly cursor: string | undefined;
   /** As the member has named it at the last move. */
   readonly cluster: FeedCluster;
@@ -82,7 +123,7 @@ export interface Position {
 }
 
 /** The expression for `Notes.file`. A partitioned table has no file of its own. */
-export function fileOf(table: 'messages' | 'state'): string {
+export function fileOf(table: Table): string {
   return `coalesce(pg_relation_filenode('quorumcast.${table}'), 0)::text`;
 }
 
@@ -109,7 +150,7 @@ export async function openTable(
   name: PositionName,
   { cluster }: FeedHead,
 ): Promise<void> {
-  const table = name.replace(/\/.*/, '') as keyof typeof TABLES;
+  const kind = name.replace(/\/.*/, '') as Table | 'history';
   const formerConsumer = await database.transaction(async (sql) => {
     await sql(`select pg_advisory_xact_lock(${CREATION_LOCK})`);
     // `if not exists` would need the right to create, also where everything is there.
@@ -125,8 +166,9 @@ export async function openTable(
       });
     for (const other of all) requireCluster(JSON.parse(other.cluster), cluster);
     // The position of a table that was dropped would leave a hole in the new one.
-    if (await create(sql, table))
-      await sql("delete from quorumcast.position where split_part(name, '/', 1) = $1", [table]);
+    for (const table of kind === 'history' ? (['outcomes', 'events'] as const) : [kind])
+      if (await create(sql, table))
+        await sql("delete from quorumcast.position where split_part(name, '/', 1) = $1", [kind]);
     await sql(
       `insert into quorumcast.position (name, cluster)
        select $1, $2 where not exists (select from quorumcast.position where name = $1)`,
@@ -174,13 +216,13 @@ async function noteDatabase(sql: Sql, name: PositionName): Promise<string | unde
   // The file of a restored table may have the same number by chance, so the notes about the table are dropped.
   await sql(
     `update quorumcast.position set cluster = jsonb_set(cluster, '{notes}', $2) ${isCopy ? ', consumer = default' : ''} where name = $1`,
-    [name, JSON.stringify({ database })],
+    [name, JSON.stringify({ database, last: notes.last })],
   );
   return isCopy ? consumer : undefined;
 }
 
 /** Returns whether the table was missing. */
-async function create(sql: Sql, table: keyof typeof TABLES): Promise<boolean> {
+async function create(sql: Sql, table: Table): Promise<boolean> {
   const [found] = await sql("select from pg_tables where schemaname = 'quorumcast' and tablename = $1", [
     table,
   ]);

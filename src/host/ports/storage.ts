@@ -104,6 +104,7 @@ export function diskStorage<Definition extends EpochDefinition>(
         onInMemory: (reason, hint) => logger?.warn('state.in-memory', { machine, reason, hint }),
       }),
     openFolder: (name) => new DiskFolder(dir, name, disk),
+    historyBytes: retention.bytes / 4,
     boundBytes: (cluster) => diskBoundOf(cluster, retention),
     disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
   };

@@ -20,6 +20,7 @@ import {
   type Standing,
 } from './deployment.ts';
 import { EventLog, withCommitment } from './event-log.ts';
+import { eventsText } from './events-text.ts';
 import { Deferred, type Executor, type Transacted } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
@@ -732,7 +733,11 @@ export class Machine {
     const events =
       verdict.events && this.events.append({ ...call, now: this.now }, verdict.events, verdict.writes);
     const leaf = this.#leaves.write(call, input, events ? withCommitment(verdict, events) : verdict);
-    this.#steps.push({ kind: 'leaf', leaf, mayBeLocal: verdict.mayBeLocal === true });
+    const now = this.tickMs === undefined ? 0 : this.now;
+    const texts = this.isPlain
+      ? undefined
+      : { now, input, output: verdict.output, events: eventsText(events) };
+    this.#steps.push({ kind: 'leaf', leaf, mayBeLocal: verdict.mayBeLocal === true, texts });
     return events;
   }
 

@@ -56,10 +56,24 @@ export interface Seal {
   readonly now: number;
 }
 
+/** What an entry of the outcome log has only digests of, and the agreed time of its call, which is 0 if there is none. */
+export interface CallTexts {
+  readonly now: number;
+  readonly input: string;
+  readonly output: string;
+  /** From `eventsText`. */
+  readonly events: string;
+}
+
 /** What a machine reports, in the order in which it happened. */
 export type Step =
-  /** The next entry of the outcome log. `Verdict` explains `mayBeLocal`. */
-  | { readonly kind: 'leaf'; readonly leaf: EntryDraft; readonly mayBeLocal: boolean }
+  /** The next entry of the outcome log. `Verdict` explains `mayBeLocal`. A plain object has no `texts`. */
+  | {
+      readonly kind: 'leaf';
+      readonly leaf: EntryDraft;
+      readonly mayBeLocal: boolean;
+      readonly texts: CallTexts | undefined;
+    }
   /**
    * Reported only for this member's own commands, directly after the command's leaf if it has one. `position` is the
    * command's place in its message.

@@ -62,3 +62,39 @@ export interface StateChanges {
   /** Keys with the JSON of their values, or with null if they have none. */
   readonly entries: readonly (readonly [key: FeedKey, json: string | null])[];
 }
+
+/** One call of the rules: a command, or another call that has emitted events. */
+export interface HistoryCall {
+  /** The number of its entry in the outcome log. */
+  readonly entry: number;
+  readonly index: number;
+  /** The agreed time in milliseconds; 0 if there is none. */
+  readonly now: number;
+  /** Present for a command. */
+  readonly outcome?: {
+    readonly position: number;
+    readonly sender: string;
+    readonly client?: string | undefined;
+    readonly id?: string | undefined;
+    readonly command: unknown;
+    readonly result?: unknown;
+    readonly refused?: string;
+  };
+  readonly events: readonly { readonly topic: string; readonly value: unknown }[];
+}
+
+/** What a copy of a machine's history has to add. */
+export interface HistoryPage {
+  /** With this page the copy has all calls up to this index, and perhaps some of the next. */
+  readonly index: number;
+  /** Says where the next page begins. */
+  readonly cursor: string;
+  /** Whether the outcomes before the page are those that the given cursor stands for. Absent if this member cannot tell. */
+  readonly matches?: boolean | undefined;
+  /** True if the page passes over calls that this member lacks. It then has no others. */
+  readonly gap: boolean;
+  /** The next entry of the outcome log, and how many a quorum has signed. */
+  readonly next: number;
+  readonly size: number;
+  readonly calls: readonly HistoryCall[];
+}

@@ -36,6 +36,10 @@ const NOTHING: Page = { runs: [], payloads: [] };
 
 const WAIT = duration('how long to wait while there is nothing new', 30_000, '0s');
 
+const JSON_PAGE = {
+  200: { description: 'One page: docs/reference/http.md', content: { 'application/json': 'object' } },
+} as const;
+
 const orderFeed = route({
   method: 'GET',
   path: '/v1/feeds/order',
@@ -95,28 +99,60 @@ const stateFeed = route({
       wait: WAIT,
     },
   },
-  answers: {
-    200: { description: 'One page: docs/reference/http.md', content: { 'application/json': 'object' } },
-  },
+  answers: JSON_PAGE,
   problems: [404, 422, 504],
   handle: (call) => {
     const machine = machineOf(call.api, call.path.machine) as MachineHandle;
     const { cursor, current, wait } = call.query;
-    return within(call, STATE_TIMEOUT_MS, async (signal) => {
-      const patience = new Deadline([signal], wait);
-      try {
-        const page = await machine.changes(cursor, { current, signal, patience: patience.signal });
-        const changes = 'object' in page ? objectPage(page.index, page.object, cursor) : page;
-        const json = JSON.stringify({ ...headOf(call.api.node as ClusterNode), ...changes });
-        return respondText(call, json);
-      } finally {
-        patience.release();
-      }
+    return respondPage(call, wait, async (signals) => {
+      const page = await machine.changes(cursor, { current, ...signals });
+      return 'object' in page ? objectPage(page.index, page.object, cursor) : page;
     });
   },
 });
 
-export const FEEDS = [orderFeed, stateFeed];
+const historyFeed = route({
+  method: 'GET',
+  path: '/v1/machines/{machine}/history',
+  operationId: 'getHistoryFeed',
+  summary: 'Commands with their outcomes and events, for a program that keeps a copy of them',
+  description: 'A page with `gap` passes over outcomes that this member does not have.',
+  parameters: {
+    path: { machine: MACHINE },
+    query: {
+      after: whole('the index of the page before', 0, Number.MAX_SAFE_INTEGER, 0),
+      cursor: optional('that of the page before', /^\d{1,15}\.\d{1,15}(\.[0-9a-f]{64})?$/, '0.0'),
+      current: flag('whether a quorum must sign, within `wait`, all that this member has applied'),
+      wait: WAIT,
+    },
+  },
+  answers: JSON_PAGE,
+  problems: [404, 504],
+  handle: (call) => {
+    const machine = machineOf(call.api, call.path.machine) as MachineHandle;
+    const { wait, after, cursor, current } = call.query;
+    return respondPage(call, wait, (signals) => machine.history({ after, cursor, current, ...signals }));
+  },
+});
+
+export const FEEDS = [orderFeed, stateFeed, historyFeed];
+
+/** Answers with the head of a feed and a page of a machine. `patience` fires after `waitMs`. */
+function respondPage(
+  call: HttpConnection,
+  waitMs: number,
+  read: (signals: { signal: AbortSignal; patience: AbortSignal }) => Promise<object>,
+): Promise<Response> {
+  return within(call, STATE_TIMEOUT_MS, async (signal) => {
+    const patience = new Deadline([signal], waitMs);
+    try {
+      const page = await read({ signal, patience: patience.signal });
+      return respondText(call, JSON.stringify({ ...headOf(call.api.node as ClusterNode), ...page }));
+    } finally {
+      patience.release();
+    }
+  });
+}
 
 /** @throws QuorumcastError ERR_CLOSED while the member waits for its first epoch, or for its place in the order */
 function headOf(node: ClusterNode): FeedHead {

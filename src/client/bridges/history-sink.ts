@@ -1,0 +1,161 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { FeedHead, HistoryCall, HistoryPage } from '../../node/calls/feed.ts';
+import { type Bridge, START } from './bridge.ts';
+import type { Sql } from './database.ts';
+import { requireUtf8, storable } from './jsonb.ts';
+import {
+  fileOf,
+  MOVE,
+  moveValues,
+  openTable,
+  type Position,
+  readPosition,
+  requireContinuation,
+} from './tables.ts';
+
+const TIME = "to_timestamp(nullif((r ->> 'now')::numeric, 0) / 1000)";
+
+/** Rows may be there already, if only one of the tables is copied again. Returns the numbers of new ones. */
+const WRITE = `
+  with outcomes as (
+    insert into quorumcast.outcomes (machine, index, position, time, sender, client, id, command, result, refused, exact)
+    select $1, (r ->> 'index')::bigint, (r ->> 'position')::integer, ${TIME}, r ->> 'sender', r ->> 'client', r ->> 'id',
+      r -> 'command', r -> 'result', r ->> 'refused', r ->> 'exact'
+    from jsonb_array_elements($2::jsonb) as r
+    on conflict do nothing returning 1),
+  events as (
+    insert into quorumcast.events (machine, index, position, entry, ordinal, time, topic, value, exact)
+    select $1, (r ->> 'index')::bigint, (r ->> 'position')::integer, (r ->> 'entry')::bigint, (r ->> 'ordinal')::integer, ${TIME},
+      r ->> 'topic', r -> 'value', r ->> 'exact'
+    from jsonb_array_elements($3::jsonb) as r
+    on conflict do nothing returning 1)
+  select (select count(*) from outcomes)::text as outcomes, (select count(*) from events)::text as events`;
+
+/** Its locks keep `truncate` waiting until the transaction ends. */
+const INSPECT = `
+  select ${fileOf('outcomes')} || ' ' || ${fileOf('events')} as file,
+    (select max(index) from quorumcast.outcomes where machine = $1)::text as outcomes,
+    (select max(index) from quorumcast.events where machine = $1)::text as events`;
+
+/**
+ * Copies a machine's history into `quorumcast.outcomes` and `quorumcast.events`. Resolves to the index up to which they
+ * have it, unless the bridge follows.
+ */
+export function sinkHistory(bridge: Bridge, machine: string, skipGap: boolean): Promise<number> {
+  const { database, member, follows } = bridge;
+  const name = `history/${machine}` as const;
+  /** The size of the outcome log at the start. Only gaps before it may be skipped. */
+  let end: number | undefined;
+  let maySkip = skipGap;
+
+  /** Locks the position, and moves it back if a table was truncated, or restored without its last rows. */
+  const checkedPosition = async (sql: Sql, head: FeedHead): Promise<Position> => {
+    const stored = await readPosition(sql, name, 'for update');
+    const { file, last } = await inspect(sql, machine);
+    // Rows that a recovery has lost would pass for the new ones with their indexes.
+    if (stored.cursor === undefined) requireContinuation({ ...stored, index: Math.max(...last) }, head);
+    if (file === stored.notes.file) return stored;
+    const shortened = last.filter((index, table) => index < (stored.notes.last?.[table] ?? 0));
+    let checked: Position = { ...stored, notes: { ...stored.notes, file, last } };
+    if (shortened.length > 0) {
+      checked = {
+        ...checked,
+        index: Math.max(0, Math.min(stored.index, Math.min(...shortened) - 1)),
+        cursor: undefined,
+      };
+      bridge.report({
+        event: 'warning',
+        message: `quorumcast.outcomes or quorumcast.events has lost the last rows of ${machine}`,
+        hint: `they are copied again, from index ${checked.index + 1} on`,
+      });
+    }
+    await sql(MOVE, moveValues(stored, checked));
+    return checked;
+  };
+
+  /** Writes a page and moves the position, unless that has moved meanwhile. Returns the position in either case. */
+  const write = async (from: Position, page: FeedHead & HistoryPage): Promise<Position> => {
+    const { index, cursor, cluster, calls } = page;
+    const { position, written } = await database.transaction(async (sql) => {
+      const stored = await checkedPosition(sql, page);
+      if (stored.index !== from.index || stored.cursor !== from.cursor || cursor === from.cursor)
+        return { position: stored };
+      if (page.gap && !maySkip) throw gap(machine, from, page);
+      const rows = [calls.flatMap(outcomeRows), calls.flatMap(eventRows)].map((list) => `[${list.join()}]`);
+      const [counts] = await sql<{ outcomes: string; events: string }>(WRITE, [machine, ...rows]);
+      const notes = { ...stored.notes, ...(await inspect(sql, machine)) };
+      const next = { ...stored, index, cursor, cluster, notes };
+      await sql(MOVE, moveValues(stored, next));
+      return {
+        position: next,
+        written: { outcomes: Number(counts?.outcomes), events: Number(counts?.events) },
+      };
+    });
+    if (written !== undefined && page.gap)
+      bridge.report({ event: 'skipped', machine, ...lacking(from, page) });
+    else if (written !== undefined && calls.length > 0)
+      bridge.report({ event: 'messages', machine, index, rows: written.outcomes + written.events });
+    return position;
+  };
+
+  return bridge.persist(async (progressed) => {
+    await requireUtf8(database.sql);
+    const head = await member.order(START, 'skip');
+    await openTable(bridge, name, head);
+    let position = await database.transaction((sql) => checkedPosition(sql, head));
+    requireContinuation(position, head);
+    for (;;) {
+      const page = await member.history(
+        machine,
+        position,
+        end === undefined || !follows ? 'current' : 'wait',
+      );
+      requireContinuation(position, page);
+      end ??= page.size;
+      position = await write(position, page);
+      progressed();
+      if (position.cursor !== page.cursor || page.next < Math.min(end, page.size)) continue;
+      maySkip = false;
+      if (!follows) return position.index;
+    }
+  });
+}
+
+async function inspect(sql: Sql, machine: string): Promise<{ file: string; last: number[] }> {
+  const [found] = await sql<{ file: string; outcomes: string | null; events: string | null }>(INSPECT, [
+    machine,
+  ]);
+  return { file: String(found?.file), last: [Number(found?.outcomes), Number(found?.events)] };
+}
+
+function outcomeRows({ index, now, outcome }: HistoryCall): string[] {
+  if (outcome === undefined) return [];
+  return [rowOf({ index, now, ...outcome }, { command: outcome.command, result: outcome.result })];
+}
+
+function eventRows({ index, entry, now, outcome, events }: HistoryCall): string[] {
+  const position = outcome?.position;
+  return events.map((event, ordinal) => rowOf({ index, position, entry, ordinal, now, ...event }, event));
+}
+
+/** Returns the JSON of a row. If `jsonb` cannot hold it as it is, the column `exact` gets the JSON of `data`. */
+function rowOf(columns: object, data: object): string {
+  const json = JSON.stringify(columns);
+  const row = storable(json);
+  return row === json ? row : `${row.slice(0, -1)},"exact":${JSON.stringify(JSON.stringify(data))}}`;
+}
+
+function lacking({ index }: Position, page: HistoryPage): { from: number; to: number } {
+  return { from: index + 1, to: Math.max(index + 1, page.index) };
+}
+
+function gap(machine: string, position: Position, page: FeedHead & HistoryPage): QuorumcastError {
+  const { from, to } = lacking(position, page);
+  return new QuorumcastError(
+    'ERR_GAP',
+    `a gap: the database needs the outcomes of ${machine} at the indexes ${from} to ${to}, and ${page.member} does not have them`,
+    {
+      hint: 'a member keeps only recent outcomes that it has computed itself: name another, or do without them for good with --skip-gap',
+    },
+  );
+}

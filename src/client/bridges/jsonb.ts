@@ -1,0 +1,27 @@
+// What it takes to store any JSON of any user in `jsonb`.
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Sql } from './database.ts';
+
+/** The escapes of JSON. The group matches those that `jsonb` refuses: NUL, and half a surrogate pair, which alone is escaped. */
+const ESCAPES = /\\(?:(u0000|ud[89a-f][0-9a-f]{2})|.)/g;
+
+/** Replaces the characters that `jsonb` refuses with U+FFFD. The text must come from `JSON.stringify`. */
+export function storable(json: string): string {
+  if (!json.includes('\\u')) return json;
+  return json.replace(ESCAPES, (text, refused) => (refused === undefined ? text : '\ufffd'));
+}
+
+/** In another encoding any user could stop the sink with one character. */
+export async function requireUtf8(sql: Sql): Promise<void> {
+  const [{ encoding = '' } = {}] = await sql<{ encoding: string }>(
+    "select current_setting('server_encoding') as encoding",
+  );
+  if (encoding !== 'UTF8')
+    throw new QuorumcastError(
+      'ERR_CONFIG',
+      `this database has the encoding ${encoding}, and a state or a history needs UTF8`,
+      {
+        hint: 'create one with `createdb --encoding UTF8 --template template0`',
+      },
+    );
+}
