@@ -621,6 +621,8 @@ interface StateMachine<State, Command, Result> {
 interface RangeOptions {
     readonly prefix?: Key | undefined;
     readonly after?: Key | undefined;
+    readonly before?: Key | undefined;
+    readonly reverse?: boolean | undefined;
     readonly limit?: number | undefined;
 }
 interface StateEntry<Value = unknown> {

@@ -219,6 +219,12 @@ test('entries come in pages that are bounded by count and by size', async () => 
   expect(await page({ prefix: '["large"]' })).toEqual([18, true]);
   const all = jsonLines((await cli('state', 'list', 'large', '--json')).stdout);
   expect(all.map(({ key }) => key)).toEqual(put('large', 40).map(([key]) => key));
+  expect(await page({ after: '["few",3]', before: '["few",6]' })).toEqual([2, false]);
+  expect(await page({ prefix: '["few"]', after: '["few",0]', reverse: true })).toEqual([63, false]);
+  for (const query of [{ before: '[null]' }, { reverse: 'maybe' }])
+    expect((await get('store/entries', query)).status).toBe(400);
+  const backwards = await cli('state', 'list', 'large', '--reverse', '--before', '["large",39]', '--json');
+  expect(jsonLines(backwards.stdout)).toEqual(all.toReversed().slice(1));
   const part = await cli('state', 'list', 'few', '--after', '["few",9]', '--limit', '2');
   expect(part.stdout).toBe('["few",10]  null\n["few",11]  null\n');
   expect(await cli('state', 'get', 'few', '3')).toMatchObject({ code: 0, stdout: 'null\n' });

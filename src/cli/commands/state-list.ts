@@ -6,6 +6,8 @@ import { jsonLine } from '../terminal.ts';
 
 interface ListOptions extends MachineOptions {
   readonly after?: string;
+  readonly before?: string;
+  readonly reverse?: boolean;
   readonly limit?: number;
 }
 
@@ -20,20 +22,26 @@ const PAGE_ENTRIES = 1_000;
 /** Prints keys and their values, a page at a time. */
 export async function run(cli: Cli, words: readonly string[], options: ListOptions): Promise<ExitCode> {
   const { terminal } = cli;
-  const prefix = keyOfWords(words);
-  let after = options.after === undefined ? undefined : keyOfWords([options.after]);
+  const { after, before, reverse } = options;
+  const range = {
+    prefix: keyOfWords(words),
+    ...(after !== undefined && { after: keyOfWords([after]) }),
+    ...(before !== undefined && { before: keyOfWords([before]) }),
+    ...(reverse && { reverse: 'true' }),
+  };
+  const bound = reverse ? 'before' : 'after';
   const machine = await MachineClient.of(cli, options);
   for (let left = options.limit ?? Number.POSITIVE_INFINITY; left > 0; ) {
     const limit = String(Math.min(left, PAGE_ENTRIES));
-    const { entries, more } = await machine.ask<Page>('entries', { prefix, limit, ...(after && { after }) });
+    const { entries, more } = await machine.ask<Page>('entries', { ...range, limit });
     const lines = entries.map((entry) =>
       terminal.json ? `${jsonLine(entry)}\n` : `${shown(entry.key)}  ${shown(entry.value)}\n`,
     );
     // A slow reader must not make the whole state pile up here.
     if (!(await terminal.taken(lines.join(''))) || !more) return EXIT.ok;
     left -= entries.length;
-    after = JSON.stringify(entries.at(-1)?.key);
+    range[bound] = JSON.stringify(entries.at(-1)?.key);
   }
-  terminal.talk(`more follow after ${after}`);
+  terminal.talk(`more follow ${bound} ${range[bound]}`);
   return EXIT.ok;
 }

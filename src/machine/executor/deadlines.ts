@@ -67,7 +67,7 @@ export class Deadlines {
   }
 
   #first(limit: number): Deadline[] {
-    return this.#state.range(DEADLINES, undefined, limit).map(([stored]) => {
+    return this.#state.range({ prefix: DEADLINES, limit }).map(([stored]) => {
       const [, time, ...key] = decodeKey(stored);
       return { time: time as number, key };
     });

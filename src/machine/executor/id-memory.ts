@@ -57,7 +57,7 @@ export class IdMemory {
   constructor(state: PendingState) {
     this.#state = state;
     const texts = new Map<number, string>();
-    for (const [key, piece] of state.range(ownKey(IDS), undefined, Number.POSITIVE_INFINITY)) {
+    for (const [key, piece] of state.range({ prefix: ownKey(IDS) })) {
       const number = Number(decodeKey(key)[1]);
       texts.set(number, (texts.get(number) ?? '') + JSON.parse(piece));
     }

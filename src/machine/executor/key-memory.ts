@@ -137,7 +137,7 @@ export class KeyMemory {
   constructor(state: PendingState, platform: MachinePlatform) {
     this.#state = state;
     this.#platform = platform;
-    for (const [key, span] of state.range(ownKey('keys-span'), undefined, Number.POSITIVE_INFINITY)) {
+    for (const [key, span] of state.range({ prefix: ownKey('keys-span') })) {
       const name = String(decodeKey(key)[1]);
       this.#members.set(name, new MemberKeys(state, name, JSON.parse(span)));
     }

@@ -18,7 +18,7 @@ export function ownKey(...key: Key): ByteString {
 /** Joins the pieces under a prefix. */
 export function readPieces(state: PendingState, prefix: ByteString): string {
   return state
-    .range(prefix, undefined, Number.POSITIVE_INFINITY)
+    .range({ prefix })
     .map(([, piece]): string => JSON.parse(piece))
     .join('');
 }
@@ -33,7 +33,7 @@ export function writePieces(state: PendingState, prefix: Key, text: string): voi
 }
 
 export function deletePieces(state: PendingState, prefix: ByteString): void {
-  for (const [key] of state.range(prefix, undefined, Number.POSITIVE_INFINITY)) state.set(key, undefined);
+  for (const [key] of state.range({ prefix })) state.set(key, undefined);
 }
 
 /** Describes, for a human reader, what is stored under a key. */

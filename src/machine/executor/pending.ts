@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { USER_SPACE } from '../../proof/trie/key.ts';
-import type { StateReader } from '../../proof/trie/store.ts';
+import { type KeyRange, restOf, type StateReader } from '../../proof/trie/store.ts';
 import type { Batch } from './steps.ts';
 
 /** The part of a store that a machine uses. */
@@ -26,6 +26,8 @@ const GAPS_MAX = 16;
 const SKIPS_MAX = 2_048;
 /** The value of a deleted key that was not skipped. No JSON is empty. */
 const DELETED = '';
+/** Greater than the first byte of every part of a key. */
+const ABOVE_PARTS = '\xff';
 
 /** The writes between two calls of `freeze`. */
 class Layer implements Batch {
@@ -75,11 +77,12 @@ class Layer implements Batch {
 }
 
 /**
- * An interval without values: the keys greater than `after`, up to and including `last`. Without gaps, rules that keep
- * a queue would scan all its deleted keys on every read.
+ * An interval without values: the keys beyond `start` in its direction, up to and including `last`. Without gaps, rules
+ * that keep a queue or a stack would scan all its deleted keys on every read.
  */
 interface Gap {
-  readonly after: ByteString;
+  readonly reverse: boolean;
+  readonly start: ByteString;
   last: ByteString;
 }
 
@@ -166,34 +169,37 @@ export class PendingState {
   }
 
   /**
-   * Returns, in order, the entries whose keys begin with `prefix` and are greater than `after`. The list ends early
+   * Returns, in order, the entries of a range, whose prefix must consist of whole parts. The list ends early
    * with the entry that takes the total length of keys and values beyond `lengthMax`. Deleted keys beyond the first
    * `skipsMax` are listed too, with an empty value.
    */
   range(
-    prefix: ByteString,
-    after: ByteString | undefined,
-    limit: number,
+    { prefix = '', after, before, reverse = false, limit = Number.POSITIVE_INFINITY }: Partial<KeyRange>,
     lengthMax = Number.POSITIVE_INFINITY,
     skipsMax = Number.POSITIVE_INFINITY,
   ): [ByteString, string][] {
     const found: [ByteString, string][] = [];
-    const own = (after === undefined || after < prefix) && limit > 0 ? this.get(prefix) : undefined;
+    const end = before === undefined || before > prefix + ABOVE_PARTS ? prefix + ABOVE_PARTS : before;
+    const hasOwn = after === undefined || after < prefix;
+    // A walk leaves out the key at which it starts. Forwards that is the prefix, which may be a key itself.
+    const own = hasOwn && !reverse && prefix < end && limit > 0 ? this.get(prefix) : undefined;
     if (own !== undefined) found.push([prefix, own]);
-    const start = after === undefined || after < prefix ? prefix : after;
-    const gap = this.#gaps.find((one) => one.after === start || one.last === start);
+    const start = reverse ? end : hasOwn ? prefix : after;
+    const gap = this.#gaps.find(
+      (one) => one.reverse === reverse && (one.start === start || one.last === start),
+    );
     let last = gap?.last ?? start;
     let passed = 0;
     let isLeading = true;
     const noteGap = (): void => {
       if (isLeading && gap !== undefined) gap.last = last;
       else if (isLeading && passed >= GAP_KEYS_MIN && prefix.startsWith(USER_SPACE))
-        this.#gaps = [{ after: start, last }, ...this.#gaps.slice(0, GAPS_MAX - 1)];
+        this.#gaps = [{ reverse, start, last }, ...this.#gaps.slice(0, GAPS_MAX - 1)];
       isLeading = false;
     };
     let length = own === undefined ? 0 : prefix.length + own.length;
     if (found.length >= limit || length > lengthMax) return found;
-    for (const [key, value] of this.#merged(prefix, last, limit)) {
+    for (const [key, value] of this.#merged({ prefix, after, before, reverse, limit }, last)) {
       if (value === undefined) passed += 1;
       else noteGap();
       last = key;
@@ -239,43 +245,45 @@ export class PendingState {
   reader(): StoreReader {
     return {
       get: (key) => this.get(key),
-      range: ({ prefix = '', after, limit }) => this.range(prefix, after, limit, undefined, SKIPS_MAX),
+      range: (range) => this.range(range, undefined, SKIPS_MAX),
     };
   }
 
   #fill(key: ByteString): void {
-    const isInside = ({ after, last }: Gap): boolean => after < key && key <= last;
+    const isInside = ({ reverse, start, last }: Gap): boolean =>
+      reverse ? last <= key && key < start : start < key && key <= last;
     if (this.#gaps.length > 0 && this.#gaps.some(isInside))
       this.#gaps = this.#gaps.filter((gap) => !isInside(gap));
   }
 
-  /** Yields the keys of the store and of all layers in order, with the value undefined for deleted keys. */
-  *#merged(
-    prefix: ByteString,
-    after: ByteString,
-    limit: number,
-  ): Generator<[ByteString, string | undefined]> {
+  /** Yields the keys of the store and of all layers beyond `start`, with the value undefined for deleted keys. */
+  *#merged(range: KeyRange, start: ByteString): Generator<[ByteString, string | undefined]> {
+    const { prefix = '', after = '', before, reverse } = range;
+    const step = reverse ? -1 : 1;
+    const isInside = (key: ByteString): boolean =>
+      key.startsWith(prefix) && key > after && (before === undefined || key < before);
     const cursors = this.#layers
       .flatMap((layer) => layer.sorted())
-      .map((keys) => ({ keys, at: firstAfter(keys, after) }));
-    let pageSize = Math.min(limit, PAGE_MAX);
-    let page = this.#store.range({ prefix, after, limit: pageSize });
+      .map((keys) => ({ keys, at: firstAfter(keys, start) - (reverse ? 1 : 0) }));
+    let pageSize = Math.min(range.limit, PAGE_MAX);
+    let page = this.#store.range({ ...restOf(range, start), limit: pageSize });
     let inPage = 0;
-    for (let last = after; ; ) {
+    for (let last = start; ; ) {
       if (inPage === pageSize) {
         pageSize = Math.min(2 * pageSize, PAGE_MAX);
-        page = this.#store.range({ prefix, after: last, limit: pageSize });
+        page = this.#store.range({ ...restOf(range, last), limit: pageSize });
         inPage = 0;
       }
       const stored = page[inPage];
       let key = stored?.[0];
-      for (const { keys, at } of cursors) {
-        const next = keys[at];
-        if (next?.startsWith(prefix) && (key === undefined || next < key)) key = next;
+      for (const cursor of cursors) {
+        while (cursor.keys[cursor.at] === last) cursor.at += step;
+        const next = cursor.keys[cursor.at];
+        if (next === undefined || !isInside(next)) continue;
+        if (key === undefined || (reverse ? next > key : next < key)) key = next;
       }
       if (key === undefined) return;
       last = key;
-      for (const cursor of cursors) while (cursor.keys[cursor.at] === last) cursor.at += 1;
       const isStored = stored?.[0] === last;
       if (isStored) inPage += 1;
       const layer = this.#layers.find(({ writes }) => writes.has(last));

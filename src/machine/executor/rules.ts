@@ -31,6 +31,10 @@ export interface RangeOptions {
   readonly prefix?: Key | undefined;
   /** Only keys after this one: the last key of the previous page. */
   readonly after?: Key | undefined;
+  /** Only keys before this one. With `reverse`, this takes the last key of the previous page. */
+  readonly before?: Key | undefined;
+  /** Whether to begin with the greatest key. `after` and `before` keep their meaning. Default: false. */
+  readonly reverse?: boolean | undefined;
   /** The maximum number of entries, up to 10,000. Without a limit, a range of more than 10,000 entries throws. */
   readonly limit?: number | undefined;
 }

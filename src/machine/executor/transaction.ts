@@ -185,18 +185,30 @@ export class Session {
 
   /** `tx.range` for a caller that needs the keys and values as they are stored. */
   rangeJson(options: RangeOptions = {}): [key: ByteString, value: string][] {
-    const { prefix = [], after, limit } = options;
-    const unknown = Object.keys(options).find((name) => !['prefix', 'after', 'limit'].includes(name));
+    const { prefix = [], after, before, reverse = false, limit } = options;
+    const unknown = Object.keys(options).find(
+      (name) => !['prefix', 'after', 'before', 'reverse', 'limit'].includes(name),
+    );
     if (unknown !== undefined)
-      throw usage(`\`range\` has no option "${unknown}"`, 'it takes { prefix, after, limit }');
+      throw usage(
+        `\`range\` has no option "${unknown}"`,
+        'it takes { prefix, after, before, reverse, limit }',
+      );
+    if (typeof reverse !== 'boolean')
+      throw usage('`reverse` is true or false', 'true begins with the greatest key');
     if (limit !== undefined && !(Number.isInteger(limit) && limit >= 0 && limit <= RANGE_MAX))
       throw usage(`the limit of a range is a whole number from 0 to ${RANGE_MAX}`, PAGES_HINT);
-    const first = encodeKey(prefix);
-    const last = after === undefined ? undefined : encodeKey(after);
+    const range = {
+      prefix: encodeKey(prefix),
+      after: after === undefined ? undefined : encodeKey(after),
+      before: before === undefined ? undefined : encodeKey(before),
+      reverse,
+      limit: limit ?? RANGE_MAX + 1,
+    };
     const { length, rangeLength, rangeParts } = this.#limits;
     const lengthBefore = this.#readLength;
     const lengthMax = Math.min(rangeLength, length - lengthBefore);
-    const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1, lengthMax));
+    const entries = this.#read(() => this.#state.range(range, lengthMax));
     this.#count();
     for (const [key, text] of entries) this.#count(key, text);
     this.#checkReads();

@@ -198,9 +198,12 @@ function entryJson([key, value]: readonly [string, string]): string {
   return `{"key":${JSON.stringify(decodeKey(key))},"value":${value}}`;
 }
 
-function rangeOptions([unknown, limit, hasAfter, prefixLength, ...parts]: unknown[]): RangeOptions {
-  const prefix = parts.splice(0, Number(prefixLength));
-  const options = { prefix, after: hasAfter === true ? parts : undefined, limit };
+/** `rest` has the lengths of the three keys, and then their parts. */
+function rangeOptions([unknown, limit, reverse, ...rest]: unknown[]): RangeOptions {
+  const [prefix, after, before] = rest
+    .splice(0, 3)
+    .map((length) => (length === undefined ? undefined : rest.splice(0, Number(length))));
+  const options = { prefix, after, before, reverse, limit };
   return (unknown === undefined ? options : { [String(unknown)]: true }) as RangeOptions;
 }
 

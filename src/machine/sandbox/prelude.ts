@@ -35,6 +35,7 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
   const plain = Object.prototype;
   const SYNCHRONOUS = 'members would come to different states: write it without ${'`async` and `await`'}, and put data from outside into the command';
   const VALUE_MAX = 65536;
+  const RANGE_OPTIONS = ['prefix', 'after', 'before', 'reverse', 'limit'];
   let rules, schema;
 
   const isCode = (code) => typeof code === 'string' && /^[\w.-]{1,64}$/.test(code);
@@ -100,11 +101,12 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
       return typeof found === 'string' ? parse(found) : found;
     },
     range(options = {}) {
-      const { prefix = [], after, limit } = options;
+      const { prefix = [], after, before, reverse, limit } = options;
       if (!isArray(prefix)) throw notKey(prefix);
       if (after !== undefined && !isArray(after)) throw notKey(after);
-      const unknown = keys(options).find((name) => name !== 'prefix' && name !== 'after' && name !== 'limit');
-      return parse(range(unknown, limit, after !== undefined, prefix.length, ...prefix, ...(after ?? [])));
+      if (before !== undefined && !isArray(before)) throw notKey(before);
+      const unknown = keys(options).find((name) => !RANGE_OPTIONS.includes(name));
+      return parse(range(unknown, limit, reverse, prefix.length, after?.length, before?.length, ...prefix, ...(after ?? []), ...(before ?? [])));
     },
   };
   const tx = {

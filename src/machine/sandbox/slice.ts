@@ -1,5 +1,6 @@
 // Bounds the work that agreed rules cause on the main thread. None of these numbers affects an outcome.
 import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import { restOf } from '../../proof/trie/store.ts';
 import { isStackOverflow } from '../executor/transaction.ts';
 import { execute, type Sandbox } from './execution.ts';
 
@@ -66,7 +67,7 @@ export function inPages(range: Range, readPage: (page: Range) => Entries): Entri
   const entries: Entries[number][] = [];
   for (;;) {
     const limit = Math.min(PAGE_ENTRIES, range.limit - entries.length);
-    const page = readPage({ ...range, after: entries.at(-1)?.[0] ?? range.after, limit });
+    const page = readPage({ ...restOf(range, entries.at(-1)?.[0]), limit });
     entries.push(...page);
     if (page.length < limit || entries.length === range.limit) return entries;
   }

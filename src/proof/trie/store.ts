@@ -15,7 +15,20 @@ export interface KeyRange {
   readonly prefix?: ByteString | undefined;
   /** Only keys that are greater. */
   readonly after?: ByteString | undefined;
+  /** Only keys that are smaller. */
+  readonly before?: ByteString | undefined;
+  /** Whether the greatest key comes first. */
+  readonly reverse?: boolean | undefined;
   readonly limit: number;
+}
+
+/** Returns what remains of a range once it has been read up to the key `last`. The keys may be encoded or not. */
+export function restOf<Range extends { readonly after?: unknown; readonly reverse?: boolean | undefined }>(
+  range: Range,
+  last: Range['after'],
+): Range {
+  if (last === undefined) return range;
+  return range.reverse ? { ...range, before: last } : { ...range, after: last };
 }
 
 /**
@@ -117,11 +130,13 @@ abstract class Reader implements StateReader {
     return this.trie.get(key);
   }
 
-  range({ prefix = '', after, limit }: KeyRange): [ByteString, string][] {
+  range({ prefix = '', after, before, reverse, limit }: KeyRange): [ByteString, string][] {
     const { trie } = this;
     const found: [ByteString, string][] = [];
     if (limit < 1) return found;
-    for (const leaf of trie.leaves(pathOf(prefix, 2 * prefix.length), after)) {
+    const path = pathOf(prefix, 2 * prefix.length);
+    for (const leaf of reverse ? trie.leavesBackwards(path, before) : trie.leaves(path, after)) {
+      if ((after !== undefined && leaf.key <= after) || (before !== undefined && leaf.key >= before)) break;
       if (found.push([leaf.key, textOf(trie.value(leaf))]) >= limit) break;
     }
     return found;

@@ -82,6 +82,19 @@ export class Trie {
     }
   }
 
+  /** Yields the leaves under `path`, the greatest first; with `before` only those with a smaller key. */
+  *leavesBackwards(path: Path, before?: ByteString): Generator<StoredLeaf> {
+    const beforePath = before === undefined ? undefined : pathOf(before);
+    const stack: Located[] = [];
+    for (let node = this.locate(path); node !== undefined; node = stack.pop()) {
+      if (beforePath !== undefined && node.path > beforePath) continue;
+      if (node.count > BUCKET_KEYS_MAX) stack.push(...childrenOf(this.branch(node)));
+      else
+        for (const leaf of this.bucket(node).toReversed())
+          if (isUnder(leaf.key, path) && (before === undefined || leaf.key < before)) yield leaf;
+    }
+  }
+
   /** Returns the subtree of exactly the keys under `path`, whether or not a node stands there. */
   subtree(path: Path): Subtree {
     const node = this.locate(path);

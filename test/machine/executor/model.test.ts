@@ -10,7 +10,12 @@ const operation = fc.oneof(
   fc.record({ fill: key }),
   fc.record({ clear: key }),
   fc.record({ get: key }),
-  fc.record({ range: fc.record({ prefix: key, after: key, limit: fc.nat(5) }, { requiredKeys: [] }) }),
+  fc.record({
+    range: fc.record(
+      { prefix: key, after: key, before: key, reverse: fc.boolean(), limit: fc.nat(5) },
+      { requiredKeys: [] },
+    ),
+  }),
 );
 
 function perform(tx, { operations, fails }) {
@@ -31,9 +36,10 @@ function modelOf(map: Map<string, number>) {
     get: (key) => map.get(key.join('')),
     put: (key, value) => map.set(key.join(''), value),
     delete: (key) => map.delete(key.join('')),
-    range: ({ prefix = [], after, limit }) =>
+    range: ({ prefix = [], after, before, reverse, limit }) =>
       [...map.keys()]
-        .sort()
+        .sort((a, b) => (a < b ? -1 : 1) * (reverse ? -1 : 1))
+        .filter((text) => before === undefined || text < before.join(''))
         .filter((text) => text.startsWith(prefix.join('')) && (after === undefined || text > after.join('')))
         .slice(0, limit)
         .map((text) => ({ key: [...text].map(Number), value: map.get(text) })),
@@ -69,25 +75,30 @@ test('transactions equal a sorted map, however commits, saves and restarts fall,
   if (FULL_SIZE) expect(seals).toBeGreaterThan(500);
 });
 
-test('a queue does not pass its deleted keys at each read', async () => {
-  const rules = {
-    initial(tx) {
-      for (let i = 0; i < 1_000; i += 1) tx.put(['queue', i], i);
-    },
-    transact(tx) {
-      const [{ key, value }] = tx.range({ prefix: ['queue'], limit: 1 });
-      tx.delete(key);
-      return value;
-    },
-  };
-  const filled = new Member(rules);
-  await filled.save();
-  let read = 0;
-  const range = (asked) => filled.store.range(asked).filter(() => ++read);
-  const { order } = alone(rules, { store: { get: (key) => filled.store.get(key), range } });
-  for (let i = 0; i < 1_000; i += 1) expect(order.submit(0).result).toBe(i);
-  expect(read).toBeLessThan(5_000);
-});
+test.each([false, true])(
+  'a queue does not pass its deleted keys at each read, with reverse: %s',
+  async (reverse) => {
+    const rules = {
+      initial(tx) {
+        for (let i = 0; i < 1_000; i += 1) tx.put(['queue', i], i);
+      },
+      transact(tx, again) {
+        if (again) tx.put(['queue', again], again);
+        const [{ key, value }] = tx.range({ prefix: ['queue'], reverse, limit: 1 });
+        tx.delete(key);
+        return value;
+      },
+    };
+    const filled = new Member(rules);
+    await filled.save();
+    let read = 0;
+    const range = (asked) => filled.store.range(asked).filter(() => ++read);
+    const { order } = alone(rules, { store: { get: (key) => filled.store.get(key), range } });
+    for (let i = 0; i < 1_000; i += 1) expect(order.submit(0).result).toBe(reverse ? 999 - i : i);
+    expect(read).toBeLessThan(5_000);
+    expect(order.submit(500).result).toBe(500);
+  },
+);
 
 test('no damage to a message throws, or gives more leaves than it has room for', () => {
   const { order } = alone({ versions: { 1: { transact() {}, onTick() {} }, 2: { transact() {} } } });

@@ -1,4 +1,5 @@
 // The same source runs as functions and in the engine. Entries, roots and answers must be equal.
+import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Refusal } from '../../../src/machine/executor/refusal.ts';
 import { Member, Order, thrownBy } from '../executor/kit.ts';
@@ -65,6 +66,12 @@ const RANGES = [
     '{ from: 1 }',
     "{ prefix: 'a' }",
   ],
+  ...[
+    '{ reverse: true }',
+    "{ prefix: ['a'], after: ['a', 2], before: ['a', 90], reverse: true }",
+    '{ reverse: 1 }',
+  ],
+  ...["{ before: ['a', 5] }", '{ before: [] }', "{ before: 'a' }", '{ reverse: null }'],
   ...['{ after: null }', '{ prefix: [{}] }'],
 ];
 
@@ -241,4 +248,29 @@ test('the fingerprint of a version covers the function of each type', () => {
   });
   expect(same).toEqual(one);
   expect(other).not.toEqual(one);
+});
+
+test('the index of the guide lists the newest lots of a holder in pages, and follows a handover', async () => {
+  const guide = readFileSync(new URL('../../../docs/guides/state.md', import.meta.url), 'utf8');
+  const [recipe] = guide.match(/const indexKey[\s\S]*?(?=```)/);
+  const order = pair(`(() => { ${recipe}
+    return { transact: (tx, [id, holder], { index }) => saveLot(tx, id, { holder, since: index }), queries: { newest } };
+  })()`);
+  for (let id = 1; id <= 13; id += 1) order.submit([id, 'ann']);
+  await order.seal();
+  order.submit([12, 'bob']);
+  order.submit([5, 'ann']);
+  for (const { machine } of order.members) {
+    const first = machine.query('newest', ['ann']);
+    const pages = [
+      first,
+      machine.query('newest', ['ann', first.at(-1).key]),
+      machine.query('newest', ['bob']),
+    ];
+    expect(pages.map((page) => page.map(({ value }) => value))).toEqual([
+      [5, 13, 11, 10, 9, 8, 7, 6, 4, 3],
+      [2, 1],
+      [12],
+    ]);
+  }
 });

@@ -155,32 +155,36 @@ test('a call whose reads are slow leaves the main thread, however little fuel it
   expect(ms).toBeLessThan(50);
 });
 
-test('a range over many deleted keys is read in short pieces, and passes them only once', async () => {
-  const keyOf = (i: number) => encodeKey(['queue', i]);
-  const state = new PendingState(NO_STATE);
-  for (let i = 0; i <= 15_000; i += 1) state.set(keyOf(i), i % 5_000 === 0 && i > 0 ? String(i) : undefined);
-  const snapshot = state.snapshot();
-  state.set(keyOf(10_000), undefined);
-  state.set(keyOf(12_000), '1');
-  const valuesIn = async (read: PendingState, limit: number) => {
-    let reads = 0;
-    const range = (page) => {
-      reads += 1;
-      return read.reader().range(page);
+test.each([false, true])(
+  'a range over many deleted keys is read in short pieces, and passes them only once, with reverse: %s',
+  async (reverse) => {
+    const keyOf = (i: number) => encodeKey(['queue', reverse ? -i : i]);
+    const state = new PendingState(NO_STATE);
+    for (let i = 0; i <= 15_000; i += 1)
+      state.set(keyOf(i), i % 5_000 === 0 && i > 0 ? String(i) : undefined);
+    const snapshot = state.snapshot();
+    state.set(keyOf(10_000), undefined);
+    state.set(keyOf(12_000), '1');
+    const valuesIn = async (read: PendingState, limit: number) => {
+      let reads = 0;
+      const range = (page) => {
+        reads += 1;
+        return read.reader().range(page);
+      };
+      const call = callOf(`tx.range({ reverse: ${reverse}, limit: ${limit} }).map(({ value }) => value)`);
+      const { output } = await threaded.executeInThread(
+        call,
+        { ...NO_STATE, range },
+        new AbortController().signal,
+      );
+      return { output, reads };
     };
-    const call = callOf(`tx.range({ limit: ${limit} }).map(({ value }) => value)`);
-    const { output } = await threaded.executeInThread(
-      call,
-      { ...NO_STATE, range },
-      new AbortController().signal,
-    );
-    return { output, reads };
-  };
-  expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 3 });
-  expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 1 });
-  expect((await valuesIn(state, 9)).output).toBe('[5000,1,15000]');
-  expect((await valuesIn(snapshot, 9)).output).toBe('[5000,10000,15000]');
-});
+    expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 3 });
+    expect(await valuesIn(state, 1)).toEqual({ output: '[5000]', reads: 1 });
+    expect((await valuesIn(state, 9)).output).toBe('[5000,1,15000]');
+    expect((await valuesIn(snapshot, 9)).output).toBe('[5000,10000,15000]');
+  },
+);
 
 test('a write reads the old value once, however many long queries need it', () => {
   let reads = 0;

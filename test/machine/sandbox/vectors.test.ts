@@ -57,9 +57,9 @@ test('a machine turns calls into the pinned entries and debts', async () => {
   for (const [from, source] of Object.entries(sources)) order.submit(source, 'key', from);
   await member.save();
   expect(JSON.parse(member.store.get(ownKey('statements'))).debts).toEqual([
-    ['p0', 15_950],
-    ['p1', 30_330],
-    ['p2', 2_641_257],
+    ['p0', 15_966],
+    ['p1', 30_332],
+    ['p2', 2_641_256],
   ]);
   const [log] = await order.seal();
   expect(hash('sha256', log.join())).toBe('334f28a0e8d0ca57ec7e9a43e839f2f6f65e32d95d0ea7dd9a5fa5d353d6c069');

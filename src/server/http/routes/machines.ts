@@ -1,8 +1,9 @@
 import { NAME_PATTERN } from '../../../base/name.ts';
 import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
-import type { StateEntry } from '../../../machine/executor/rules.ts';
+import type { RangeOptions, StateEntry } from '../../../machine/executor/rules.ts';
 import type { MachineStatus } from '../../../node/calls/machines.ts';
 import { encodeKey, type Key } from '../../../proof/trie/key.ts';
+import { restOf } from '../../../proof/trie/store.ts';
 import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
 import { parseJson } from '../body.ts';
 import { flag, optional, required, text, whole } from '../fields.ts';
@@ -100,6 +101,10 @@ const entries = route({
     query: {
       prefix: optional('only keys that begin with these parts, as a JSON list', LIST, '["balance"]'),
       after: optional('only keys after this one, as a JSON list', LIST, '["balance","p0"]'),
+      before: optional('only keys before this one, as a JSON list', LIST, '["balance","p3"]'),
+      reverse: flag(
+        'whether to begin with the greatest key; the next page then takes the last key as `before`',
+      ),
       limit: whole('at most so many; a page also ends after about 1 MiB', 1, ENTRIES_MAX, 100),
       ...READING,
     },
@@ -107,10 +112,12 @@ const entries = route({
   answers: { 200: jsonResponse('StateEntries', 'One page') },
   problems: [404, 504],
   handle: (call) => {
-    const { prefix = '[]', after, limit } = call.query;
+    const { prefix = '[]', after, before, reverse, limit } = call.query;
     const range = {
       prefix: keyIn('prefix', prefix),
       after: after === undefined ? after : keyIn('after', after),
+      before: before === undefined ? before : keyIn('before', before),
+      reverse,
     };
     return read(call, 'StateEntries', (found) => {
       requireForm(found, 'keys');
@@ -254,12 +261,12 @@ export function keyIn(name: string, json: string): Key {
 
 function pageOf(
   found: AnyMachine,
-  { prefix, after }: { readonly prefix: Key; readonly after: Key | undefined },
+  range: RangeOptions,
   limit: number,
 ): { readonly entries: readonly StateEntry[]; readonly more: boolean } {
   function* all(): Generator<StateEntry> {
-    for (let last = after; ; ) {
-      const part = found.list({ prefix, after: last, limit: READ_ENTRIES });
+    for (let last: Key | undefined; ; ) {
+      const part = found.list({ ...restOf(range, last), limit: READ_ENTRIES });
       yield* part;
       if (part.length < READ_ENTRIES) return;
       last = part.at(-1)?.key;
