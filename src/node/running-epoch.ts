@@ -262,7 +262,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       toss: hooks.toss ?? (() => (((ports.platform.random(1)[0] ?? 0) & 1) === 0 ? 0 : 1)),
       sha256: ports.platform.sha256,
       checks,
-      clock: { ...ports.clock, nowMs: ports.clock.rateMs ?? ports.clock.nowMs },
+      clock: { ...ports.clock, ...(ports.clock.rateMs && { nowMs: ports.clock.rateMs, after: undefined }) },
       links,
       store,
       memory,

@@ -34,6 +34,8 @@ export class TimedCluster {
   tamper = (mark, say) => say(mark);
   /** Called when the last member hears the INITIAL of another member's message. */
   overheard = nothing;
+  /** Called when a member's command is ordered there. */
+  answered = nothing;
   /** For each ordered command of `command`: when it was sent, and how long its sender waited for its index. */
   latencies = [];
   #events = [];
@@ -102,7 +104,12 @@ export class TimedCluster {
   #memberOf(cluster, self, before) {
     const { committee, limits } = cluster;
     const isLast = self === committee.n - 1;
-    const clock = { nowMs: () => this.nowMs, wallMs: () => this.nowMs, soon: (run) => this.#due.push(run) };
+    const clock = {
+      nowMs: () => this.nowMs,
+      wallMs: () => this.nowMs,
+      soon: (run) => this.#due.push(run),
+      after: (ms, run) => this.after(ms, run),
+    };
     const store = openMemoryStore({ committee, self, backlog: { messages: Infinity, bytes: Infinity } });
     const hasher = new PayloadHasher(nativeSha256, new Uint8Array(32));
     const about = { committee, self, form: 'early', limits, hasher };
@@ -134,10 +141,14 @@ export class TimedCluster {
       memory: store.restored(),
       sha256: nativeSha256,
       soon: clock.soon,
+      clock,
       onCut: (_, cut) => cuts.push(cut),
       onOrdered: (sender, _, nextSeq) => {
         for (const [seq, atMs] of sender === self ? sentAtMs : [])
-          if (seq < nextSeq && sentAtMs.delete(seq)) this.latencies.push(this.nowMs - atMs);
+          if (seq < nextSeq && sentAtMs.delete(seq)) {
+            this.latencies.push(this.nowMs - atMs);
+            this.answered(self);
+          }
       },
       onWork: () => driver.wake(),
       onError: fail,

@@ -146,6 +146,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
         keep: options.keep,
         sha256,
         soon: clock.soon,
+        clock,
         send,
         onCut: hooks.onCut,
         onOrdered: observer.ordered,

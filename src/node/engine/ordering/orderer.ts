@@ -14,11 +14,13 @@ import type { OrderView } from '../../calls/node.ts';
 import type { Store, StoreMemory } from '../../log/store.ts';
 import { UNORDERED_WINDOWS } from '../backlog/limits.ts';
 import { OwnBacklog } from '../backlog/own-backlog.ts';
+import type { Clock } from '../clock.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
 import { type Claim, Joining } from './joining.ts';
 import { FixedPatience } from './legacy/fixed-patience.ts';
+import { Linger } from './linger.ts';
 import type { OrderedInstance, OrderLog, OrderState } from './order-log.ts';
 import { type Patience, RoundDeadline } from './patience.ts';
 import { PeerReports } from './peer-reports.ts';
@@ -92,6 +94,8 @@ export interface OrdererOptions {
   readonly sha256: Sha256;
   /** Runs it after the present turn of the member. Default: when the microtask queue comes to it. */
   readonly soon?: (run: () => void) => void;
+  /** Without it a leader proposes at once, also if a message is about to come. */
+  readonly clock?: Pick<Clock, 'nowMs' | 'after'>;
   /** Reports each cut, and the round `after` which it comes. A restart reports the cuts since the last checkpoint again. */
   readonly onCut?: ((after: number, cut: OrderCut) => void) | undefined;
   /** Sends a frame about checkpoints to a peer. */
@@ -132,6 +136,8 @@ export class Orderer {
   /** Both are undefined before version 4: members of earlier releases do not limit what they leave unordered. */
   readonly #peerCuts: PeerReports | undefined;
   readonly #ownBacklog: OwnBacklog | undefined;
+  /** Undefined before version 5. */
+  readonly #linger: Linger | undefined;
   /** The tick of this member's last mark. */
   #markedTick = 0;
   readonly #suspensions: Suspensions;
@@ -183,6 +189,7 @@ export class Orderer {
       this.#peerCuts = new PeerReports({ cluster, sha256, send, subject: 'cut', length: n, step: 1 });
       this.#ownBacklog = new OwnBacklog(committee, limits);
     }
+    if (cluster.orderVersion >= 5) this.#linger = options.clock && new Linger(options.clock, options.onWork);
     this.#suspensions = new Suspensions(cluster);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
@@ -320,7 +327,7 @@ export class Orderer {
     if (sender === this.#options.self) {
       if (mark === undefined) this.#sent = instance;
       this.#ownBacklog?.bytes.add(instance, payload.length);
-    }
+    } else if (mark === undefined) this.#linger?.heard(sender);
     const cuts = this.#order.hear(sender, instance, mark, mark === undefined);
     this.#decided(cuts);
     // Streams may have waited for this.
@@ -438,7 +445,9 @@ export class Orderer {
     // A mark covers all that this member has sent, whether it is delivered yet or not.
     const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
     const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
-    if (awaited === undefined || awaited === self || !this.#up.has(awaited)) return awaited !== undefined;
+    if (awaited === self)
+      return this.#order.leader(this.#order.round) !== self || this.#linger?.holds() !== true;
+    if (awaited === undefined || !this.#up.has(awaited)) return awaited !== undefined;
     return this.#patience.isOver(this.#order, awaited);
   }
 
@@ -732,7 +741,7 @@ export class Orderer {
   }
 
   #place(cuts: readonly StoredCut[]): void {
-    const { log, onCut } = this.#options;
+    const { log, onCut, self } = this.#options;
     let after = this.#placed.round;
     for (const { cut, placed, nextSeqs } of cuts) {
       const { segments, round, checkpoint } = cut;
@@ -741,6 +750,7 @@ export class Orderer {
       for (const [sender, nextSeq] of nextSeqs) {
         const stream = this.#streams[sender];
         if (stream !== undefined) stream.nextSeq = nextSeq;
+        if (sender !== self) this.#linger?.ordered(sender, this.#patience.fastestMs ?? 0);
       }
       this.#bound();
       if (this.#joining !== undefined) {

@@ -17,6 +17,8 @@ const EXPECTED_SHARE = 0.2;
 
 /** Decides how long this member waits in a round before it marks it without the leader. Safety never depends on it. */
 export interface Patience {
+  /** The shortest time that a recent mark of this member took to be delivered, if marks are timed. */
+  readonly fastestMs?: number;
   /** Fifty milliseconds have passed. `nowMs`: of a monotonic clock. */
   tick(nowMs: number): void;
   /** A turn has fed the order. */
@@ -40,6 +42,7 @@ export function doubled(ms: number, order: TotalOrder, roundsPerDoubling: number
  * alone can deliver those, so a faulty one cannot stretch the deadline by being late.
  */
 export class RoundDeadline implements Patience {
+  fastestMs = 0;
   readonly #f: number;
   /** This clock moves by at most one tick between two ticks: a member that was stalled itself does not blame the leader. */
   #nowMs = 0;
@@ -95,6 +98,7 @@ export class RoundDeadline implements Patience {
       this.#tookMs.push(this.#nowMs - mark.sinceMs);
       if (this.#tookMs.length > TIMED_MARKS) this.#tookMs.shift();
       const sorted = [...this.#tookMs].sort((a, b) => a - b);
+      this.fastestMs = sorted.length < TIMED_MARKS / 4 ? 0 : (sorted[0] ?? 0);
       const usualMs = sorted[Math.floor(((sorted.length - 1) * 3) / 4)] ?? 0;
       const deadlineMs = Math.max(DEADLINE_MS_MIN, DEADLINE_BROADCASTS * usualMs);
       // The first marks may have waited for the other members to start.

@@ -1,0 +1,67 @@
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Clock } from '../clock.ts';
+
+/**
+ * A message is prompt if it comes within this many broadcast times of the cut that ordered its sender's last one. The next round
+ * begins about half a broadcast time after that cut, so a leader waits for about a quarter.
+ */
+const PROMPT_BROADCASTS = 0.75;
+/** A leader waits for a sender that was prompt this often in a row. Once may be chance. */
+const PROMPT_TIMES = 2;
+/** On faster links processors and disks decide how long a round takes, and waiting would only leave them idle. */
+const BROADCAST_MS_MIN = 30;
+
+/**
+ * Holds back a leader's proposal for callers that send their next message when the last one is ordered. Such a message reaches the
+ * leader just after the round begins. If anything else is there to propose, it would miss that round and take twice as long.
+ *
+ * The `Orderer` reports senders with `ordered` and `heard`, and asks `holds` before it proposes. Whatever senders do, the wait ends
+ * less than a broadcast time after the last cut. Safety never depends on it.
+ */
+export class Linger {
+  readonly #clock: Pick<Clock, 'nowMs' | 'after'>;
+  readonly #wake: () => void;
+  /** By sender: until when its next message is prompt. Absent once that has come. */
+  readonly #dueMs = new Map<NodeId, number>();
+  /** By sender: how often in a row it was prompt. */
+  readonly #streaks = new Map<NodeId, number>();
+  #hasTimer = false;
+
+  /** `wake` is called when a wait may have ended without the message. */
+  constructor(clock: Pick<Clock, 'nowMs' | 'after'>, wake: () => void) {
+    this.#clock = clock;
+    this.#wake = wake;
+  }
+
+  /** A cut has ordered a message of this peer. `broadcastMs`: how long a broadcast takes at best. */
+  ordered(sender: NodeId, broadcastMs: number): void {
+    if (broadcastMs >= BROADCAST_MS_MIN)
+      this.#dueMs.set(sender, this.#clock.nowMs() + PROMPT_BROADCASTS * broadcastMs);
+  }
+
+  /** The INITIAL of a message has come from this peer. */
+  heard(sender: NodeId): void {
+    const dueMs = this.#dueMs.get(sender);
+    if (dueMs === undefined) return;
+    this.#dueMs.delete(sender);
+    this.#streaks.set(sender, this.#clock.nowMs() <= dueMs ? (this.#streaks.get(sender) ?? 0) + 1 : 0);
+  }
+
+  /** Whether a message is about to come. A member without timers never waits. */
+  holds(): boolean {
+    const clock = this.#clock;
+    for (const [sender, dueMs] of this.#dueMs) {
+      const leftMs = (this.#streaks.get(sender) ?? 0) < PROMPT_TIMES ? 0 : dueMs - clock.nowMs();
+      if (leftMs <= 0 || clock.after === undefined) continue;
+      if (!this.#hasTimer) clock.after(Math.ceil(leftMs), () => this.#ring(), false);
+      this.#hasTimer = true;
+      return true;
+    }
+    return false;
+  }
+
+  #ring(): void {
+    this.#hasTimer = false;
+    this.#wake();
+  }
+}
