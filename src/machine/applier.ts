@@ -182,6 +182,11 @@ export class Applier {
     this.#committer.afterEntries(callback);
   }
 
+  /** Whether a sink has asked for the changes of the state. */
+  get hasFeed(): boolean {
+    return this.#feed !== undefined;
+  }
+
   /** Whether the commit of a seal is under way. */
   get isSealing(): boolean {
     return this.#openSeals > 0;

@@ -113,6 +113,7 @@ export class ControlScheduler {
       workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
       isPlain: machine.isPlain,
+      hasFeed: applier.hasFeed,
       isSealing: applier.isSealing,
       hasAsked: machine.asked.includes(node.name),
     };

@@ -1,6 +1,11 @@
 /** How long work stays unsealed before this member asks for a seal, unless somebody is waiting for one. */
 const UNSEALED_MS = 1_000;
 /**
+ * While work continues, a seal that nobody watches for waits at least this long. Its asks take two rounds of the order, and a
+ * command that comes during one of them has to wait for its end.
+ */
+const BUSY_UNSEALED_MS = 5_000;
+/**
  * While work continues, each this many bytes of it delay the seal by a millisecond, because larger seals cost less per
  * write.
  */
@@ -25,6 +30,8 @@ export interface Unsealed {
   readonly workBytes: number;
   readonly costBytes: number;
   readonly isPlain: boolean;
+  /** Whether a sink reads the changes, which it gets at each seal. */
+  readonly hasFeed: boolean;
   readonly isSealing: boolean;
   /** Whether the machine has already counted this member's ask for the next seal. */
   readonly hasAsked: boolean;
@@ -78,26 +85,30 @@ export class SealPacer {
   }
 
   /** Returns whether to ask now. If it returns true, the caller must send the ask. */
-  isDue({ workBytes, costBytes, isPlain, isSealing, hasAsked }: Unsealed, nowMs: number): boolean {
+  isDue(unsealed: Unsealed, nowMs: number): boolean {
+    const { workBytes, costBytes, isSealing, hasAsked } = unsealed;
     this.#sealingSinceMs = isSealing ? (this.#sealingSinceMs ?? nowMs) : undefined;
     if (isSealing && nowMs - (this.#sealingSinceMs ?? nowMs) < COMMIT_MS_MAX) return false;
     const hasWork = workBytes > 0;
     if (!hasWork || hasAsked) this.#isEchoDue = false;
     if (hasAsked) this.#isWanted = false;
-    const isOld = hasWork && this.#isOld(workBytes, isPlain, nowMs);
+    const isOld = hasWork && this.#isOld(unsealed, nowMs);
     if (hasAsked || !(isOld || this.isUrgent)) return false;
     if (nowMs - this.#askedMs < GAP_MS + costBytes / COST_BYTES_PER_MS) return false;
     this.#askedMs = nowMs;
     return true;
   }
 
-  #isOld(bytes: number, isPlain: boolean, nowMs: number): boolean {
+  #isOld({ workBytes: bytes, isPlain, hasFeed }: Unsealed, nowMs: number): boolean {
     if (this.#work?.bytes !== bytes)
       this.#work = { sinceMs: this.#work?.sinceMs ?? nowMs, bytes, grewMs: nowMs };
     const { sinceMs, grewMs } = this.#work;
     const unsealedMs = Math.min(
       isPlain ? PLAIN_UNSEALED_MS_MAX : UNSEALED_MS_MAX,
-      UNSEALED_MS + Math.floor(bytes / WORK_BYTES_PER_MS),
+      Math.max(
+        isPlain || hasFeed ? 0 : BUSY_UNSEALED_MS,
+        UNSEALED_MS + Math.floor(bytes / WORK_BYTES_PER_MS),
+      ),
     );
     return nowMs - sinceMs >= unsealedMs || nowMs - grewMs >= UNSEALED_MS;
   }
