@@ -9,10 +9,14 @@ import { makeCard } from '../dist/host/membership/identity/card.js';
 import { Identity } from '../dist/host/membership/identity/identity.js';
 import { VirtualNetwork } from '../dist/lab/campaigns/network.js';
 import { VirtualServer } from '../dist/lab/campaigns/server.js';
+import { VirtualTimers } from '../dist/lab/virtual-ports/timers.js';
 
 const FAR = { linkMs: 50, stepMs: 5 };
 /** Here several rounds fit into one tick of a node. */
 const NEAR = { linkMs: 1, stepMs: 1 };
+const TIMING = { linkMs: 40, stepMs: 10 };
+/** So many commands of one caller take longer than the pause between two seals. */
+const TIMED = 40;
 const IN_A_ROW = 100;
 /** The last votes and signatures of a command arrive within this time after its result. */
 const AFTERMATH_MS = 4 * FAR.linkMs;
@@ -45,6 +49,7 @@ class Cluster {
   nowMs = 0;
   machines = [];
   #prng = new Prng(1);
+  #timers = new VirtualTimers(() => this.nowMs);
   #sentBytes = 0;
   #times;
   #network;
@@ -73,11 +78,17 @@ class Cluster {
   async #step() {
     this.#network.dial();
     this.#network.deliver();
+    this.#timers.fire();
     for (let steps = 0; steps < DISK_STEPS; steps += 1) {
       for (const server of this.#servers) server.step();
       await settled();
     }
     this.nowMs += this.#times.stepMs;
+  }
+
+  /** Resolves after so long, if `run` or `done` lets the time pass. */
+  sleep(ms) {
+    return new Promise((resolve) => this.#timers.after(ms, resolve));
   }
 
   async run(ms) {
@@ -96,8 +107,8 @@ class Cluster {
     return (endedMs - beganMs) / this.#times.linkMs;
   }
 
-  transfer(id) {
-    return this.machines[id].submit({ from: this.#prng.below(ACCOUNTS), to: this.#prng.below(ACCOUNTS) });
+  transfer(id, method = 'submit') {
+    return this.machines[id][method]({ from: this.#prng.below(ACCOUNTS), to: this.#prng.below(ACCOUNTS) });
   }
 
   /** Instances are those of the cluster. All else is summed over its members. */
@@ -162,6 +173,40 @@ export async function commandCosts(n) {
   return { ...far, inARow };
 }
 
+/** Returns the mean one-way delays of a caller's commands. It waits for `pauseMs()` before each. */
+async function meanDelays(cluster, id, method, pauseMs) {
+  let tookMs = 0;
+  for (let i = 0; i < TIMED; i += 1) {
+    await cluster.sleep(pauseMs());
+    const beganMs = cluster.nowMs;
+    await cluster.transfer(id, method);
+    tookMs += cluster.nowMs - beganMs;
+  }
+  return tookMs / TIMED / TIMING.linkMs;
+}
+
+/**
+ * The mean one-way delays that callers wait, with the seals that fall between their commands. Like a real one, a caller needs a
+ * moment for its next command, which so reaches the leader after the next round has begun.
+ */
+export function commandDelays(n) {
+  const prng = new Prng(2);
+  const aMoment = () => TIMING.stepMs;
+  return inCluster(n, TIMING, async (cluster) => {
+    const ofCallers = async (ids, method, pauseMs) => {
+      const means = Promise.all(ids.map((id) => meanDelays(cluster, id, method, pauseMs)));
+      await cluster.done(means);
+      return Math.max(...(await means));
+    };
+    return {
+      inARow: await ofCallers([0], 'submit', aMoment),
+      afterAPause: await ofCallers([1], 'submit', () => 200 + prng.below(200)),
+      withAReceipt: await ofCallers([2], 'submitWithReceipt', aMoment),
+      twoInARow: await ofCallers([0, 3], 'submit', aMoment),
+    };
+  });
+}
+
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const rows = {};
   for (const n of [4, 7, 10])
@@ -170,4 +215,5 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
         Object.entries(costs).map(([name, value]) => [name, Math.round(10 * value) / 10]),
       );
   console.table(rows);
+  console.table({ 'n=4, mean delays': await commandDelays(4) });
 }

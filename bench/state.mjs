@@ -4,6 +4,7 @@
 // npm run bench -- --state --beside functions [--accounts N]          only what agreed rules cost
 // npm run bench -- --state --beside floor [--members N]               where the time of a single command goes
 // npm run bench -- --state --beside etcd,cometbft,order|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
+// npm run bench -- --state --far MS [--members N] [--etcd PROGRAM]    one caller beside etcd, over links of so many milliseconds one way
 // npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
 // All take [--quick] [--json] [--rounds N] [--dir FOLDER].
 import { spawnSync } from 'node:child_process';
@@ -17,6 +18,7 @@ import { machine, machineLine } from './machine.mjs';
 import { show, spread } from './numbers.mjs';
 import { compareWithFunctions } from './state/agreed.mjs';
 import { compareWithOthers } from './state/beside.mjs';
+import { compareOverLongLinks } from './state/far.mjs';
 import { compareWithFloor } from './state/single.mjs';
 import { compareSizes } from './state/sizes.mjs';
 
@@ -30,6 +32,7 @@ const { values: flags } = parseArgs({
     accounts: { type: 'string' },
     beside: { type: 'string' },
     against: { type: 'string' },
+    far: { type: 'string' },
     members: { type: 'string', default: '4' },
     callers: { type: 'string', default: '512' },
     rounds: { type: 'string' },
@@ -49,8 +52,9 @@ function numberOf(flag, text, min) {
   return Number(text);
 }
 
-if (flags.against !== undefined && flags.beside !== undefined) refuse('give --against or --beside, not both');
-const beside = flags.against === undefined ? flags.beside?.split(',') : [];
+if ([flags.against, flags.beside, flags.far].filter((flag) => flag !== undefined).length > 1)
+  refuse('give only one of --against, --beside and --far');
+const beside = (flags.against ?? flags.far) === undefined ? flags.beside?.split(',') : [];
 const [usual, quick] = beside ? ['10000,1000000', '10000'] : ['100000,1000000,10000000', '1000,10000,100000'];
 const sizes = (flags.accounts ?? (flags.quick ? quick : usual))
   .split(',')
@@ -81,6 +85,8 @@ const options = {
   singleWarmUpMs: flags.quick ? 1_000 : 10_000,
   singleMs: flags.quick ? 1_000 : 5_000,
   runMs: flags.quick ? 3_000 : 12_000,
+  linkMs: numberOf('far', flags.far ?? '1', 1),
+  farCommands: flags.quick ? 4 : 12,
   signal: interrupted.signal,
   say,
   async inFolder(work) {
@@ -101,6 +107,7 @@ function compareWithCommit(given) {
 
 async function compare() {
   if (flags.against !== undefined) return compareWithCommit(options);
+  if (flags.far !== undefined) return compareOverLongLinks({ ...options, accounts: sizes[0] });
   if (beside?.includes('functions')) return compareWithFunctions({ ...options, accounts: sizes[0] });
   if (beside?.includes('floor')) return compareWithFloor({ ...options, accounts: sizes[0] });
   if (beside !== undefined) return compareWithOthers(options);

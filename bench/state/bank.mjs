@@ -20,6 +20,8 @@ export class Bank {
   #cluster;
   #accounts;
   #http;
+  /** By member: where it listens and where peers dial it, if a relay is between. */
+  #ports;
   #hasThread;
 
   /** `hasThread`: as for `start` in member.mjs. */
@@ -29,13 +31,20 @@ export class Bank {
   }
 
   /** Without accounts the members have no machine, and their callers only broadcast. `rules` names a module of `rules/`. */
-  async start(dir, accounts, members = 4, { rules = 'bank', isAgreed = false, isDurable = true } = {}) {
+  async start(
+    dir,
+    accounts,
+    members = 4,
+    { rules = 'bank', isAgreed = false, isDurable = true, ports } = {},
+  ) {
+    this.#ports = ports;
     this.#accounts = accounts;
     await mkdir(dir, { recursive: true });
     const built = isAgreed && (await buildRules(new URL(`rules/${rules}.mjs`, import.meta.url)));
     this.#cluster = await makeClusterFolder(dir, {
       members,
       ordered: true,
+      ports: ports?.map(({ dialed }) => dialed),
       ...(built && { rules: { bank: built.file } }),
     });
     await Promise.all(this.#cluster.members.map((_, i) => this.#spawn(i, isDurable)));
@@ -129,6 +138,7 @@ export class Bank {
       clusterFile,
       keyFile,
       dataDir: isDurable && dataDir,
+      listen: this.#ports && `127.0.0.1:${this.#ports[i].own}`,
       hasThread: this.#hasThread,
     });
   }

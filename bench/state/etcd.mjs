@@ -27,17 +27,18 @@ export class Etcd {
   #answers;
   #accounts;
 
-  /** `server` is another program for the members than the one that was built. */
-  async start(dir, accounts, server) {
+  /** `server` is another program for the members than the one that was built. `ports`: as for `Bank`. */
+  async start(dir, accounts, server, ports) {
     const urls = (await freePorts(2 * MEMBERS.length)).map((port) => `http://127.0.0.1:${port}`);
-    const peerUrl = (i) => urls[MEMBERS.length + i];
+    const peerUrl = (i, end = 'dialed') =>
+      ports ? `http://127.0.0.1:${ports[i][end]}` : urls[MEMBERS.length + i];
     for (const i of MEMBERS) {
       const flags = Object.entries({
         name: `e${i}`,
         'data-dir': join(dir, `e${i}`),
         'listen-client-urls': urls[i],
         'advertise-client-urls': urls[i],
-        'listen-peer-urls': peerUrl(i),
+        'listen-peer-urls': peerUrl(i, 'own'),
         'initial-advertise-peer-urls': peerUrl(i),
         'initial-cluster': MEMBERS.map((j) => `e${j}=${peerUrl(j)}`).join(),
         'log-level': 'error',

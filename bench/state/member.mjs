@@ -1,5 +1,5 @@
 // One member of a bank with `transact`, and its callers.
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { HashThread } from '../../dist/host/platform/hash-thread.js';
 import { workerScript } from '../../dist/host/platform/worker-script.js';
 import { createNode, openMachine, replicate } from '../../dist/index.js';
@@ -22,8 +22,8 @@ let endWatch;
 
 serve({
   /** `hasThread`: whether another thread hashes outcomes; undefined leaves that to the number of cores. */
-  async start({ clusterFile, keyFile, dataDir, hasThread }) {
-    node = await createNode({ cluster: clusterFile, identity: keyFile, dataDir });
+  async start({ clusterFile, keyFile, dataDir, listen, hasThread }) {
+    node = await createNode({ cluster: clusterFile, identity: keyFile, dataDir, listen });
     const thread = new HashThread(() => workerScript('platform/hash-worker.js'));
     if (hasThread !== undefined)
       node.ports.platform.hashInThread = hasThread ? (packed) => thread.hash(packed) : undefined;
@@ -70,6 +70,17 @@ serve({
         ? () => node.broadcast(MESSAGE, { waitFor: 'ordered' })
         : () => bank.submit(anyTransfer(accounts));
     return keepCalling(callers, (nowMs) => nowMs < untilMs, call);
+  },
+  /** Resolves to the milliseconds that each of so many transfers took. Before each it waits for `pauseMs`, or up to twice as long. */
+  async timeTransfers({ accounts, method, times, pauseMs }) {
+    const took = [];
+    while (took.length < times) {
+      if (pauseMs > 0) await sleep(pauseMs * (1 + Math.random()));
+      const beganMs = performance.now();
+      await bank[method](anyTransfer(accounts));
+      took.push(performance.now() - beganMs);
+    }
+    return took;
   },
   rest() {
     untilMs = 0;
