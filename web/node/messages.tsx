@@ -4,7 +4,7 @@ import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes } from '../common/words.ts';
 import { ReceiptButton } from './receipt.tsx';
-import type { Delivery, Gap, Line, Recent } from './recent.ts';
+import { bytesOf, type Delivery, type Gap, isOrdinary, type Line, type Recent } from './recent.ts';
 import { type Accepted, Send } from './send.tsx';
 
 interface MessagesProps {
@@ -24,17 +24,24 @@ export function Messages({ recent: { lines, ownSeq }, name, ordered, recordedFro
   const [held, setHeld] = useState<readonly Line[]>();
   const [accepted, setAccepted] = useState<readonly Accepted[]>([]);
   const waiting = accepted.filter(({ seq }) => seq > ownSeq);
-  const shown = held ?? lines;
+  const [showsAll, setShowsAll] = useState(false);
+  const chosen = (all: readonly Line[]): readonly Line[] => (showsAll ? all : all.filter(isOrdinary));
+  const shown = chosen(held ?? lines);
   return (
     <section class="messages" aria-labelledby="messages">
       <header>
         <h2 id="messages">{ordered ? 'Messages in the one order' : 'Messages'}</h2>
+        {(showsAll || !lines.every(isOrdinary)) && (
+          <button type="button" aria-pressed={showsAll} onClick={() => setShowsAll(!showsAll)}>
+            Machines' own
+          </button>
+        )}
         <button
           type="button"
           aria-pressed={held !== undefined}
           onClick={() => setHeld(held === undefined ? lines : undefined)}
         >
-          {held === undefined ? 'Pause' : pausedText(held, lines)}
+          {held === undefined ? 'Pause' : pausedText(shown, chosen(lines))}
         </button>
       </header>
       <Send name={name} isLive={isLive} onAccepted={(message) => setAccepted([message, ...waiting])} />
@@ -57,7 +64,11 @@ export function Messages({ recent: { lines, ownSeq }, name, ordered, recordedFro
         </ul>
       )}
       {shown.length === 0 ? (
-        <p class="quiet empty">Nothing was delivered yet.</p>
+        <p class="quiet empty">
+          {(held ?? lines).length === 0
+            ? 'Nothing was delivered yet.'
+            : "The latest messages are all the machines' own."}
+        </p>
       ) : (
         <ol>
           {shown.map((line) => (
@@ -147,10 +158,6 @@ const HEX_BYTES = 1_024;
 function beginningOf(text: string): string {
   const lines = text.slice(0, TEXT_CHARS).split('\n', TEXT_LINES);
   return lines.join('\n').replace(/\p{Surrogate}$/u, '');
-}
-
-function bytesOf(base64: string): Uint8Array {
-  return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
 }
 
 function hexOf(base64: string): string {

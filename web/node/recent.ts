@@ -1,3 +1,4 @@
+import { isHousekeeping } from '../../src/machine/executor/describe.ts';
 import { cursorOf } from '../../src/node/calls/cursors.ts';
 import type { JsonOf } from '../../src/server/http/schemas.ts';
 import { node, statusOf } from './server.ts';
@@ -10,9 +11,9 @@ export type Delivery = JsonOf<'Delivery'> & { readonly index?: number };
 /** Messages that were skipped and never come. */
 export type Gap = JsonOf<'DeliveryGap'>['gap'];
 
-/** A line of the list of messages. */
+/** A line of the list of messages. `housekeeping` is what state machines send for their own purposes. */
 export type Line =
-  | { readonly kind: 'delivery'; readonly key: string; readonly delivery: Delivery }
+  | { readonly kind: 'delivery' | 'housekeeping'; readonly key: string; readonly delivery: Delivery }
   | { readonly kind: 'gap'; readonly key: string; readonly gap: Gap };
 
 /** The last messages of a node. */
@@ -30,6 +31,9 @@ export const NO_MESSAGES: Recent = { lines: [], last: undefined, ownSeq: 0 };
 const LINES_MAX = 200;
 /** The list reads at most this many messages at a time. If more have come, it begins anew with the newest. */
 const READ_MAX = 50;
+/** The first reading looks this far back for `FIRST_LINES` messages that are not housekeeping. */
+const SEARCH_MAX = 500;
+const FIRST_LINES = 10;
 
 /** Adds the messages that have come, by `status`, since `recent` was read. @throws like `ask` */
 export async function readOn(recent: Recent, status: Status, signal: AbortSignal): Promise<Recent> {
@@ -42,15 +46,30 @@ export async function readOn(recent: Recent, status: Status, signal: AbortSignal
     ? recent
     : { ...NO_MESSAGES, ownSeq: recent.last === undefined ? 0 : ownDelivered(status) };
   if (after >= end) return continues ? recent : { ...before, last: end };
-  const from = cursorOf(after, letter, status.recoveries);
-  const lines = await linesAt(`${path}?from=${from}&limit=${end - after}`, signal);
-  const deliveries = lines.flatMap((line) => (line.kind === 'delivery' ? line.delivery : []));
+  const read = (from: number, to: number): Promise<readonly Line[]> =>
+    linesAt(`${path}?from=${cursorOf(from, letter, status.recoveries)}&limit=${to - from}`, signal);
+  const lines = await read(after, end);
+  const all = [...lines.toReversed(), ...before.lines];
+  const oldest = recent.last === undefined ? Math.max(0, first - 1, end - SEARCH_MAX) : after;
+  for (let to = after; to > oldest && all.filter(isOrdinary).length < FIRST_LINES; to -= READ_MAX)
+    all.push(...(await read(Math.max(oldest, to - READ_MAX), to)).toReversed());
+  // Housekeeping never pushes other messages out of the list.
+  const kept = new Set([...all.slice(0, LINES_MAX), ...all.filter(isOrdinary).slice(0, LINES_MAX)]);
+  const deliveries = lines.flatMap((line) => (line.kind === 'gap' ? [] : line.delivery));
   const own = deliveries.findLast(({ senderName }) => senderName === status.name);
   return {
-    lines: [...lines.toReversed(), ...before.lines].slice(0, LINES_MAX),
+    lines: [...kept],
     last: after + deliveries.length,
     ownSeq: Math.max(before.ownSeq, own?.seq ?? 0),
   };
+}
+
+export function isOrdinary({ kind }: Line): boolean {
+  return kind !== 'housekeeping';
+}
+
+export function bytesOf(base64: string): Uint8Array {
+  return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
 }
 
 /** The page lists the one order where there is one. */
@@ -79,5 +98,7 @@ function lineOf(json: string): Line {
   const read = JSON.parse(json) as Delivery | { readonly gap: Gap };
   if ('gap' in read)
     return { kind: 'gap', key: `gap ${read.gap.senderName} ${read.gap.from}`, gap: read.gap };
-  return { kind: 'delivery', key: read.cursor, delivery: read };
+  const mayBe = read.text === undefined || read.text.startsWith('{"machine"');
+  const kind = mayBe && isHousekeeping(bytesOf(read.base64)) ? 'housekeeping' : 'delivery';
+  return { kind, key: read.cursor, delivery: read };
 }

@@ -1,6 +1,7 @@
 import { visible } from '../../base/visible.ts';
 import { pause } from '../../client/requests/pause.ts';
 import type { NodeStatus } from '../../host/options/api.ts';
+import { isHousekeeping } from '../../machine/executor/describe.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import {
@@ -30,6 +31,8 @@ export interface TailOptions extends ReachOptions {
   readonly limit?: number;
   readonly follow?: boolean;
   readonly raw?: boolean;
+  /** Whether to show the machines' own messages to people too. Programs always get them. */
+  readonly all?: boolean;
   /** Whether to use the total order instead of this node's own one. */
   readonly ordered?: boolean;
 }
@@ -66,6 +69,7 @@ class Tail {
   readonly #log: DeliveryClient;
   readonly #options: TailOptions;
   readonly #follow: boolean;
+  readonly #showsAll: boolean;
   /** The delivery after which to continue; undefined: at the consumer's position. */
   #place: string | undefined;
   #begun = false;
@@ -77,11 +81,14 @@ class Tail {
   /** The last delivery at the start, unless the command follows new ones. */
   #end = Number.POSITIVE_INFINITY;
   #answered = false;
+  /** Whether a message was not wanted. Requests then ask for more than is left to print. */
+  #hasSkipped = false;
 
   constructor(terminal: Terminal, log: DeliveryClient, options: TailOptions) {
     this.#terminal = terminal;
     this.#log = log;
     this.#options = options;
+    this.#showsAll = options.all === true || options.raw === true || terminal.json;
     const isAnchored = options.from !== undefined || options.consumer !== undefined;
     // With a starting point or a consumer, the limit counts from there.
     this.#left = options.limit ?? (isAnchored ? options.last : undefined) ?? Number.POSITIVE_INFINITY;
@@ -128,12 +135,14 @@ class Tail {
       );
   }
 
-  readonly #isWanted = ({ senderName }: DeliveryLine): boolean =>
-    this.#options.sender === undefined || this.#options.sender.includes(senderName);
+  readonly #isWanted = ({ senderName, base64 }: DeliveryLine): boolean =>
+    (this.#options.sender === undefined || this.#options.sender.includes(senderName)) &&
+    (this.#showsAll || !isHousekeeping(Buffer.from(base64, 'base64')));
 
   async #next(): Promise<readonly string[]> {
     const { consumer } = this.#options;
-    const limit = this.#options.sender === undefined ? Math.min(this.#left, BATCH) : BATCH;
+    const limit =
+      this.#options.sender === undefined && !this.#hasSkipped ? Math.min(this.#left, BATCH) : BATCH;
     const query = {
       limit: String(limit),
       ...(this.#place === undefined ? {} : { from: this.#place }),
@@ -174,6 +183,7 @@ class Tail {
         if (isDelivery) {
           seen = line.cursor;
           if (this.#isWanted(line)) this.#left -= 1;
+          else this.#hasSkipped = true;
           if (numberOf(line.cursor) >= this.#end) this.#left = 0;
         }
         if (this.#left === 0) break;

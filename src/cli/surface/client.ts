@@ -80,6 +80,7 @@ function messages(program: Command, lazily: LoadCommand): void {
       '--no-ack',
       'leave that to `quorumcast consumers ack`, for a pipe whose reader may end before it has read all',
     )
+    .option('--all', "also the state machines' own messages, such as ticks; implied by --json and --raw")
     .option('--raw', 'only the payloads, each with a line feed')
     .addHelpText(
       'after',

@@ -2,11 +2,12 @@ import { NAME_PATTERN } from '../../base/name.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { OPENING } from './client-commands.ts';
-import { BinaryMessages, type CommandList, type Control, type RulesPart } from './messages.ts';
+import { BinaryMessages, type CommandList, type Control, JsonMessages, type RulesPart } from './messages.ts';
 import { REVISION_VOTE } from './revision.ts';
 
 /** The offset of the machine's name, which follows the prefix, the format byte and the length byte. */
 const NAME_AT = RESERVED_PREFIX.length + 2;
+const UTF8 = { textOf: decodeUtf8, bytesOf: encodeUtf8 };
 
 /**
  * Describes a message of a `transact` machine, or a decision, for people who read the order. Returns undefined for any
@@ -16,9 +17,21 @@ export function describeMessage(payload: Uint8Array): string | undefined {
   if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
   const decided = decisionIn(payload);
   if (decided !== undefined) return `calls the vote for the definition ${decided}`;
-  const name = nameIn(payload);
-  const message = new BinaryMessages(name, { textOf: decodeUtf8, bytesOf: encodeUtf8 }).decode(payload);
-  return message && `[${name}] ${wordsOf(message)}`;
+  const message = decode(payload);
+  return message && `[${nameIn(payload)}] ${wordsOf(message)}`;
+}
+
+/** Whether a payload is one that machines send for their own purposes, such as a tick. A command never is. */
+export function isHousekeeping(payload: Uint8Array): boolean {
+  if (payload[0] === RESERVED_PREFIX[0]) return (decode(payload)?.kind ?? 'commands') !== 'commands';
+  const name = machineNamedIn(payload);
+  return (
+    name !== undefined && (new JsonMessages(name, UTF8).decode(payload)?.kind ?? 'command') !== 'command'
+  );
+}
+
+function decode(payload: Uint8Array): Control | CommandList | RulesPart | undefined {
+  return new BinaryMessages(nameIn(payload), UTF8).decode(payload);
 }
 
 function wordsOf(message: Control | CommandList | RulesPart): string {

@@ -287,9 +287,9 @@ function bytesOfId(id: string): Uint8Array {
  */
 export class JsonMessages {
   readonly #name: string;
-  readonly #platform: MachinePlatform;
+  readonly #platform: TextCodec;
 
-  constructor(name: string, platform: MachinePlatform) {
+  constructor(name: string, platform: TextCodec) {
     this.#name = name;
     this.#platform = platform;
   }
