@@ -642,7 +642,7 @@ export class Replica implements HostedMachine {
       applier: this.#applying?.applier,
       watch: this.#applying?.watch,
       isCurrent: this.isCurrent,
-      hasCommands: this.calls.hasCommands,
+      awaitsClocks: this.time.isBlocking,
       isReordering: this.#phase.kind === 'reordering',
       lackedVersion: this.#lackedVersion,
       clocks: this.#clocks,

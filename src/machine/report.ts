@@ -29,8 +29,8 @@ export interface Observed {
   readonly applier: Applier | undefined;
   readonly watch: DivergenceWatch | undefined;
   readonly isCurrent: boolean;
-  /** Whether commands of this member are waiting for their outcomes. */
-  readonly hasCommands: boolean;
+  /** Whether commands of this member have waited long for the others to report their clocks. */
+  readonly awaitsClocks: boolean;
   readonly isReordering: boolean;
   /** The version with functions that this member cannot run, if it has met one in a machine that moves to agreed rules. */
   readonly lackedVersion: number | undefined;
@@ -193,7 +193,7 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
   if (unsavable !== undefined) waits.push(wait('operator', [], sentence(unsavable)));
   if (machine.tickMs !== undefined && machine.now === 0)
     waits.push(wait('time', absent, `commands wait until ${epoch.f + 1} members have told their clocks`));
-  else if (observed.hasCommands && !machine.isAwake(epoch))
+  else if (observed.awaitsClocks)
     waits.push(wait('time', absent, `commands wait until ${2 * epoch.f + 1} members tell their clocks`));
   if (machine.isPaused && machine.isAwake(epoch))
     waits.push(

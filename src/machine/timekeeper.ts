@@ -44,10 +44,11 @@ export class Timekeeper {
   readonly #clock: SteadyClock;
   readonly #changed = new Condition();
   #readers = 0;
-  // These three are times on the monotonic clock.
+  // These four are times on the monotonic clock.
   #neededMs = Number.NEGATIVE_INFINITY;
   #askedMs = Number.NEGATIVE_INFINITY;
   #reportedMs = Number.NEGATIVE_INFINITY;
+  #unblockedMs: number;
   /** How far this member's clock is ahead of the agreed time when that is fresh. */
   #leadMs = 0;
   /** By member: its last report, and how many have come since the agreed time was found stale. */
@@ -57,11 +58,21 @@ export class Timekeeper {
   constructor(options: TimekeeperOptions) {
     this.#options = options;
     this.#clock = new SteadyClock(options.node.ports.clock);
+    this.#unblockedMs = options.node.ports.clock.nowMs();
   }
 
   /** Whether a reader waits. */
   get isAwaited(): boolean {
     return this.#readers > 0;
+  }
+
+  /** Whether commands have waited for the time longer than waking takes. */
+  get isBlocking(): boolean {
+    return this.#options.node.ports.clock.nowMs() - this.#unblockedMs > STALE_MS && this.#isHolding;
+  }
+
+  get #isHolding(): boolean {
+    return !this.isFresh && this.#options.hasCommands();
   }
 
   /** Whether the agreed time stands still because nobody needs it. */
@@ -87,7 +98,7 @@ export class Timekeeper {
   /** About the time that a command would see now. Unlike the agreed time, it moves while the members rest. */
   get estimate(): number {
     const now = this.#options.applier()?.machine.now ?? 0;
-    return this.isFresh ? now : Math.max(now, Math.floor(this.#clock.read() - this.#leadMs));
+    return this.isFresh ? now : Math.max(now, Math.floor(this.#clock.read() - Math.max(0, this.#leadMs)));
   }
 
   /** Asks for the time, and returns whether commands may be sent now. */
@@ -125,6 +136,7 @@ export class Timekeeper {
   tick(): void {
     const clockMs = this.#clock.read();
     this.#isOverdue = this.#nextDeadline() <= clockMs;
+    if (!this.#isHolding) this.#unblockedMs = this.#options.node.ports.clock.nowMs();
     if (this.#isNeededHere) this.#ask();
     else this.#report();
     if (this.#isOverdue) this.#reportDeadline();

@@ -7,7 +7,7 @@ import { loaderOf, type Module, readModule } from './modules.ts';
 const OUTSIDE = 'put data from outside into the command';
 const AGREED_TIME = 'use `context.now`, which all members agree on';
 const PACKAGE = 'import a package in plain JavaScript that does the same';
-const TIMER = 'keep the deadline in the state, and look at it in `onTick`';
+const TIMER = 'name a deadline with `tx.wakeAt`, and act on it in `onWake`';
 
 const HINTS: Readonly<Record<string, string>> = {
   'Date.now': AGREED_TIME,

@@ -22,7 +22,7 @@ const LOCALE = 'compare texts with < and >, and format them outside the rules';
 const ZONE = 'use the methods with UTC in their names, `Date.UTC` and `toISOString`';
 const ROUNDING =
   'its last digits differ between versions of Node: compute with whole numbers, or with BigInt';
-const LATER = 'rules are synchronous: keep a deadline in the state, and act on it in `onTick`';
+const LATER = 'rules are synchronous: name a deadline with `tx.wakeAt`, and act on it in `onWake`';
 const DATE_TEXT = 'write it as 2030-01-31 or 2030-01-31T12:00:00Z';
 const URL_TEXT =
   'versions of Node read it differently: use only the characters of RFC 3986, no international host, and no "." or ".." in the path';

@@ -42,8 +42,8 @@ export class Deadlines {
 
   constructor(state: PendingState) {
     this.#state = state;
-    state.watch(DEADLINES, () => {
-      this.#next = undefined;
+    state.watch(DEADLINES, (key) => {
+      if (this.#next !== undefined && (decodeKey(key)[1] as number) <= this.#next) this.#next = undefined;
     });
   }
 

@@ -101,7 +101,7 @@ export class PendingState {
   #gaps: Gap[] = [];
   #snapshots: PendingState[] = [];
   #former: Map<ByteString, string | undefined> | undefined;
-  #watched: { readonly prefix: ByteString; readonly onWrite: () => void } | undefined;
+  #watched: { readonly prefix: ByteString; readonly onWrite: (key: ByteString) => void } | undefined;
 
   constructor(store: StoreReader) {
     this.#store = store;
@@ -127,14 +127,14 @@ export class PendingState {
   }
 
   /** Calls back whenever a key with this prefix is set or deleted. A state has at most one such listener. */
-  watch(prefix: ByteString, onWrite: () => void): void {
+  watch(prefix: ByteString, onWrite: (key: ByteString) => void): void {
     this.#watched = { prefix, onWrite };
   }
 
   /** Sets a key, or deletes it if `value` is undefined. */
   set(key: ByteString, value: string | undefined): void {
     if (this.#snapshots.length > 0) this.#keepForSnapshots(key);
-    if (this.#watched !== undefined && key.startsWith(this.#watched.prefix)) this.#watched.onWrite();
+    if (this.#watched !== undefined && key.startsWith(this.#watched.prefix)) this.#watched.onWrite(key);
     if (this.#former?.has(key) === false) this.#former.set(key, this.get(key));
     const { writes } = this.#top;
     const { size } = writes;

@@ -39,7 +39,7 @@ export interface MachineWait {
    * - `operator`: it cannot go on by itself.
    * - `clock`: the clock of the named member is wrong. The machine goes on.
    * - `standstill`: the agreed time does not move, so `onTick` does not run and nothing expires. Commands are applied meanwhile.
-   * - `tick`: the last call of `onTick` threw. Commands are applied meanwhile.
+   * - `tick`: the last call of `onTick` or `onWake` threw. Commands are applied meanwhile.
    */
   readonly code:
     | 'state'
