@@ -16,7 +16,6 @@ const balanceOf = (view, name) => view.get(['balance', name]);
 export default defineRules({
   name: 'ledger',
   clients: true,
-  tickMs: 1_000,
   command: v.variant('type', [
     v.object({ type: v.literal('open'), name: Name }),
     v.object({ type: v.literal('pay'), to: Name, amount: Amount }),
