@@ -72,7 +72,7 @@ test.each([
   [() => new Intl.Collator(), 'compare texts'],
   [() => 'a'.localeCompare('b'), 'compare texts'],
   [() => (1).toLocaleString(), 'compare texts'],
-  [() => setTimeout(() => undefined), 'onTick'],
+  [() => setTimeout(() => undefined), 'wakeAt'],
 ])('the guard refuses %s with a hint', (transact, hint) => {
   expect(transacted(transact).error.cause.hint).toContain(hint);
 });
