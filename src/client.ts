@@ -19,3 +19,4 @@ export { ProofError } from './proof/error.ts';
 export { ForkError } from './proof/fork.ts';
 export type { SignedCommand } from './proof/signed-command.ts';
 export type { Key } from './proof/trie/key.ts';
+export type { EventsOptions, TopicEvent } from './proof/trie/topic.ts';

@@ -190,6 +190,8 @@ export class MemberProcess {
 const SHOW_ALL = [
   '--public-values',
   '*',
+  '--public-topics',
+  '*',
   '--public-record',
   'payloads',
   '--public-origins',

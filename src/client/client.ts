@@ -1,3 +1,6 @@
+import { checkTopic, type OutcomeEvents } from '../proof/events.ts';
+import { checkFrom, type EventsOptions, type TopicEvent } from '../proof/trie/topic.ts';
+import { EventReader } from './events.ts';
 import { toHex } from '../base/bytes.ts';
 import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
 import type { ErrorDetails } from '../base/quorumcast-error.ts';
@@ -142,7 +145,7 @@ class VerifyingClient implements Client {
     } as const;
     const attempt = async (source: Source): Promise<ProvenOutcome> => {
       const answer = await source.proven(`/v1/machines/${machine}/commands`, {}, request);
-      const claim = claimOf(answer);
+      const claim = { ...claimOf(answer), ...eventsOf(answer) };
       const check = (): VerifiedOutcome =>
         verifyOutcomeWith(trust.crypto, answer.receipt, { ...signed, ...claim, epochs, machine });
       const proven = await trust.verify(source, check, epochOf);
@@ -233,6 +236,24 @@ class VerifyingClient implements Client {
     return { ...value.read, member };
   }
 
+  events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
+    checkCall('events', options, ['from', 'signal']);
+    const from = options.from ?? 'start';
+    checkTopic(topic);
+    checkFrom(from);
+    const [settings, recency] = [this.#settings, this.#recency];
+    const accept = (seal: VerifiedSeal): void => {
+      const { version = seal.version } = settings;
+      recency.accept(seal);
+      if (version < seal.version) throw otherVersion(version, seal.version);
+    };
+    const parts = { settings, members: this.#members, trust: this.#trust, recency, accept };
+    return new EventReader(parts, topic, options.signal).events(from) as AsyncGenerator<
+      TopicEvent<Value>,
+      void
+    >;
+  }
+
   ordered(options: OrderedOptions = {}): AsyncGenerator<OrderedMessage, void> {
     checkCall('ordered', options, ['from', 'payloads', 'pollMs', 'signal']);
     const { from = 'now', pollMs = 1 } = options;
@@ -279,6 +300,11 @@ function claimOf({
   if (refused === undefined) return { result: claimed(result) };
   if (typeof refused === 'string' && result === undefined) return { result, refused };
   throw new Miss('lied', 'its answer is neither a result nor a refusal', true);
+}
+
+/** `verifyOutcomeWith` checks the form of these fields. */
+function eventsOf({ events, eventProof }: Readonly<Record<string, unknown>>): OutcomeEvents {
+  return events === undefined ? {} : ({ events, eventProof } as OutcomeEvents);
 }
 
 /** Runs a check, and marks its error as one that leaves the command's outcome unknown. */

@@ -72,7 +72,7 @@ export class Members {
     const { patienceMs } = this.#options;
     const inquiry: Inquiry<Value> = this.#begin(question, () => inquiry.winner !== undefined);
     try {
-      await Promise.race([this.#admit(inquiry), inquiry.wait()]);
+      if (question.isSubscription !== true) await Promise.race([this.#admit(inquiry), inquiry.wait()]);
       for (let retryMs = RETRY_MS_MIN; !inquiry.isOver; retryMs = longer(retryMs)) {
         for (const member of isInTurn ? this.#inTurn() : this.#members)
           if (inquiry.mayAsk(member)) await Promise.race([inquiry.start(member), inquiry.wait(patienceMs)]);
@@ -100,7 +100,7 @@ export class Members {
       // A member that is busy or behind does not count as failed, and is asked again until `patienceMs` has passed.
       const failed = [...misses.values()].filter(({ kind, isFinal }) => isFinal || kind === 'unreachable');
       if (answered.size + failed.length === this.count && answered.size >= needed) return true;
-      return answered.size >= (isPatient ? this.#most : wanted());
+      return answered.size >= (isPatient ? this.most : wanted());
     };
     const inquiry: Inquiry<unknown> = this.#begin(question, isEnough);
     const ask = async (member: Member): Promise<void> => {
@@ -126,7 +126,7 @@ export class Members {
   }
 
   /** The number of answers to wait for: all but f of the members, and more than f if there are that many. */
-  get #most(): number {
+  get most(): number {
     return Math.min(this.count, Math.max(this.f + 1, this.count - this.f));
   }
 
@@ -200,7 +200,7 @@ export class Members {
     const cause = misses.find(([, miss]) => miss.isRecovery)?.[1].cause;
     const isRecovered = this.#isRecovered(inquiry);
     // The remaining f members may never answer, so they are not required here.
-    const isTurnedDown = finalsOf(inquiry) >= this.#most;
+    const isTurnedDown = finalsOf(inquiry) >= this.most;
     const isStale = isAboutTime === true || 2 * count('stale') > faults.length;
     const isUnreachable = faults.length > 0 && count('unreachable') === faults.length;
     const [code, hint] = diagnose({ isRecovered, isTurnedDown, isUnreachable, isStale });

@@ -50,21 +50,21 @@ export class Miss extends Error {
 export class Source {
   /** Fires when the attempt is cancelled. */
   readonly signal: Signal;
-  readonly #endpoint: Endpoint;
+  readonly endpoint: Endpoint;
   readonly #request: HttpRequest;
   readonly #holdMs: number;
 
   /** `deadlineMs` limits requests that a member can answer at once, and `waitMs` those for which it must wait. */
   constructor(endpoint: Endpoint, signal: Signal, deadlineMs: number, waitMs: number) {
     this.signal = signal;
-    this.#endpoint = endpoint;
+    this.endpoint = endpoint;
     this.#request = { signal, deadlineMs, bytesMax: ANSWER_BYTES_MAX };
     this.#holdMs = Math.ceil(Math.min(waitMs, HOLD_MS_MAX));
   }
 
   /** The epoch in which the member claims to be. */
   async epoch(): Promise<number> {
-    const { epoch } = Object(await this.#endpoint.json('/', this.#request));
+    const { epoch } = Object(await this.endpoint.json('/', this.#request));
     if (Number.isSafeInteger(epoch)) return epoch;
     throw foreign('it names no epoch');
   }
@@ -75,13 +75,23 @@ export class Source {
     query: Readonly<Record<string, string | number>>,
     request: HttpRequest = {},
   ): Promise<Readonly<Record<string, unknown>> & { readonly receipt: string }> {
+    const answer = await this.held(path, query, request);
+    const { receipt } = answer;
+    if (typeof receipt === 'string') return { ...answer, receipt };
+    throw foreign('it has no receipt');
+  }
+
+  /** The same for an answer that may lack a receipt. */
+  async held(
+    path: string,
+    query: Readonly<Record<string, string | number>>,
+    request: HttpRequest = {},
+  ): Promise<Readonly<Record<string, unknown>>> {
     const search = Object.entries({ ...query, timeout: `${this.#holdMs}ms` })
       .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
       .join('&');
     const held = { ...this.#request, ...request, deadlineMs: this.#holdMs + TRAVEL_MS };
-    const answer = Object(await this.#endpoint.json(`${path}?${search}`, held));
-    if (typeof answer.receipt === 'string') return answer;
-    throw foreign('it has no receipt');
+    return Object(await this.endpoint.json(`${path}?${search}`, held));
   }
 
   /**
@@ -91,7 +101,7 @@ export class Source {
   readonly file: FetchPath = async (path) => {
     try {
       const request = { ...this.#request, bytesMax: fileBytesMax(path) };
-      const answer = await this.#endpoint.bytes(`/v1/record/${path}`, request);
+      const answer = await this.endpoint.bytes(`/v1/record/${path}`, request);
       if (isPage(answer)) throw foreign('it is a web page');
       // No file of the record is empty, and a proxy's JSON in place of a tile would be mistaken for a damaged tile.
       const isJson = /json/i.test(answer.headers.get('content-type') ?? '');
@@ -146,7 +156,7 @@ function missOfRequest(error: HttpError, { silence, isMachineKnown }: Circumstan
   return foreign(status < 400 ? 'it is a redirect, and those are not followed' : `HTTP ${status}`);
 }
 
-function foreign(why: string): Miss {
+export function foreign(why: string): Miss {
   return new Miss('unreachable', `the answer does not come from a member: ${why}`);
 }
 

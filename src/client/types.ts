@@ -1,3 +1,5 @@
+import type { OutcomeEvents } from '../proof/events.ts';
+import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type { Signal } from '../base/signal.ts';
 import type { CommandOf, ResultOf, ResultsOf, TypedCommand, TypedResult } from '../machine/executor/rules.ts';
 import type { Signer } from '../proof/checkpoint.ts';
@@ -85,7 +87,10 @@ interface Vouched {
 }
 
 /** The verified outcome of a command. Its JSON is a valid input file for `quorumcast state verify`. */
-export interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
+export interface Outcome<Result = unknown, Command = unknown>
+  extends Vouched,
+    SignedCommand<Command>,
+    OutcomeEvents {
   readonly result: Result;
   /** The code of the refusal; only in the outcome of a `RefusedError`. */
   readonly refused?: string;
@@ -156,6 +161,11 @@ export interface Client<Rules = unknown> {
   ): Promise<OutcomeFor<Rules, Type>>;
   /** Reads a key from a state that includes all that this client has written or read before. @throws ClientError */
   get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
+  /**
+   * Follows the events of a topic, each verified, once and in order, until the signal fires. A read after an event
+   * includes its effects. @throws ClientError
+   */
+  events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
   /** Follows the order without gaps, until the signal fires. @throws ClientError, ForkError */
   ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
   /**

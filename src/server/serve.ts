@@ -42,11 +42,13 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
 }
 
 /** Options of `servePublic`. */
-export interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+export interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values' | 'topics'>> {
   /** The pages and apps that may use it: `https://shop.example`, `http://localhost:*` for any port, or `*`. Default: none. */
   readonly origins?: PublicSettings['origins'] | '*';
   /** The keys whose values anybody may read, by their first part: `['balance']`. True or `*` shows all. Default: none. */
   readonly values?: PublicSettings['values'] | '*';
+  /** The topics whose events anybody may follow: `['paid', 'user/*']`, or `*` for all. Default: none. */
+  readonly topics?: readonly string[] | '*';
   /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7580`. */
   readonly listen?: string;
   /** Where log lines are written. Default: nowhere. */
@@ -63,8 +65,12 @@ export async function servePublic(
   options: ServePublicOptions = {},
 ): Promise<PublicServer> {
   checkCall('servePublic', options, ['listen', 'logger', ...Object.keys(PUBLIC_DEFAULT)]);
-  const { listen = '127.0.0.1:7580', logger = SILENT, origins = [], values = false } = options;
-  const shown = { origins: origins === '*' ? [origins] : origins, values: values === '*' || values };
+  const { listen = '127.0.0.1:7580', logger = SILENT, origins = [], values = false, topics = [] } = options;
+  const shown = {
+    origins: origins === '*' ? [origins] : origins,
+    values: values === '*' || values,
+    topics: topics === '*' ? [topics] : topics,
+  };
   const [{ startPublic }, { createMetrics }] = await Promise.all([
     import('./http/public/server.ts'),
     import('./metrics/metrics.ts'),

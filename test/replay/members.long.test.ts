@@ -150,7 +150,7 @@ test('all four members pay one of them more: receipts verify, and the replay nam
       `  first     the command of p1 at index ${index}, position 0`,
       '  command   {"amount":5,"to":"p3"}',
       '  rules say 5',
-      '  differs   in its result, and in what it wrote',
+      '  differs   in its result, and in what it wrote or emitted',
     ].join('\n'),
   );
 

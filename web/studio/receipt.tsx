@@ -274,6 +274,11 @@ function MachineFacts({ verified }: { readonly verified: OfMachine }) {
 function rowsOf({ kind, facts }: OfMachine): (readonly [label: string, text: string])[] {
   const json = (value: unknown): string => JSON.stringify(value) ?? 'none';
   if (kind === 'seal') return [['Seal', `a state under rules version ${facts.version}; it proves no value`]];
+  if (kind === 'events')
+    return [
+      ['Topic', facts.topic],
+      ...facts.events.map(({ number, value }) => [`Event ${number}`, json(value)] as const),
+    ];
   if (kind === 'value')
     return [
       ['Key', json(facts.key)],
@@ -290,6 +295,10 @@ function rowsOf({ kind, facts }: OfMachine): (readonly [label: string, text: str
     ['From', facts.from],
     ['Command', json(facts.command)],
     facts.refused === undefined ? ['Result', json(facts.result)] : ['Refused', facts.refused],
+    ...(facts.events ?? []).map(
+      ({ topic, value }, at) => [`Event ${at + 1}`, `${topic} ${json(value)}`] as const,
+    ),
+    ...(facts.hiddenEvents ? [['Hidden', `${facts.hiddenEvents} more of its events`] as const] : []),
     ...(facts.repeated
       ? [['Repeated', 'an earlier command had its key; this one changed nothing'] as const]
       : []),

@@ -4,5 +4,5 @@ import { type VerifyOptions, verifyFile } from '../record/verify.ts';
 
 /** Checks the proof of an outcome or of a value, and says what it proves. */
 export function run(cli: Cli, [file = '']: readonly string[], options: VerifyOptions): Promise<ExitCode> {
-  return verifyFile(cli, file, options, ['outcome', 'value']);
+  return verifyFile(cli, file, options, ['outcome', 'value', 'events']);
 }

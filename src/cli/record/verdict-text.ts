@@ -73,13 +73,17 @@ function machineLines(verified: OfMachine): string[] {
 function claimLines({ kind, facts }: OfMachine): string[] {
   const { machine, index } = facts;
   if (kind === 'outcome') {
-    const { signed, from, command, result, refused, repeated } = facts;
+    const { signed, from, command, result, refused, repeated, events = [], hiddenEvents } = facts;
     return [
       `verified: ${signed === undefined ? '' : 'the client '}${visible(from)} submitted a command to ${machine}, and it has index ${index}`,
       `  command   ${shown(command)}`,
       refused === undefined
         ? `  result    ${result === undefined ? 'none; it was accepted' : shown(result)}`
         : `  refused   ${visible(refused)}`,
+      ...events.map(({ topic, value }) => `  event     ${topic} ${shown(value)}`),
+      ...(hiddenEvents
+        ? [`  hidden    ${hiddenEvents} more of its events, which the file does not show`]
+        : []),
       ...(repeated
         ? ['  repeated  an earlier command had its key and this outcome; this one changed nothing']
         : []),
@@ -94,6 +98,14 @@ function claimLines({ kind, facts }: OfMachine): string[] {
     ];
   }
   const state = `verified: the state of ${machine} after index ${index}, under rules version ${facts.version}`;
+  if (kind === 'events')
+    return [
+      state,
+      `  topic     ${facts.topic}`,
+      ...facts.events.map(
+        ({ number, index: at, value }) => `  event     ${number}, at index ${at}: ${shown(value)}`,
+      ),
+    ];
   if (kind === 'seal') return [state, '  key       none: this is a seal, which proves no value'];
   return [
     state,

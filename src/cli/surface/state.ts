@@ -71,6 +71,19 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     .addHelpText('after', jsonHelp('{"key","value"}'));
   reading(list).action(lazily(() => import('../commands/state-list.ts')));
 
+  const events = group
+    .command('events')
+    .summary('follow the events of a topic')
+    .description(
+      'Prints the cursor and the value of each event that the rules have emitted, and waits for more.',
+    )
+    .argument('<topic>', 'the topic')
+    .option('--from <cursor>', 'continue after this event; or now, or start (the default)')
+    .option('-n, --limit <count>', 'end after so many', integer(1, Number.MAX_SAFE_INTEGER))
+    .option('--no-follow', 'end after the newest event')
+    .addHelpText('after', jsonHelp('{"topic","number","index","position","now","value","cursor"}'));
+  ofMachine(events).action(lazily(() => import('../commands/state-events.ts')));
+
   const diff = group
     .command('diff')
     .summary('compare the state with that of another member')

@@ -1,5 +1,7 @@
-// Reads and verifies whatever users save as a proof: a receipt as text, or an outcome, a value or a seal as JSON.
+// Reads and verifies whatever users save as a proof: a receipt as text, or an outcome, a value, events or a seal as JSON.
 
+import type { OutcomeEvents } from '../events.ts';
+import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from './proven-events.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
 import { JsonError, parseExactJson } from '../../base/json.ts';
@@ -35,7 +37,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** A file that has the form of a proof. Nothing in it is verified. */
 export interface ProofFile {
   /** `entry` is the receipt of a call of the rules, without the command. */
-  readonly kind: 'message' | 'outcome' | 'value' | 'seal' | 'entry';
+  readonly kind: 'message' | 'outcome' | 'value' | 'events' | 'seal' | 'entry';
   readonly receipt: TextInput;
   /** The machine that the receipt names; undefined for a message. */
   readonly machine: string | undefined;
@@ -66,9 +68,12 @@ type Proven =
   | { readonly kind: 'message'; readonly facts: VerifiedReceipt }
   | {
       readonly kind: 'outcome';
-      readonly facts: OfMachine<VerifiedOutcome & { command: unknown; result?: unknown; refused?: string }>;
+      readonly facts: OfMachine<
+        VerifiedOutcome & OutcomeEvents & { command: unknown; result?: unknown; refused?: string }
+      >;
     }
   | { readonly kind: 'value'; readonly facts: OfMachine<VerifiedSeal & { key: unknown; value: unknown }> }
+  | { readonly kind: 'events'; readonly facts: OfMachine<VerifiedEvents> }
   | { readonly kind: 'seal'; readonly facts: OfMachine<VerifiedSeal> }
   | { readonly kind: 'entry'; readonly facts: OfMachine<VerifiedEntry> };
 
@@ -92,7 +97,7 @@ export function parseProofFile(input: TextInput): ProofFile {
 }
 
 function kindOf(claim: Fields, entry: Uint8Array): ProofFile['kind'] {
-  if ('proof' in claim) return 'value';
+  if ('proof' in claim) return isObject(claim['proof']) && 'events' in claim ? 'events' : 'value';
   if ('command' in claim) return 'outcome';
   return decodeOutcomeEntry(entry)?.kind === 'seal' ? 'seal' : 'entry';
 }
@@ -137,7 +142,7 @@ export function verifyProofFile(
     ...signed,
     receipt,
     ...(proven.kind === 'message' && { senderName: proven.facts.from }),
-    ...(proven.kind === 'value' && { proof }),
+    ...((proven.kind === 'value' || proven.kind === 'events') && { proof }),
   };
   const ignored = new Set<string>();
   // Who sees that a file is verified believes all of it.
@@ -155,6 +160,7 @@ export function verifyProofFile(
 const CLAIMS = new Set([
   ...['receipt', 'machine', 'log', 'beginning', 'index', 'position', 'from', 'repeated', 'senderName', 'seq'],
   ...['command', 'result', 'refused', 'client', 'id', 'expires', 'version', 'key', 'value', 'proof', 'now'],
+  ...['events', 'eventProof', 'topic', 'cursor', 'more'],
 ]);
 
 function isSignature({ sha256, verify }: ProofCrypto, known: Fields, signature: unknown): boolean {
@@ -185,6 +191,8 @@ function provenBy(crypto: ProofCrypto, file: ProofFile, options: ProofFileOption
     );
   const trust = { ...trusted, machine, beginning };
   if (kind === 'seal') return { kind, facts: { machine, ...verifySealWith(crypto, receipt, trust) } };
+  if (kind === 'events')
+    return { kind, facts: { machine, ...verifyEventsWith(crypto, claim as unknown as ProvenEvents, trust) } };
   if (kind === 'value') {
     const { key, value } = claim;
     return {
@@ -198,10 +206,11 @@ function provenBy(crypto: ProofCrypto, file: ProofFile, options: ProofFileOption
     const hashes = { input: toHex(input), output: toHex(output) };
     return { kind, facts: { machine, call, from: signed?.client ?? from, accepted, ...hashes, ...vouched } };
   }
-  const { command, result, refused } = claim;
+  const { command, result, refused, events, eventProof } = claim;
   if (refused !== undefined && (typeof refused !== 'string' || result !== undefined))
     throw malformed('"refused" is no code, or stands beside a "result"');
-  const claimed = { command, result, ...(refused !== undefined && { refused }) };
+  const emitted = (events === undefined ? {} : { events, eventProof }) as OutcomeEvents;
+  const claimed = { command, result, ...emitted, ...(refused !== undefined && { refused }) };
   return {
     kind,
     facts: { machine, ...claimed, ...verifyOutcomeWith(crypto, receipt, { ...trust, ...claimed }) },

@@ -1,3 +1,4 @@
+import { SHOWN_TOPIC_PATTERN } from '../../proof/events.ts';
 import * as v from 'valibot';
 import { parseBytes, parseDurationMs } from '../../base/text.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../host/logging/logger.ts';
@@ -152,6 +153,14 @@ export const configSchema = v.object({
           v.union([v.boolean(), v.array(v.string())]),
           v.description(
             'The keys that anybody may read, by their first part; true or "*" shows all. Default false.',
+          ),
+        ),
+      ),
+      topics: v.optional(
+        v.pipe(
+          v.array(v.pipe(v.string(), v.regex(SHOWN_TOPIC_PATTERN, 'must be a topic, which may end with *'))),
+          v.description(
+            'The topics whose events anybody may follow, such as "paid", "user/*" or "*". Default none.',
           ),
         ),
       ),

@@ -167,6 +167,13 @@ export const SETTINGS: readonly Setting[] = [
     default: false,
   },
   {
+    key: 'public.topics',
+    env: 'QUORUMCAST_PUBLIC_TOPICS',
+    flag: '--public-topics',
+    argument: '<topics>',
+    help: 'events that anybody may follow: paid,user/* or *',
+  },
+  {
     key: 'public.record',
     env: 'QUORUMCAST_PUBLIC_RECORD',
     flag: '--public-record',

@@ -71,6 +71,31 @@ const machine = v.object({
 });
 
 /** An outcome with all that `quorumcast state verify` needs. */
+/** The fields that the outcome of a command with events has. */
+export const outcomeEvents = {
+  events: v.optional(v.array(v.object({ topic: v.string(), value: anyJson('what the rules emitted') }))),
+  eventProof: v.optional(v.pipe(v.string(), v.description('ties `events` to the receipt'))),
+};
+
+const cursor = v.pipe(v.string(), v.description('pass it as `from` to continue after this'));
+
+/** The fields of a page of events. */
+export const eventPage = {
+  events: v.array(
+    v.object({
+      topic: v.string(),
+      number: v.pipe(count, v.description('counts the events of the topic from 1')),
+      index: count,
+      position: count,
+      now: v.pipe(count, v.description('the agreed time; 0 if the rules have none')),
+      value: anyJson('what the rules emitted'),
+      cursor,
+    }),
+  ),
+  cursor,
+  more: v.pipe(v.boolean(), v.description('whether the next event exists already')),
+};
+
 const provenOutcome = v.object({
   machine: v.string(),
   index: v.pipe(count, v.description('the index of the command in the order')),
@@ -78,6 +103,7 @@ const provenOutcome = v.object({
   result: v.optional(anyJson('absent if there is none')),
   refused: v.optional(v.pipe(v.string(), v.description('the code of the refusal'))),
   receipt,
+  ...outcomeEvents,
 });
 
 /** The fields that a problem has if rules have refused a command or a query. */
@@ -93,6 +119,7 @@ export function machineSchemas<Problem extends v.GenericSchema>(problem: Problem
   const outcome = v.partial(provenOutcome);
   return {
     Machine: machine,
+    EventPage: v.object(eventPage),
     Machines: v.object({ machines: v.array(machine) }),
     Command: anyJson('a command: JSON of up to 64 levels'),
     Outcome: v.pipe(outcome, v.description('only `result`, unless a receipt was asked for')),

@@ -158,7 +158,7 @@ const FIELD_NAMES: Readonly<Record<string, string>> = {
   repeated: 'whether it was a repetition',
   input: 'the command itself',
   output: 'its result',
-  writes: 'what it wrote',
+  writes: 'what it wrote or emitted',
   from: 'its sender',
   signed: 'its client',
   root: 'the root of the state',

@@ -186,6 +186,7 @@ async function relay(
     const outcome = await machine.clients.relay(signed, {
       signal,
       reuseReceipt: true,
+      topics: parts.settings.topics,
       onVerified: () => gate.takeForKey(signed),
     });
     const resultTokens = Math.floor((JSON.stringify(outcome.result)?.length ?? 0) / RESULT_BYTES_PER_TOKEN);

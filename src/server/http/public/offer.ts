@@ -8,7 +8,7 @@ import type { PublicSettings } from './settings.ts';
 
 /** What the routes of one public listener are made from. */
 export interface PublicParts {
-  readonly settings: PublicSettings;
+  readonly settings: Required<PublicSettings>;
   readonly gate: Gate;
   readonly counts: PublicCounts;
 }

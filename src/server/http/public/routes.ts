@@ -1,3 +1,5 @@
+import { isShown } from '../../../proof/events.ts';
+import { EVENT_PAGE } from '../routes/machine-events.ts';
 import { abortError } from '../../../node/calls/wait.ts';
 import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
 import { Deadline } from '../deadline.ts';
@@ -62,6 +64,7 @@ export function publicRoutes(parts: PublicParts): Route[] {
     openApi(),
     seal,
     proof(parts),
+    events(parts),
     ...commandRoutes(parts),
     contents,
     epochFile,
@@ -88,7 +91,7 @@ export function publicRoutes(parts: PublicParts): Route[] {
 }
 
 function offer({ settings }: PublicParts): Route {
-  const { values, record, rate, keyRate, commandBytes } = settings;
+  const { values, topics, record, rate, keyRate, commandBytes } = settings;
   return route({
     method: 'GET',
     path: '/',
@@ -99,7 +102,16 @@ function offer({ settings }: PublicParts): Route {
       const { name: cluster, epoch } = api.node.cluster;
       const machines = offeredMachines(api).map(({ name }) => name);
       const limits = { rate, keyRate, commandBytes };
-      return respond('Offer', { cluster, member: api.node.name, epoch, machines, values, record, limits });
+      return respond('Offer', {
+        cluster,
+        member: api.node.name,
+        epoch,
+        machines,
+        values,
+        topics,
+        record,
+        limits,
+      });
     },
   });
 }
@@ -185,6 +197,31 @@ function proof({ settings: { values } }: PublicParts): Route {
         respondText(
           call,
           JSON.stringify({ machine, ...(await clients.prove(key, { index, time, signal, ...only })) }),
+        ),
+      );
+    },
+  });
+}
+
+function events({ settings: { topics } }: PublicParts): Route {
+  return route({
+    method: 'GET',
+    path: '/v1/machines/{machine}/events',
+    operationId: 'getSealedEvents',
+    summary: 'The next events of a topic, with the proof that none is missing among them',
+    description:
+      'Answers 403 unless the operator shows the topic. That nothing is new is not proven: ask other members too.',
+    parameters: EVENT_PAGE,
+    answers: { 200: jsonResponse('SealedEvents', 'Up to 256 events, which `quorumcast verify` checks') },
+    problems: [404, 410, 504],
+    handle: (call) => {
+      const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
+      const { topic, from, wait: waitMs, timeout } = call.query;
+      if (!isShown(topics, topic)) throw forbidden('this topic', '--public-topics');
+      return within(call, waitMs + timeout, async (signal) =>
+        respondText(
+          call,
+          JSON.stringify({ machine, ...(await clients.events(topic, { from, waitMs, signal })) }),
         ),
       );
     },

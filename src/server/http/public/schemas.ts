@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { eventPage, outcomeEvents } from '../machine-schemas.ts';
 
 /** Most commands of one request. One message of a machine holds as many. */
 const COMMANDS_MAX = 256;
@@ -39,6 +40,7 @@ const outcome = v.object({
   refused: v.optional(described(v.string(), 'the code of the refusal')),
   message: v.optional(described(v.string(), 'the refusal in words, which the receipt does not prove')),
   receipt,
+  ...outcomeEvents,
 });
 
 const seal = {
@@ -62,6 +64,7 @@ export function publicSchemas<Problem extends v.GenericSchema>(problem: Problem)
         v.union([v.boolean(), v.array(v.string())]),
         'which keys can be read, by their first part',
       ),
+      topics: described(v.array(v.string()), 'the topics whose events can be followed'),
       record: described(
         v.union([v.literal(false), v.picklist(['entries', 'payloads'])]),
         'how much of the order can be read',
@@ -85,6 +88,12 @@ export function publicSchemas<Problem extends v.GenericSchema>(problem: Problem)
       ),
     }),
     Seal: v.object(seal),
+    SealedEvents: v.object({
+      ...v.partial(v.object(seal)).entries,
+      topic: v.string(),
+      ...eventPage,
+      proof: v.optional(described(v.unknown(), 'absent, like the seal, if there is nothing new')),
+    }),
     SealedValue: v.object({
       ...seal,
       key: v.array(v.union([v.string(), v.number(), v.boolean()])),

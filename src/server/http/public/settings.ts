@@ -1,4 +1,5 @@
 import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { SHOWN_TOPIC_PATTERN } from '../../../proof/events.ts';
 
 /** What a public listener shows, to whom, and how much. */
 export interface PublicSettings {
@@ -6,6 +7,8 @@ export interface PublicSettings {
   readonly origins: readonly string[];
   /** The keys whose values anybody may read, by their first part: `['balance']`. True or `['*']` shows all. Default: none. */
   readonly values: boolean | readonly string[];
+  /** The topics whose events anybody may follow: `['paid', 'user/*']`, or `['*']` for all. Default: none. */
+  readonly topics?: readonly string[];
   /** `entries` shows who sent each message of the order, and its hash; `payloads` shows the messages too. Default: neither. */
   readonly record: false | 'entries' | 'payloads';
   /** The addresses or networks of proxies whose `X-Forwarded-For` is believed. Default: none. */
@@ -21,6 +24,7 @@ export interface PublicSettings {
 export const PUBLIC_DEFAULT = {
   origins: [],
   values: false,
+  topics: [],
   record: false,
   proxies: [],
   rate: 50,
@@ -37,7 +41,7 @@ export function atOnce({ rate }: PublicSettings): number {
 }
 
 /** Completes settings, and checks them for callers without types: a slip must not show more than was meant. @throws QuorumcastError ERR_CONFIG */
-export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
+export function publicSettings(given: Partial<PublicSettings>): Required<PublicSettings> {
   const isList = (value: unknown): boolean =>
     Array.isArray(value) && value.every((one) => typeof one === 'string');
   const upTo = (max: number) => (value: unknown) =>
@@ -46,10 +50,10 @@ export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
     name: Name,
     fits: (value: unknown) => boolean,
     what: string,
-  ): PublicSettings[Name] => {
+  ): Required<PublicSettings>[Name] => {
     const defaults: PublicSettings = PUBLIC_DEFAULT;
     const value = given[name] ?? defaults[name];
-    if (fits(value)) return value as PublicSettings[Name];
+    if (fits(value)) return value as Required<PublicSettings>[Name];
     throw new QuorumcastError('ERR_CONFIG', `\`${name}\` of the public listener is ${what}`, {
       hint: 'docs/reference/http.md#the-public-listener has its settings',
     });
@@ -60,6 +64,11 @@ export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
       'values',
       (value) => typeof value === 'boolean' || isList(value),
       'true, false or a list of texts',
+    ),
+    topics: take(
+      'topics',
+      (value) => isList(value) && (value as string[]).every((one) => SHOWN_TOPIC_PATTERN.test(one)),
+      'a list of topics, each of which may end with *',
     ),
     record: take(
       'record',

@@ -9,6 +9,7 @@ import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
 import { FEEDS } from './feeds.ts';
 import { submit, submitMany } from './machine-commands.ts';
+import { MACHINE_EVENTS } from './machine-events.ts';
 import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
@@ -51,6 +52,7 @@ export const ROUTES: readonly Route[] = [
   submit,
   submitMany,
   ...MACHINE_READS,
+  ...MACHINE_EVENTS,
   ...BACKUP_READS,
   ...FEEDS,
   agree,

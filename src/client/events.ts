@@ -1,0 +1,152 @@
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from '../proof/trie/proven-events.ts';
+import { lostCursor, numberIn, type TopicEvent } from '../proof/trie/topic.ts';
+import type { VerifiedSeal } from '../proof/verify-outcome.ts';
+import { ClientError } from './errors.ts';
+import type { Members } from './members.ts';
+import { type Settings, TIMER_MS_MAX } from './options.ts';
+import type { Recency } from './recency.ts';
+import { type Endpoint, HttpError } from './requests/endpoint.ts';
+import { pause } from './requests/pause.ts';
+import { foreign, Miss, type Source } from './source.ts';
+import type { Trust } from './trust.ts';
+
+/** How long a member holds a request while there is no event. */
+const WAIT_MS_MAX = 20_000;
+/** A member that says at once that nothing is new is asked again only after this time. */
+const REPEAT_MS = 1_000;
+
+/** The parts of a client that a reader uses. `accept` is called with the seal of each page, and may throw. */
+export interface EventReaderParts {
+  readonly settings: Settings;
+  readonly members: Members;
+  readonly trust: Trust;
+  readonly recency: Recency;
+  readonly accept: (seal: VerifiedSeal) => void;
+}
+
+/**
+ * Follows one topic through members that may lie. Each reader serves one call of `events`.
+ *
+ * A page counts only if it is proven and continues the cursor, so no event can be changed, repeated or skipped. That
+ * nothing is new cannot be proven. The request of a member that says so stays open while the others are asked too, and
+ * the first page wins.
+ */
+export class EventReader {
+  readonly #parts: EventReaderParts;
+  readonly #topic: string;
+  readonly #signal: Signal;
+
+  constructor(parts: EventReaderParts, topic: string, signal: Signal = new AbortController().signal) {
+    this.#parts = parts;
+    this.#topic = topic;
+    this.#signal = signal;
+  }
+
+  async *events(given: string): AsyncGenerator<TopicEvent, void> {
+    const signal = this.#signal;
+    try {
+      for (let from = given === 'now' ? await this.#end() : given; !signal.aborted; ) {
+        const page = await this.#next(from);
+        if (page === undefined) continue;
+        this.#parts.accept(page);
+        from = page.cursor;
+        for (const event of page.events) if (!signal.aborted) yield event;
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  /** Returns the cursor of the newest event. All members are asked, because one could answer from any old seal. */
+  async #end(): Promise<string> {
+    const { members, trust, recency } = this.#parts;
+    const signal = this.#signal;
+    await trust.current(signal);
+    let end = 'start';
+    const attempt = async (source: Source): Promise<void> => {
+      const page = await this.#page(source, 'now', 0);
+      if (page !== undefined && numberIn(page.cursor) > numberIn(end)) end = page.cursor;
+    };
+    const what = `the newest event of "${this.#topic}"`;
+    await members.askAll(
+      { what, attempt, signal, isMachineKnown: recency.isMachineKnown },
+      () => members.f + 1,
+    );
+    return end;
+  }
+
+  /** Resolves to the next page, or to undefined once more than f members have waited for one in vain. */
+  async #next(from: string): Promise<VerifiedEvents | undefined> {
+    const { members, trust, recency, settings } = this.#parts;
+    await trust.current(this.#signal);
+    if (this.#signal.aborted) return undefined;
+    const waitMs = Math.ceil(Math.min(settings.timeoutMs, WAIT_MS_MAX));
+    const round = new AbortController();
+    const [quiet, refusing] = [new Set<Endpoint>(), new Set<Endpoint>()];
+    let lost: QuorumcastError | undefined;
+    const poll = async (source: Source): Promise<VerifiedEvents> => {
+      for (;;) {
+        const paced = pause(Math.min(REPEAT_MS, waitMs), source.signal);
+        const page = await this.#page(source, from, waitMs);
+        if (page !== undefined && page.events.length > 0) return page;
+        await paced;
+        if (quiet.add(source.endpoint).size >= Math.min(members.f + 1, members.count)) round.abort();
+      }
+    };
+    const attempt = (source: Source): Promise<VerifiedEvents> =>
+      poll(source).catch((error: unknown) => {
+        const code = error instanceof HttpError ? error.problem?.code : undefined;
+        // A correct member that lags refuses a good cursor too, so f+1 refusals are not enough.
+        if (
+          (code === 'ERR_CURSOR' || code === 'ERR_RETENTION') &&
+          refusing.add(source.endpoint).size >= members.most
+        ) {
+          lost = lostCursor(code, this.#topic, from);
+          round.abort();
+        }
+        throw error;
+      });
+    const question = {
+      what: `the next events of "${this.#topic}"`,
+      attempt,
+      signal: round.signal,
+      timeoutMs: Math.min(waitMs + members.count * settings.patienceMs + settings.timeoutMs, TIMER_MS_MAX),
+      isMachineKnown: recency.isMachineKnown,
+      isSubscription: true,
+    };
+    const forget = onAbort(this.#signal, () => round.abort());
+    try {
+      // Members take turns, or one could keep the reader behind by sending a single event just in time.
+      return (await members.ask(question, true)).value;
+    } catch (error) {
+      if (lost !== undefined) throw new ClientError(lost.code, lost.message, { hint: lost.hint });
+      if (error instanceof ClientError && error.code === 'ERR_ABORTED') return undefined;
+      throw error;
+    } finally {
+      forget();
+    }
+  }
+
+  /** Asks one member. Resolves to undefined if it says that nothing is new. */
+  async #page(source: Source, from: string, waitMs: number): Promise<VerifiedEvents | undefined> {
+    const { trust, recency, settings } = this.#parts;
+    const [{ machine }, topic] = [settings, this.#topic];
+    const epochs = await trust.current(source.signal);
+    const answer = await source.held(`/v1/machines/${machine}/events`, { topic, from, wait: `${waitMs}ms` });
+    if (!Array.isArray(answer['events'])) throw foreign('it has no events');
+    if (answer['events'].length === 0 && answer['receipt'] === undefined) return undefined;
+    const check = (): VerifiedEvents =>
+      verifyEventsWith(trust.crypto, { ...answer, topic } as ProvenEvents, { epochs, machine });
+    const page = await trust.verify(source, check, ({ epoch }) => epoch);
+    recency.requireNotBefore(page, 0);
+    const continues = from === 'start' ? numberIn(page.after) < page.first : page.after === from;
+    if (continues || from === 'now') return page;
+    throw new Miss(
+      'lied',
+      `it has left out or repeated events: they follow ${page.after}, not ${from}`,
+      true,
+    );
+  }
+}
