@@ -28,12 +28,13 @@ export function patientFetch(text: string, init: RequestInit = {}): Promise<Resp
   return fetch(url, { ...init, headers: { ...init.headers, connection: 'close' } });
 }
 
-/** Each client has a counter, which cannot fall below zero. */
+/** Each client has a counter, which cannot fall below zero. A command also emits the events that it lists. */
 export const COUNTER = {
   name: 'counter',
   clients: true,
   tickMs: 500,
-  transact(tx, { add }, { client }) {
+  transact(tx, { add, emit = [] }, { client }) {
+    for (const [topic, value] of emit) tx.emit(topic, value);
     const sum = (tx.get(['count', client]) ?? 0) + add;
     if (sum < 0) throw new Refusal('negative');
     tx.put(['count', client], sum);
@@ -49,6 +50,7 @@ export async function openToPublic(node) {
   const listener = await servePublic(node, {
     listen: '127.0.0.1:0',
     values: true,
+    topics: ['open/*'],
     record: 'payloads',
     ...UNLIMITED,
   });

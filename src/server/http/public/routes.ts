@@ -24,6 +24,8 @@ import { respondText } from '../state-json.ts';
 import { commandRoutes } from './commands.ts';
 import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from './offer.ts';
 
+/** Reading and hashing this many events costs about as much as a request. */
+const EVENTS_PER_TOKEN = 32;
 /** Reading payloads can ask the disk and all peers. */
 const PAYLOADS_TOKENS = 4;
 /** Payloads are read, and then copied into the answer. */
@@ -203,7 +205,7 @@ function proof({ settings: { values } }: PublicParts): Route {
   });
 }
 
-function events({ settings: { topics } }: PublicParts): Route {
+function events({ settings: { topics }, gate }: PublicParts): Route {
   return route({
     method: 'GET',
     path: '/v1/machines/{machine}/events',
@@ -218,12 +220,11 @@ function events({ settings: { topics } }: PublicParts): Route {
       const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
       const { topic, from, wait: waitMs, timeout } = call.query;
       if (!isShown(topics, topic)) throw forbidden('this topic', '--public-topics');
-      return within(call, waitMs + timeout, async (signal) =>
-        respondText(
-          call,
-          JSON.stringify({ machine, ...(await clients.events(topic, { from, waitMs, signal })) }),
-        ),
-      );
+      return within(call, waitMs + timeout, async (signal) => {
+        const page = await clients.events(topic, { from, waitMs, signal });
+        gate.charge(call.incoming, Math.floor(page.events.length / EVENTS_PER_TOKEN));
+        return respondText(call, JSON.stringify({ machine, ...page }));
+      });
     },
   });
 }
