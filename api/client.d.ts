@@ -6,6 +6,7 @@ export {
   ClientError,
   ClientKey,
   ClientOptions,
+  EventsOptions,
   Fault,
   FaultKind,
   Fetch,
@@ -21,6 +22,7 @@ export {
   RefusedError,
   SignedCommand,
   Signer,
+  TopicEvent,
   UsageError,
   createClient,
   generateKey,
@@ -155,7 +157,7 @@ interface Vouched {
     readonly receipt: string;
     readonly member: string;
 }
-interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
+interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command>, OutcomeEvents {
     readonly result: Result;
     readonly refused?: string;
 }
@@ -185,6 +187,7 @@ interface Client<Rules = unknown> {
     sign<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules, Type>>>;
     send<Type extends keyof ResultsOf<Rules>>(signed: SignedCommand<CommandFor<Rules, Type>>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
     get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
+    events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
 }
@@ -251,6 +254,15 @@ declare class ProofError extends QuorumcastError {
     constructor(reason: ProofReason, message: string, hint?: string);
 }
 
+// proof/events
+interface OutcomeEvents {
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly eventProof?: string;
+}
+
 // proof/fork
 interface ForkDocument {
     quorumcast: 'fork';
@@ -283,3 +295,18 @@ interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
 // proof/trie/key
 type KeyPart = string | number | boolean;
 type Key = readonly KeyPart[];
+
+// proof/trie/topic
+interface TopicEvent<Value = unknown> {
+    readonly topic: string;
+    readonly number: number;
+    readonly index: number;
+    readonly position: number;
+    readonly now: number;
+    readonly value: Value;
+    readonly cursor: string;
+}
+interface EventsOptions {
+    readonly from?: string | undefined;
+    readonly signal?: Signal | undefined;
+}

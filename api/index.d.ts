@@ -1566,6 +1566,7 @@ interface PublicServer {
 interface PublicSettings {
     readonly origins: readonly string[];
     readonly values: boolean | readonly string[];
+    readonly topics?: readonly string[];
     readonly record: false | 'entries' | 'payloads';
     readonly proxies: readonly string[];
     readonly rate: number;
@@ -1588,9 +1589,10 @@ interface ServeHttpOptions {
     readonly logger?: Logger;
 }
 declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
-interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values' | 'topics'>> {
     readonly origins?: PublicSettings['origins'] | '*';
     readonly values?: PublicSettings['values'] | '*';
+    readonly topics?: readonly string[] | '*';
     readonly listen?: string;
     readonly logger?: Logger;
 }

@@ -38,6 +38,7 @@ type BridgeEvent =
     readonly event: 'messages';
     readonly index: number;
     readonly rows: number;
+    readonly machine?: string;
 }
  | {
     readonly event: 'state';
@@ -54,6 +55,7 @@ type BridgeEvent =
     readonly event: 'skipped';
     readonly from: number;
     readonly to: number;
+    readonly machine?: string;
 }
  | {
     readonly event: 'sent';
@@ -111,11 +113,13 @@ declare function relayOutbox(client: PostgresClient | PostgresPool, options?: Br
 // client/bridges/sink
 interface SinkOptions extends BridgeOptions {
     readonly machines?: readonly string[] | 'all' | undefined;
+    readonly history?: readonly string[] | 'all' | undefined;
     readonly messages?: boolean | undefined;
     readonly skipGap?: boolean | undefined;
 }
 interface SinkReport {
     readonly index: number | undefined;
     readonly machines: Readonly<Record<string, number>>;
+    readonly history?: Readonly<Record<string, number>>;
 }
 declare function sinkToPostgres(client: PostgresClient | PostgresPool, options?: SinkOptions): Promise<SinkReport>;

@@ -353,7 +353,7 @@ interface Vouched {
     readonly receipt: string;
     readonly member: string;
 }
-interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
+interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command>, OutcomeEvents {
     readonly result: Result;
     readonly refused?: string;
 }
@@ -383,6 +383,7 @@ interface Client<Rules = unknown> {
     sign<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules, Type>>>;
     send<Type extends keyof ResultsOf<Rules>>(signed: SignedCommand<CommandFor<Rules, Type>>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
     get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
+    events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
 }
@@ -1069,6 +1070,15 @@ interface Signer {
     readonly time: number;
 }
 
+// proof/events
+interface OutcomeEvents {
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly eventProof?: string;
+}
+
 // proof/fork
 interface ForkDocument {
     quorumcast: 'fork';
@@ -1096,6 +1106,21 @@ interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
 // proof/trie/key
 type KeyPart = string | number | boolean;
 type Key = readonly KeyPart[];
+
+// proof/trie/topic
+interface TopicEvent<Value = unknown> {
+    readonly topic: string;
+    readonly number: number;
+    readonly index: number;
+    readonly position: number;
+    readonly now: number;
+    readonly value: Value;
+    readonly cursor: string;
+}
+interface EventsOptions {
+    readonly from?: string | undefined;
+    readonly signal?: Signal | undefined;
+}
 
 // protocol/broadcast/bracha
 type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
