@@ -15,8 +15,6 @@ const [END_OF_FIELD, END_OF_RECORD] = ['\x1f', '\x1e'];
 /** A block ends with the record that reaches this length, and a segment with the block that reaches that size. */
 const BLOCK_LENGTH = 65_536;
 const SEGMENT_BYTES = 2_097_152;
-/** A record has a command, its result and its events, each of which is bounded. */
-const BLOCK_BYTES_MAX = 2_097_152;
 const UNFLUSHED_BYTES_MAX = 8_388_608;
 /** So many segments stay in memory after they were read. */
 const CACHED_SEGMENTS = 2;
@@ -213,7 +211,11 @@ export class HistoryLog {
   }
 
   async #read(segment: Segment): Promise<Uint8Array> {
-    return this.#options.folder.read(nameOf(segment), 0, SEGMENT_BYTES + BLOCK_BYTES_MAX);
+    // The last block can be longer than all others: a tick may emit megabytes.
+    for (let length = SEGMENT_BYTES + 4 * BLOCK_LENGTH; ; length *= 2) {
+      const bytes = await this.#options.folder.read(nameOf(segment), 0, length);
+      if (bytes.length < length) return bytes;
+    }
   }
 }
 

@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { serveHttp } from '../../src/index.ts';
+import { generateIdentity, makeCard, recoverCluster, serveHttp, signCluster } from '../../src/index.ts';
+import { freePorts } from '../epochs/kit.ts';
 import { afterwards } from '../node/kit.ts';
 import { isInstalled, startPostgres } from './servers.mjs';
 
@@ -100,3 +102,19 @@ export async function orderAt(node) {
 
 export const MESSAGES =
   "select index::int, sender, seq::int, encode(payload, 'hex') from quorumcast.messages order by index";
+
+/** Recovers a cluster of one from its backup, and starts the new member. */
+export async function recovered(stage, backup: string) {
+  const identity = generateIdentity('p0');
+  const cards = [makeCard(identity, [`127.0.0.1:${(await freePorts(1))[0]}`])];
+  const cluster = signCluster(
+    (await recoverCluster(stage.before, { backups: [backup], cards })).definition,
+    identity,
+  );
+  return stage.start('p0', {
+    cluster,
+    identity,
+    dataDir: join(stage.folder, 'new'),
+    fromBackup: backup,
+  });
+}

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { describe, expect, test } from 'vitest';
-import { generateIdentity, makeCard, recoverCluster, replicate, signCluster } from '../../src/index.ts';
+import { replicate } from '../../src/index.ts';
 import { sinkToPostgres } from '../../src/postgres.ts';
 import { begin, jsonLines, quorumcast } from '../cli/harness.ts';
 import { EpochCluster, freePorts, moved, NAMES } from '../epochs/kit.ts';
 import { afterwards, TestCluster, until } from '../node/kit.ts';
-import { following, MESSAGES, orderAt, postgresForFile, served, steadily } from './kit.ts';
+import { following, MESSAGES, orderAt, postgresForFile, recovered, served, steadily } from './kit.ts';
 import { PASSWORD } from './servers.mjs';
 
 const postgres = postgresForFile();
@@ -167,18 +167,7 @@ describe.runIf(postgres.isThere)('the sink', () => {
     await copy(ahead);
     await old.close();
 
-    const identity = generateIdentity('p0');
-    const cards = [makeCard(identity, [`127.0.0.1:${(await freePorts(1))[0]}`])];
-    const cluster = signCluster(
-      (await recoverCluster(stage.before, { backups: [backup], cards })).definition,
-      identity,
-    );
-    const node = await stage.start('p0', {
-      cluster,
-      identity,
-      dataDir: join(stage.folder, 'new'),
-      fromBackup: backup,
-    });
+    const node = await recovered(stage, backup);
     member = await served(node);
     const diverged = (text: string) => ({ code: 'ERR_DIVERGED', message: expect.stringContaining(text) });
     await expect(copy(ahead)).rejects.toMatchObject(diverged('order ends at 2'));

@@ -50,6 +50,9 @@ describe('the history log', () => {
     const again = await open();
     expect([folder.list().length, await again.after(0, 0)]).toEqual([2, 64]);
     expect((await inputs(again, [63, 64, 127])).map(Boolean)).toEqual([false, true, true]);
+    again.add(0, 128, textsOf('x'.repeat(5 * MIB)));
+    await again.flush();
+    expect((await (await open()).get(0, 128)).input.length).toBe(5 * MIB);
   });
 });
 
