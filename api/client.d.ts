@@ -6,11 +6,13 @@ export {
   ClientError,
   ClientKey,
   ClientOptions,
+  DryRun,
   EventsOptions,
   Fault,
   FaultKind,
   Fetch,
   ForkError,
+  FoundOutcome,
   Key,
   LocalKey,
   OrderedMessage,
@@ -182,10 +184,13 @@ interface OrderedMessage {
 type CommandFor<Rules, Type> = unknown extends Rules ? unknown : TypedCommand<CommandOf<Rules>, ResultsOf<Rules>, Type>;
 type ResultFor<Rules, Type> = unknown extends Rules ? unknown : TypedResult<ResultOf<Rules>, ResultsOf<Rules>, Type>;
 type OutcomeFor<Rules, Type> = Outcome<ResultFor<Rules, Type>, CommandFor<Rules, Type>>;
+type FoundOutcome<Rules = unknown> = Omit<Outcome<(unknown extends Rules ? unknown : ResultOf<Rules>) | undefined, unknown extends Rules ? unknown : CommandOf<Rules>>, 'signature'>;
 interface Client<Rules = unknown> {
     submit<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
     sign<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules, Type>>>;
     send<Type extends keyof ResultsOf<Rules>>(signed: SignedCommand<CommandFor<Rules, Type>>, options?: CallOptions): Promise<OutcomeFor<Rules, Type>>;
+    dryRun<Type extends keyof ResultsOf<Rules>>(command: CommandFor<Rules, Type>, options?: CallOptions): Promise<DryRun<ResultFor<Rules, Type>>>;
+    outcome(id: string, options?: CallOptions): Promise<FoundOutcome<Rules> | undefined>;
     get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
     events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
@@ -239,6 +244,19 @@ type TypedResult<Result, Results, Type> = Results extends object ? keyof Results
 type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
 type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
 type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+interface DryRun<Result = unknown> {
+    readonly dryRun: true;
+    readonly member: string;
+    readonly index: number;
+    readonly version: number;
+    readonly result?: Result;
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly refused?: string;
+    readonly message?: string;
+}
 
 // proof/checkpoint
 interface Signer {

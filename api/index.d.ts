@@ -33,6 +33,7 @@ export {
   DeliveryBatch,
   DeliveryGap,
   Divergence,
+  DryRun,
   ERROR_CODES,
   EpochLink,
   EpochMemberView,
@@ -747,6 +748,19 @@ declare function defineRules<Command, Table extends Handlers<Command>, Named ext
 declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: Omit<TransactRules<Command, Result, Named, Input>, 'transact'> & {
     readonly transact: Transact<Command, Result> | Handlers<Command>;
 }): TransactRules<Command, Result, Named, Input>;
+interface DryRun<Result = unknown> {
+    readonly dryRun: true;
+    readonly member: string;
+    readonly index: number;
+    readonly version: number;
+    readonly result?: Result;
+    readonly events?: readonly {
+        readonly topic: string;
+        readonly value: unknown;
+    }[];
+    readonly refused?: string;
+    readonly message?: string;
+}
 
 // machine/types
 interface ReplicateOptions {
@@ -807,6 +821,13 @@ interface RelayOptions {
 interface ClientAccess<Result = unknown> {
     readonly accepted: boolean;
     relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+    outcome(id: string, options: {
+        readonly client: string;
+    } & Pick<RelayOptions, 'topics' | 'signal'>): Promise<SignedOutcome<Result> | undefined>;
+    dryRun(command: unknown, options: {
+        readonly client: string;
+        readonly shown?: readonly string[];
+    } & Pick<RelayOptions, 'topics'>): Promise<DryRun<Result>>;
     seal(options?: SealOptions): Promise<ProvenSeal>;
     prove(key: Key, options?: SealOptions & {
         readonly shown?: readonly string[];
@@ -836,6 +857,10 @@ interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, S
     query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
     queryAsync<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): Promise<QueryResult<Named[Name]>>;
     events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
+    dryRun<Type extends keyof Results>(command: TypedCommand<Command, Results, Type>, options?: {
+        readonly client?: string | undefined;
+    }): Promise<DryRun<TypedResult<Result, Results, Type>>>;
+    outcome(idempotencyKey: string): Pick<OutcomeReceipt<Result>, 'result' | 'refused'> | undefined;
     get<Value = unknown>(key: Key): Value | undefined;
     list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
     prove(key: Key, options?: {

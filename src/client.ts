@@ -9,11 +9,13 @@ export type {
   ClientOptions,
   Fault,
   FaultKind,
+  FoundOutcome,
   OrderedMessage,
   OrderedOptions,
   Outcome,
   ReadValue,
 } from './client/types.ts';
+export type { DryRun } from './machine/executor/rules.ts';
 export type { Signer } from './proof/checkpoint.ts';
 export { ProofError } from './proof/error.ts';
 export { ForkError } from './proof/fork.ts';

@@ -87,6 +87,7 @@ export {
   type CommandContext,
   type CommandOf,
   type CommandSchema,
+  type DryRun,
   defineRules,
   type HandlerRules,
   type MigrationContext,

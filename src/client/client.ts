@@ -1,36 +1,40 @@
-import { checkTopic, type OutcomeEvents } from '../proof/events.ts';
-import { checkFrom, type EventsOptions, type TopicEvent } from '../proof/trie/topic.ts';
-import { EventReader } from './events.ts';
 import { toHex } from '../base/bytes.ts';
 import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
 import type { ErrorDetails } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { visible } from '../base/visible.ts';
-import type { EpochChain } from '../proof/epochs.ts';
+import type { DryRun } from '../machine/executor/rules.ts';
+import { type EpochChain, newestEpoch } from '../proof/epochs.ts';
+import { checkTopic, type OutcomeEvents } from '../proof/events.ts';
 import { parseOutcomeOrigin } from '../proof/outcome.ts';
 import {
   COMMAND_GRACE_MS,
   COMMAND_LIFE_MS_MAX,
   commandBytes,
   hexField,
+  outcomeRequestBytes,
   type SignedCommand,
 } from '../proof/signed-command.ts';
 import { encodeKey, type Key } from '../proof/trie/key.ts';
 import { verifyValueWith } from '../proof/trie/proven-value.ts';
+import { checkFrom, type EventsOptions, type TopicEvent } from '../proof/trie/topic.ts';
 import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
 import { aborted, afterSending, ClientError, RefusedError } from './errors.ts';
+import { EventReader } from './events.ts';
 import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';
 import { formatMemory, parseMemory } from './memory.ts';
 import { argument, copyOf, duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
 import { OrderReader } from './order.ts';
 import { Recency } from './recency.ts';
-import { Miss, type Source } from './source.ts';
+import type { HttpRequest } from './requests/endpoint.ts';
+import { foreign, Miss, type Source } from './source.ts';
 import { Trust } from './trust.ts';
 import type {
   CallOptions,
   Client,
   ClientOptions,
+  FoundOutcome,
   OrderedMessage,
   OrderedOptions,
   Outcome,
@@ -63,7 +67,8 @@ export function createClient<Rules = unknown>(options: ClientOptions): Client<Ru
  * and `Recency` rejects states that are too old.
  *
  * A read or a command first gets the current epochs from `Trust`, and then asks members until an answer verifies. One
- * member's word is never enough: every returned outcome or value has a proof that a quorum has signed.
+ * member's word is never enough: every returned outcome or value has a proof that a quorum has signed. Only
+ * a dry run has none, and says so.
  */
 class VerifyingClient implements Client {
   readonly #settings: Settings;
@@ -98,8 +103,7 @@ class VerifyingClient implements Client {
   async sign(given: unknown, options: CallOptions = {}): Promise<SignedCommand> {
     checkCall('sign', options, SIGNAL_ONLY);
     const { clock, lifetimeMs, version } = this.#settings;
-    const key = this.#key;
-    if (key === undefined) throw usage('a command needs a key', 'give `createClient` the option key');
+    const key = this.#requireKey();
     const command = argument('command', () => copyOf(given));
     const { seal, at } = await this.#recency.latest(options.signal, (kept) => kept.version >= (version ?? 0));
     // A command for an earlier version is still signed, so that the caller gets the same refusal whenever the version
@@ -137,12 +141,7 @@ class VerifyingClient implements Client {
     const { machine, lifetimeMs } = this.#settings;
     const [trust, recency] = [this.#trust, this.#recency];
     const log = parseOutcomeOrigin(signed.log);
-    // With text/plain a browser sends the request without a CORS preflight.
-    const request = {
-      method: 'POST',
-      body: JSON.stringify(signed),
-      headers: { 'content-type': 'text/plain' },
-    } as const;
+    const request = posting(signed);
     const attempt = async (source: Source): Promise<ProvenOutcome> => {
       const answer = await source.proven(`/v1/machines/${machine}/commands`, {}, request);
       const claim = { ...claimOf(answer), ...eventsOf(answer) };
@@ -172,8 +171,7 @@ class VerifyingClient implements Client {
       { ...outcome, result: undefined },
       {
         ...(await this.#adviceFor(outcome, signal)),
-        unsignedMessage:
-          typeof message === 'string' ? visible(message.slice(0, MESSAGE_LENGTH_MAX)) : undefined,
+        unsignedMessage: wordsOf(message),
       },
     );
   }
@@ -198,6 +196,64 @@ class VerifyingClient implements Client {
         ? 'it is safe to submit it again'
         : 'the rules have changed: submit it again if it means the same under the new ones';
     return { hint, retryable: true };
+  }
+
+  async dryRun(given: unknown, options: CallOptions = {}): Promise<DryRun> {
+    checkCall('dryRun', options, SIGNAL_ONLY);
+    const { machine, version: own } = this.#settings;
+    const request = posting({
+      client: this.#requireKey().publicKey,
+      command: argument('command', () => copyOf(given)),
+    });
+    const least = this.#recency.index;
+    const attempt = async (source: Source): Promise<Omit<DryRun, 'member'>> => {
+      const tried = dryRunOf(await source.held(`/v1/machines/${machine}/dry-run`, {}, request));
+      if (tried.index < least)
+        throw new Miss('stale', `its state ends before index ${least}, which this client has seen`);
+      if (own !== undefined && own !== tried.version)
+        throw new Miss('withheld', otherVersion(own, tried.version).message, true);
+      return tried;
+    };
+    const { value, member } = await this.#members.ask({
+      what: 'the dry run',
+      attempt,
+      signal: options.signal,
+      isUnproven: true,
+    });
+    return { ...value, member };
+  }
+
+  async outcome(id: string, options: CallOptions = {}): Promise<FoundOutcome | undefined> {
+    checkCall('outcome', options, SIGNAL_ONLY);
+    const { signal } = options;
+    const { machine } = this.#settings;
+    const [key, trust, recency] = [this.#requireKey(), this.#trust, this.#recency];
+    argument('id', () => hexField('id', id, 16));
+    const epochs = await trust.current(signal);
+    const asked = { client: key.publicKey, id };
+    const bytes = outcomeRequestBytes(trust.crypto.sha256, newestEpoch(epochs).policy.origin, machine, id);
+    const request = posting({ ...asked, signature: toHex(await key.sign(bytes)) });
+    const attempt = async (source: Source) => {
+      const { outcome } = await source.held(`/v1/machines/${machine}/outcome`, {}, request);
+      if (outcome === null) return undefined;
+      const answer = Object(outcome);
+      if (typeof answer.receipt !== 'string') throw foreign('it has no receipt');
+      const claim = { ...asked, command: claimed(answer.command), ...claimOf(answer), ...eventsOf(answer) };
+      const check = (): VerifiedOutcome =>
+        verifyOutcomeWith(trust.crypto, answer.receipt, { ...claim, epochs, machine });
+      const proven = await trust.verify(source, check, epochOf);
+      recency.requireNotBefore(proven, 0);
+      const { log, index, epoch, signers, signed: { expires = 0, version = 0 } = {} } = proven;
+      const receipt = trust.cleanReceipt(answer.receipt, epoch);
+      return {
+        proven,
+        outcome: { machine, log, expires, version, ...claim, index, epoch, signers, receipt },
+      };
+    };
+    const found = await this.#members.search({ what: 'the outcome', attempt, signal });
+    if (found === undefined) return undefined;
+    recency.accept(found.value.proven);
+    return { ...found.value.outcome, member: found.member };
   }
 
   async get<Value>(given: Key, options: CallOptions = {}): Promise<ReadValue<Value>> {
@@ -271,6 +327,11 @@ class VerifyingClient implements Client {
     return formatMemory({ digest, machine, epoch: known, index, beginning });
   }
 
+  #requireKey(): ClientKey {
+    if (this.#key === undefined) throw usage('a command needs a key', 'give `createClient` the option key');
+    return this.#key;
+  }
+
   /** Validates and copies a signed command, so that a caller's mistake is not blamed on the members. */
   #checked({ log, client, id, expires, version, command, signature }: SignedCommand): SignedCommand {
     const signed = { log, client, id, expires, version, command: copyOf(command), signature };
@@ -278,6 +339,33 @@ class VerifyingClient implements Client {
     hexField('signature', signature, 64);
     return signed;
   }
+}
+
+/** With text/plain a browser sends the request without a CORS preflight. */
+function posting(body: object): HttpRequest {
+  return { method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'text/plain' } };
+}
+
+/** Makes a member's words safe to print. */
+function wordsOf(text: unknown): string | undefined {
+  return typeof text === 'string' ? visible(text.slice(0, MESSAGE_LENGTH_MAX)) : undefined;
+}
+
+/** Copies the answer to a dry run, of which only the form can be checked. @throws Miss */
+function dryRunOf(answer: Readonly<Record<string, unknown>>): Omit<DryRun, 'member'> {
+  const { dryRun, index, version, events } = answer;
+  if (dryRun !== true || typeof index !== 'number' || typeof version !== 'number')
+    throw foreign('it is no dry run');
+  const head = { dryRun, index, version } as const;
+  const { result, refused: code } = claimOf(answer);
+  const [refused, message] = [wordsOf(code), wordsOf(answer['message'])];
+  if (refused !== undefined) return { ...head, refused, ...(message !== undefined && { message }) };
+  if (!Array.isArray(events)) return { ...head, result };
+  const copies = events.map(Object).map(({ topic, value }) => {
+    checkTopic(topic);
+    return { topic, value: claimed(value) };
+  });
+  return { ...head, result, events: copies };
 }
 
 function epochOf({ epoch }: { readonly epoch: number }): number {

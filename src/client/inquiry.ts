@@ -25,6 +25,8 @@ export interface Question<Value> {
   readonly isMachineKnown?: boolean;
   /** True if a timeout means that the agreed time is not advancing. */
   readonly isAboutTime?: boolean;
+  /** True if the answer is one member's word. */
+  readonly isUnproven?: boolean;
   /** True if the question mostly waits. It then takes no place from the other calls. */
   readonly isSubscription?: boolean;
 }

@@ -2,7 +2,7 @@ import type { QuorumcastErrorCode } from '../base/quorumcast-error.ts';
 import { aborted, afterSending, ClientError, undecided } from './errors.ts';
 import { Inquiry, type Member, type Question } from './inquiry.ts';
 import { Endpoint, type Fetch } from './requests/endpoint.ts';
-import type { Miss } from './source.ts';
+import type { Miss, Source } from './source.ts';
 import type { Fault, FaultKind } from './types.ts';
 
 /**
@@ -103,13 +103,7 @@ export class Members {
       return answered.size >= (isPatient ? this.most : wanted());
     };
     const inquiry: Inquiry<unknown> = this.#begin(question, isEnough);
-    const ask = async (member: Member): Promise<void> => {
-      for (let retryMs = RETRY_MS_MIN; inquiry.mayAsk(member); retryMs = longer(retryMs)) {
-        await inquiry.start(member);
-        await inquiry.wait(retryMs);
-      }
-    };
-    for (const member of this.#members) void ask(member);
+    for (const member of this.#members) void keepAsking(inquiry, member);
     await inquiry.wait(this.#options.patienceMs);
     isPatient = false;
     if (!isEnough()) await inquiry.wait();
@@ -117,6 +111,33 @@ export class Members {
     if (inquiry.answered.size < needed || this.#isRecovered(inquiry) || this.#stopped !== undefined)
       throw this.#failure(inquiry);
     return inquiry.answered.size;
+  }
+
+  /**
+   * Asks all members at once for something that may not exist, and resolves to the first find. Faulty members can deny
+   * it, so the result is undefined only once all but f, and more than f, have found nothing.
+   * @throws ClientError
+   */
+  async search<Value>(
+    question: Question<Value | undefined>,
+  ): Promise<{ value: Value; member: string } | undefined> {
+    let found: { value: Value; member: string } | undefined;
+    const attempt = async (source: Source): Promise<void> => {
+      const value = await question.attempt(source);
+      const member = this.#members.find(({ endpoint }) => endpoint === source.endpoint) as Member;
+      if (value !== undefined) found ??= { value, member: member.name };
+    };
+    const isDecided = (): boolean => found !== undefined || inquiry.answered.size >= this.most;
+    const inquiry: Inquiry<unknown> = this.#begin(
+      { ...question, attempt },
+      () => isDecided() || inquiry.answered.size + finalsOf(inquiry) === this.count,
+    );
+    await Promise.race([this.#admit(inquiry), inquiry.wait()]);
+    for (const member of this.#members) void keepAsking(inquiry, member);
+    await inquiry.wait();
+    this.#end(inquiry);
+    if (!isDecided() || this.#stopped !== undefined) throw this.#failure(inquiry);
+    return found;
   }
 
   /** Ends all questions, present and future, with this error. */
@@ -190,7 +211,7 @@ export class Members {
   }
 
   #failure(inquiry: Inquiry<unknown>): ClientError {
-    const { what, signal, signed, isAboutTime } = inquiry.question;
+    const { what, signal, signed, isAboutTime, isUnproven } = inquiry.question;
     if (this.#stopped !== undefined) return signed ? afterSending(this.#stopped, signed) : this.#stopped;
     if (signal?.aborted === true) return aborted(signal.reason, signed);
     const misses = inquiry.lastMisses();
@@ -204,13 +225,20 @@ export class Members {
     const isStale = isAboutTime === true || 2 * count('stale') > faults.length;
     const isUnreachable = faults.length > 0 && count('unreachable') === faults.length;
     const [code, hint] = diagnose({ isRecovered, isTurnedDown, isUnreachable, isStale });
-    return new ClientError(code, `no member has proven ${what}${list}`, {
+    return new ClientError(code, `no member has ${isUnproven ? 'answered' : 'proven'} ${what}${list}`, {
       hint: signed === undefined ? hint : undecided(hint),
       retryable: !isTurnedDown && !isRecovered,
       ...(isRecovered && { cause }),
       faults,
       signed,
     });
+  }
+}
+
+async function keepAsking(inquiry: Inquiry<unknown>, member: Member): Promise<void> {
+  for (let retryMs = RETRY_MS_MIN; inquiry.mayAsk(member); retryMs = longer(retryMs)) {
+    await inquiry.start(member);
+    await inquiry.wait(retryMs);
   }
 }
 

@@ -1,10 +1,17 @@
-import type { OutcomeEvents } from '../proof/events.ts';
-import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type { Signal } from '../base/signal.ts';
-import type { CommandOf, ResultOf, ResultsOf, TypedCommand, TypedResult } from '../machine/executor/rules.ts';
+import type {
+  CommandOf,
+  DryRun,
+  ResultOf,
+  ResultsOf,
+  TypedCommand,
+  TypedResult,
+} from '../machine/executor/rules.ts';
 import type { Signer } from '../proof/checkpoint.ts';
+import type { OutcomeEvents } from '../proof/events.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
 import type { Key } from '../proof/trie/key.ts';
+import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type { ClientKey } from './key.ts';
 import type { Fetch } from './requests/endpoint.ts';
 
@@ -92,7 +99,7 @@ export interface Outcome<Result = unknown, Command = unknown>
     SignedCommand<Command>,
     OutcomeEvents {
   readonly result: Result;
-  /** The code of the refusal; only in the outcome of a `RefusedError`. */
+  /** The code of the refusal; only in the outcome of a `RefusedError`, or one that was found by its id. */
   readonly refused?: string;
 }
 
@@ -136,6 +143,15 @@ type ResultFor<Rules, Type> = unknown extends Rules
   : TypedResult<ResultOf<Rules>, ResultsOf<Rules>, Type>;
 type OutcomeFor<Rules, Type> = Outcome<ResultFor<Rules, Type>, CommandFor<Rules, Type>>;
 
+/** The outcome of any command of these rules. Members do not keep its signature. */
+export type FoundOutcome<Rules = unknown> = Omit<
+  Outcome<
+    (unknown extends Rules ? unknown : ResultOf<Rules>) | undefined,
+    unknown extends Rules ? unknown : CommandOf<Rules>
+  >,
+  'signature'
+>;
+
 /**
  * A user's access to one state machine. A client holds no connection and no timer between calls, so it need not be
  * closed.
@@ -159,6 +175,21 @@ export interface Client<Rules = unknown> {
     signed: SignedCommand<CommandFor<Rules, Type>>,
     options?: CallOptions,
   ): Promise<OutcomeFor<Rules, Type>>;
+  /**
+   * Asks one member what a command of this client would give now. Nothing is signed, changed or proven, so use the answer
+   * as a hint. A refusal is an answer too.
+   * @throws ClientError, also if the rules read a key that no member shows
+   */
+  dryRun<Type extends keyof ResultsOf<Rules>>(
+    command: CommandFor<Rules, Type>,
+    options?: CallOptions,
+  ): Promise<DryRun<ResultFor<Rules, Type>>>;
+  /**
+   * Finds the verified outcome of a recent command of this client, without sending it again. A refusal has `refused`.
+   * Undefined proves nothing: the command may be on its way, or long ago.
+   * @throws ClientError
+   */
+  outcome(id: string, options?: CallOptions): Promise<FoundOutcome<Rules> | undefined>;
   /** Reads a key from a state that includes all that this client has written or read before. @throws ClientError */
   get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
   /**

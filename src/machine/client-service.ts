@@ -21,14 +21,18 @@ import type { Applier } from './applier.ts';
 import { withEffect } from './calls.ts';
 import { ON_DEMAND } from './executor/check-rules.ts';
 import { obstacleError, SEAL_MS, untimelyAt } from './executor/client-commands.ts';
+import { readText } from './executor/flat-json.ts';
 import { prepareSigned } from './executor/outgoing.ts';
 import { isRefusal, REFUSED } from './executor/refusal.ts';
+import type { DryRun } from './executor/rules.ts';
 import type { SignedPart } from './executor/signed-list.ts';
 import type { SealOffer } from './peer-messages.ts';
 import { type Logged, RelayedCommands, type Verdict } from './relayed-commands.ts';
 import type { Replica } from './replica.ts';
 import { SealDemand } from './seal-demand.ts';
+import { SignedIndex } from './signed-index.ts';
 import { Subscription } from './subscription.ts';
+import { requireHex, tryCommand } from './try-command.ts';
 import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
 
 /** The rules choose the text of a refusal, so its length must be limited here. */
@@ -38,13 +42,15 @@ const WAIT_MS_MAX = 60_000;
 const WAKING_MS = 5_000;
 
 type PageOptions = NonNullable<Parameters<ClientAccess['events']>[1]>;
+type OutcomeOptions = Parameters<ClientAccess['outcome']>[1];
+type DryRunOptions = Parameters<ClientAccess['dryRun']>[1];
 type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 
 /**
  * Serves external clients, which trust no single member: it relays their signed commands, and proves seals and values.
  *
  * `relay` verifies the signature, has the command ordered unless its verdict is cached, and waits for the receipt.
- * Every successful answer carries a receipt that a quorum has signed.
+ * Every answer but that of a dry run carries a receipt that a quorum has signed.
  */
 export class ClientService implements ClientAccess {
   readonly #replica: Replica;
@@ -56,6 +62,8 @@ export class ClientService implements ClientAccess {
   readonly #relayed = new RelayedCommands();
   /** The appliers seen by earlier relays. A new applier invalidates the cached verdicts. */
   readonly #appliers = new WeakSet<Applier>();
+  /** By applier: the index of its outcome log, and the name of that log. */
+  readonly #indexes = new WeakMap<Applier, { readonly name: string; readonly index: SignedIndex }>();
   readonly #demand: SealDemand;
   /** The signature checks that began in this turn, and a promise that resolves when all have settled. */
   #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
@@ -88,10 +96,69 @@ export class ClientService implements ClientAccess {
     return this.#driven(this.#events(topic, options), 'the events');
   }
 
+  outcome(id: string, options: OutcomeOptions): Promise<SignedOutcome | undefined> {
+    return this.#driven(this.#outcome(id, options), 'the receipt');
+  }
+
+  /** `onWork` is told what the run has cost. */
+  dryRun(command: unknown, options: DryRunOptions, onWork?: (work: number) => void): Promise<DryRun> {
+    const run = async (): Promise<DryRun> => {
+      checkCall('dryRun', options, ['client', 'shown', 'topics']);
+      // Without a client the command would run as this member's own.
+      const { client = '', shown } = options;
+      return tryCommand(this.#replica, this.#served(), command, {
+        client,
+        shown: prefixesOf(shown),
+        topics: topicsIn(options),
+        onWork,
+        messageOf,
+      });
+    };
+    return this.#driven(run(), 'the dry run');
+  }
+
+  async #outcome(id: string, options: OutcomeOptions): Promise<SignedOutcome | undefined> {
+    checkCall('outcome', options, ['client', 'topics', 'signal']);
+    const topics = topicsIn(options);
+    const { client, signal } = options;
+    requireHex('client', client, 32);
+    requireHex('id', id, 16);
+    const replica = this.#replica;
+    const [served, name, { log }] = [this.#served(), this.logName(), replica];
+    const { base, machine } = served;
+    if (log === undefined || base === undefined) throw this.#notReady();
+    const isApplied = machine.clients?.remembers(client, id) === true;
+    await replica.whenLogged(served, signal);
+    let known = this.#indexes.get(served);
+    if (known?.name !== name) known = { name, index: new SignedIndex(log, replica.node.ports.clock) };
+    this.#indexes.set(served, known);
+    const leaf = await known.index.leafOf(client, id);
+    if (leaf === undefined && !isApplied) return undefined;
+    const [entry] = leaf === undefined ? [] : await log.decoded(leaf, leaf + 1);
+    if (
+      leaf === undefined ||
+      entry?.kind !== 'command' ||
+      entry.signed?.id !== id ||
+      entry.signed.client !== client
+    )
+      throw unprovable();
+    const texts = await log.textsOf(leaf, entry);
+    if (texts === undefined) throw unprovable();
+    return {
+      index: entry.index,
+      log: name,
+      ...entry.signed,
+      command: parseJson(texts.input),
+      ...(entry.accepted ? { result: readText(texts.output) } : { refused: texts.output }),
+      ...discloseEvents(texts.committed, topics),
+      receipt: await log.receipt(base, leaf, signal),
+    };
+  }
+
   async #relay(signed: SignedCommand, options: RelayOptions): Promise<SignedOutcome> {
     checkCall('relay', options, ['signal', 'onVerified', 'reuseReceipt', 'topics']);
-    const { signal, reuseReceipt = false, topics = [] } = options;
-    if (!Array.isArray(topics)) throw new QuorumcastError('ERR_USAGE', '`topics` is a list of topics');
+    const { signal, reuseReceipt = false } = options;
+    const topics = topicsIn(options);
     const replica = this.#replica;
     const { part, json } = partOf(signed);
     const { log, client, id, expires, version } = signed;
@@ -222,10 +289,8 @@ export class ClientService implements ClientAccess {
   async #prove(key: Key, options: ProveOptions): Promise<ProvenValue & ProvenSeal> {
     checkCall('prove', options, ['index', 'time', 'signal', 'shown']);
     const { shown, ...recent } = options;
-    if (shown !== undefined && !Array.isArray(shown))
-      throw new QuorumcastError('ERR_USAGE', '`shown` is a list of the first parts of keys');
     const encoded = encodeKey(key, USER_SPACE);
-    const prefixes = shown?.map((part) => encodeKey([part], USER_SPACE));
+    const prefixes = prefixesOf(shown);
     if (prefixes?.some((prefix) => encoded.startsWith(prefix)) === false)
       throw new QuorumcastError('ERR_FORBIDDEN', 'this member does not show this key');
     return this.#atSeal('prove', recent, (state) => {
@@ -390,6 +455,23 @@ function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly js
       cause,
     });
   }
+}
+
+function topicsIn({ topics = [] }: Pick<RelayOptions, 'topics'>): readonly string[] {
+  if (Array.isArray(topics)) return topics;
+  throw new QuorumcastError('ERR_USAGE', '`topics` is a list of topics');
+}
+
+function prefixesOf(shown: readonly string[] | undefined): string[] | undefined {
+  if (shown === undefined || Array.isArray(shown)) return shown?.map((part) => encodeKey([part], USER_SPACE));
+  throw new QuorumcastError('ERR_USAGE', '`shown` is a list of the first parts of keys');
+}
+
+function unprovable(): QuorumcastError {
+  return new QuorumcastError('ERR_RETENTION', 'the command has an outcome, but this member cannot prove it', {
+    hint: 'ask a member that has applied the command itself, or send the signed command again',
+    definite: false,
+  });
 }
 
 function hiddenNeighbour(): QuorumcastError {

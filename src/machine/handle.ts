@@ -18,13 +18,16 @@ import type { Applier } from './applier.ts';
 import { type Answer, withEffect } from './calls.ts';
 import { ClientService } from './client-service.ts';
 import { differingKeys } from './divergence.ts';
+import { readText } from './executor/flat-json.ts';
 import type { Machine } from './executor/machine.ts';
-import type { RangeOptions, StateEntry } from './executor/rules.ts';
+import { textOf } from './executor/refusal.ts';
+import type { DryRun, RangeOptions, StateEntry } from './executor/rules.ts';
 import { type HistoryRequest, readHistory } from './history-feed.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';
 import { Subscription } from './subscription.ts';
+import { tryCommand } from './try-command.ts';
 import type { OutcomeReceipt, ReplicatedKeys, StateDifference, SubmitOptions } from './types.ts';
 
 const DIFF_KEYS = 100;
@@ -94,11 +97,7 @@ export class MachineHandle
     try {
       checkCall(call, options, ['idempotencyKey', 'signal']);
       const { idempotencyKey: key, signal } = options;
-      if (key !== undefined && (typeof key !== 'string' || key === ''))
-        throw usage(
-          'an idempotency key must be a non-empty string',
-          'use the same one when you repeat the command',
-        );
+      if (key !== undefined) requireKey(key);
       const prepared = this.#served.machine.prepare(command, key);
       this.#requireWorking();
       return this.#replica.calls.add(prepared, signal);
@@ -162,10 +161,8 @@ export class MachineHandle
       throw usage('an index and a position are whole numbers', 'for example receipt(17)');
     const log = this.#signedLog();
     const served = this.#served;
-    const { base = 0, outcomes } = served;
-    // Entries wait behind the commit of a seal, and for their hashes.
-    if (log.size < outcomes) served.afterOutcomes(() => this.#replica.changed.notify());
-    while (log.size < outcomes && log.base === base) await this.#replica.nextChange(signal, 'the receipt');
+    const { base = 0 } = served;
+    await this.#replica.whenLogged(served, signal);
     const leaf = await log.leafOf(index, position);
     if (leaf !== undefined) return log.receipt(base, leaf, signal);
     throw new QuorumcastError(
@@ -184,6 +181,23 @@ export class MachineHandle
 
   async queryAsync(name: string, ...args: unknown[]): Promise<unknown> {
     return this.#readable().queryAsync(name, args);
+  }
+
+  async dryRun(command: unknown, options: { readonly client?: string | undefined } = {}): Promise<DryRun> {
+    checkCall('dryRun', options, ['client']);
+    this.#readable();
+    return tryCommand(this.#replica, this.#served, command, {
+      client: options.client,
+      shown: undefined,
+      topics: ['*'],
+      messageOf: (error) => ({ message: textOf(error) }),
+    });
+  }
+
+  outcome(idempotencyKey: string): Pick<OutcomeReceipt, 'result' | 'refused'> | undefined {
+    requireKey(idempotencyKey);
+    const known = this.#readable().remembered(idempotencyKey);
+    return known && (known.accepted ? { result: readText(known.output) } : { refused: known.output });
   }
 
   get<Value>(key: Key): Value | undefined {
@@ -364,6 +378,14 @@ export class SharedHandle extends MachineHandle {
   override close(): Promise<void> {
     return Promise.resolve();
   }
+}
+
+function requireKey(key: unknown): void {
+  if (typeof key !== 'string' || key === '')
+    throw usage(
+      'an idempotency key must be a non-empty string',
+      'use the same one when you repeat the command',
+    );
 }
 
 function resultOf({ outcome }: Answer): unknown {

@@ -340,6 +340,17 @@ export class Replica implements HostedMachine {
     if (this.refusal !== undefined) throw this.refusal;
   }
 
+  /**
+   * Resolves once the outcome log has the entries of all that is applied now. They may wait behind the commit of a seal,
+   * and for their hashes. @throws as `nextChange`
+   */
+  async whenLogged(applier: Applier, signal: Signal | undefined): Promise<void> {
+    const log = this.#log as OutcomeLog;
+    const { base = 0, outcomes } = applier;
+    if (log.size < outcomes) applier.afterOutcomes(() => this.changed.notify());
+    while (log.size < outcomes && log.base === base) await this.nextChange(signal, 'the receipt');
+  }
+
   async close(): Promise<void> {
     this.#end();
     await this.#running;

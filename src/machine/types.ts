@@ -10,6 +10,7 @@ import type { ProvenEvents } from '../proof/trie/proven-events.ts';
 import type { ProvenValue } from '../proof/trie/proven-value.ts';
 import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type {
+  DryRun,
   Queries,
   QueryArguments,
   QueryResult,
@@ -149,6 +150,24 @@ export interface ClientAccess<Result = unknown> {
    * ERR_RETENTION, ERR_BACKLOG_FULL, ERR_NOT_READY; as `submit`
    */
   relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+  /**
+   * Resolves to the proven outcome of a client's command; undefined if this member finds none among its recent ones. The
+   * answer contains the command, so give it only to that client.
+   * @throws QuorumcastError ERR_RETENTION if it has an outcome that this member cannot prove; ERR_USAGE, ERR_NOT_READY
+   */
+  outcome(
+    id: string,
+    options: { readonly client: string } & Pick<RelayOptions, 'topics' | 'signal'>,
+  ): Promise<SignedOutcome<Result> | undefined>;
+  /**
+   * A dry run for a stranger, who can name any client. So it may read only keys whose first parts are `shown`, by default
+   * all, and it hides the text of an exception.
+   * @throws QuorumcastError ERR_FORBIDDEN if the rules read another key; ERR_USAGE, ERR_NOT_READY, ERR_BACKLOG_FULL
+   */
+  dryRun(
+    command: unknown,
+    options: { readonly client: string; readonly shown?: readonly string[] } & Pick<RelayOptions, 'topics'>,
+  ): Promise<DryRun<Result>>;
   /** Resolves to the newest seal that a quorum has signed. @throws QuorumcastError ERR_NOT_READY; ERR_USAGE without a record */
   seal(options?: SealOptions): Promise<ProvenSeal>;
   /**
@@ -230,6 +249,20 @@ export interface ReplicatedKeys<
    * is closed. @throws QuorumcastError ERR_USAGE, ERR_CURSOR, ERR_RETENTION, ERR_DIVERGED
    */
   events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
+  /**
+   * Runs a command on this member's state, without effect. A refusal is an answer, not an error. With `client`, a key in
+   * hexadecimal, the command runs as if that client had signed it.
+   * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_DIVERGED, ERR_BACKLOG_FULL
+   */
+  dryRun<Type extends keyof Results>(
+    command: TypedCommand<Command, Results, Type>,
+    options?: { readonly client?: string | undefined },
+  ): Promise<DryRun<TypedResult<Result, Results, Type>>>;
+  /**
+   * The outcome of this member's command with this idempotency key; undefined if the key is unused so far, or forgotten.
+   * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_DIVERGED
+   */
+  outcome(idempotencyKey: string): Pick<OutcomeReceipt<Result>, 'result' | 'refused'> | undefined;
   /** The value of a key; undefined if it has none. @throws as `query` */
   get<Value = unknown>(key: Key): Value | undefined;
   /** Entries in the order of their keys. @throws as `query` */

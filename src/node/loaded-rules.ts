@@ -59,6 +59,8 @@ export type RulesState = Pick<StateReader, 'get' | 'range'>;
 export interface RulesCall {
   /** A query cannot write. */
   readonly isQuery: boolean;
+  /** A long dry run goes to the thread of the queries. */
+  readonly isDry?: true | undefined;
   /** A JSON list: what is called, and then the arguments. */
   readonly text: string;
   readonly fuel: number;

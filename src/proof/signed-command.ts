@@ -65,6 +65,15 @@ export function commandPrefix(sha256: Sha256, log: string): Uint8Array {
     .take();
 }
 
+/**
+ * Returns the bytes that a client signs to ask for the outcome of its command. An id is no secret: receipts contain it.
+ * @throws UsageError if the id is malformed
+ */
+export function outcomeRequestBytes(sha256: Sha256, record: string, machine: string, id: string): Uint8Array {
+  const place = sha256(encodeUtf8(`${record}/state/${machine}`));
+  return concatBytes(encodeUtf8('quorumcast/outcome/1\0'), place, hexField('id', id, 16));
+}
+
 /** Decodes a field of a signed command. @throws UsageError */
 export function hexField(name: string, text: unknown, length: number): Uint8Array {
   const isHex = typeof text === 'string' && text.length === 2 * length && /^[0-9a-f]*$/.test(text);

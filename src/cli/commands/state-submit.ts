@@ -3,16 +3,21 @@ import { reasonOf } from '../../base/reason.ts';
 import { decodeText } from '../../base/text.ts';
 import { visible } from '../../base/visible.ts';
 import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
+import type { DryRun } from '../../machine/executor/rules.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
+import type { Ask } from '../http-client.ts';
 import { MachineClient, type MachineOptions } from '../state/client.ts';
-import { parseExactly, shown } from '../state/words.ts';
+import { printVerdict } from '../state/verdict.ts';
+import { parseExactly } from '../state/words.ts';
 import { jsonLine } from '../terminal.ts';
 
 interface SubmitOptions extends MachineOptions {
   readonly key?: string;
   readonly receipt?: boolean;
+  readonly dryRun?: boolean;
+  readonly client?: string;
 }
 
 interface Problem {
@@ -43,15 +48,28 @@ export async function run(
   const text = word === '-' ? await readStandardInput() : word;
   const hint = `write JSON in single quotes, such as '{"to":"p1","amount":5}'`;
   const command = parseExactly(text, 'the command', hint);
+  const { dryRun = false, client } = options;
+  if (client !== undefined && !dryRun)
+    throw usage('--client needs --dry-run', 'only the client itself can sign its commands');
   const machine = await MachineClient.of(cli, options);
+  if (dryRun) {
+    const tried = await machine.ask<DryRun>(
+      'dry-run',
+      client === undefined ? {} : { client },
+      posting(command),
+    );
+    if (!terminal.json)
+      terminal.talk(
+        `dry run, without effect: the word of ${visible(tried.member)} alone, at index ${tried.index}`,
+      );
+    return printVerdict(terminal, tried);
+  }
   // With a key, a command whose fate is unknown can be repeated.
   const key = options.key ?? randomUUID();
   const { problem, ...outcome } = await submit(machine, command, key, options.receipt === true);
   if (problem === undefined) {
-    if (options.receipt === true) terminal.emit(outcome, jsonLine(outcome));
-    else if (terminal.json || outcome.result !== undefined)
-      terminal.emit(outcome, shown(outcome.result ?? null));
-    else terminal.talk('accepted');
+    if (options.receipt !== true) return printVerdict(terminal, outcome);
+    terminal.emit(outcome, jsonLine(outcome));
     return EXIT.ok;
   }
   const { refused, detail, outcome: proven } = problem;
@@ -68,8 +86,7 @@ async function submit(
   key: string,
   receipt: boolean,
 ): Promise<Outcome> {
-  const body = JSON.stringify({ commands: [{ key, command }] });
-  const request = { method: 'POST', body, headers: { 'content-type': 'application/json' } } as const;
+  const request = posting({ commands: [{ key, command }] });
   try {
     const answer = await machine.ask<{ outcomes: [Outcome] }>(
       'commands/list',
@@ -89,6 +106,10 @@ async function submit(
       cause: error,
     });
   }
+}
+
+function posting(value: unknown): Ask {
+  return { method: 'POST', body: JSON.stringify(value), headers: { 'content-type': 'application/json' } };
 }
 
 async function readStandardInput(): Promise<string> {

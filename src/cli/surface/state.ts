@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { duration, integer } from '../values.ts';
 import type { LoadCommand } from './load-command.ts';
 import { beginningOption, jsonHelp, reach, trusting } from './options.ts';
@@ -28,13 +28,34 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     .argument('<command>', 'JSON; - is standard input')
     .option('-k, --key <key>', 'idempotency key; default: a random one')
     .option('--receipt', 'print the proof of the outcome, for `state verify`')
+    .addOption(
+      new Option('--dry-run', 'only print what it would give now at this member').conflicts([
+        'key',
+        'receipt',
+      ]),
+    )
+    .option('--client <key>', 'with --dry-run: as if the client with this key had signed it')
     .addHelpText(
       'after',
       jsonHelp(
-        '{"result"} or {"refused","message"}; with --receipt {"machine","index","command","result"|"refused","receipt"}',
+        '{"result"} or {"refused","message"}; with --receipt {"machine","index","command","result"|"refused","receipt"}; with --dry-run {"dryRun":true,"member","index","version","result"|"refused","message"}',
       ),
     );
   ofMachine(submit).action(lazily(() => import('../commands/state-submit.ts')));
+
+  const outcome = group
+    .command('outcome')
+    .summary('print the outcome of an earlier command')
+    .description(
+      'Prints the outcome of an earlier command, without sending it again. Exit code 1: refused, or not found.',
+    )
+    .argument('<id>', 'its idempotency key at this member, or with --client its id')
+    .option('--client <key>', 'the client that has signed it')
+    .addHelpText(
+      'after',
+      jsonHelp('{"machine","result"|"refused"}; with --client also all that `state verify` needs'),
+    );
+  reading(outcome).action(lazily(() => import('../commands/state-outcome.ts')));
 
   const query = group
     .command('query')

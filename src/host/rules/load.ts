@@ -14,7 +14,11 @@ const THREADS: RulesThreads = {
   nowMs: () => CLOCK.nowMs(),
   prepare: (engine, source) => FOR_LOADING.run({ engine, source }) as Promise<Program | string>,
   execute: (job, state, signal) =>
-    (job.call.isQuery ? FOR_QUERIES : FOR_COMMANDS).run(job, state, signal) as Promise<Execution>,
+    (job.call.isQuery || job.call.isDry ? FOR_QUERIES : FOR_COMMANDS).run(
+      job,
+      state,
+      signal,
+    ) as Promise<Execution>,
 };
 
 /** Loads a rules file for a member in real time, whose event loop must go on. */

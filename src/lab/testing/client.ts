@@ -8,8 +8,16 @@ import { encodeUtf8 } from '../../base/utf8.ts';
 import { RefusedError } from '../../client/errors.ts';
 import type { ClientKey } from '../../client/key.ts';
 import { argument, copyOf, DEFAULT_MS, duration, isKey, usage } from '../../client/options.ts';
-import type { CallOptions, Client, ClientOptions, Outcome, ReadValue } from '../../client/types.ts';
+import type {
+  CallOptions,
+  Client,
+  ClientOptions,
+  FoundOutcome,
+  Outcome,
+  ReadValue,
+} from '../../client/types.ts';
 import { ClientService } from '../../machine/client-service.ts';
+import type { DryRun } from '../../machine/executor/rules.ts';
 import type { Replica } from '../../machine/replica.ts';
 import { verifyCheckpoint } from '../../proof/checkpoint.ts';
 import { parseReceipt } from '../../proof/receipt.ts';
@@ -26,7 +34,8 @@ export interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
 }
 
 /** A user of a test cluster. Its calls, results and refusals are those of `createClient`. */
-export interface TestClient<Rules = unknown> extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'get'> {
+export interface TestClient<Rules = unknown>
+  extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'dryRun' | 'outcome' | 'get'> {
   /** What the rules see as `context.client`. */
   readonly publicKey: string;
 }
@@ -94,6 +103,23 @@ export class VirtualClient implements TestClient {
       { ...outcome, result: undefined },
       { retryable, unsignedMessage: message },
     );
+  }
+
+  /** The member shows all keys and topics. */
+  async dryRun(command: unknown, options: CallOptions = {}): Promise<DryRun> {
+    checkCall('dryRun', options, SIGNAL_ONLY);
+    return new ClientService(await this.#replica()).dryRun(command, {
+      client: this.publicKey,
+      topics: ['*'],
+    });
+  }
+
+  async outcome(id: string, options: CallOptions = {}): Promise<FoundOutcome | undefined> {
+    checkCall('outcome', options, SIGNAL_ONLY);
+    const replica = await this.#replica();
+    const asked = { client: this.publicKey, topics: ['*'], ...signalIn(options) };
+    const found = await new ClientService(replica).outcome(id, asked);
+    return found && { result: undefined, ...found, ...vouchedBy(replica, found.receipt) };
   }
 
   /** Unlike a real client's read, this one includes all that the member has applied, whoever has caused it. */

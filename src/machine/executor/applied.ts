@@ -23,6 +23,8 @@ export interface Parts {
   readonly revision: () => Revision;
   /** Fires when the machine is discarded. */
   readonly signal: Signal;
+  /** Set for a dry run, which must not hold up commands. */
+  readonly isDry?: true;
 }
 
 /** The result of applying one command, under either form of rules. */

@@ -137,7 +137,7 @@ export class ClientCommands {
     if (version > standing.version && now > expires && this.#parts.revision() !== FIRST_REVISION)
       return turnedAway('ahead', isOwn);
     const { hexDigest } = this.#parts.platform;
-    const slot = hexDigest(client + id).slice(0, SLOT_DIGITS);
+    const slot = this.#slotOf(client, id);
     const digest = hexDigest(`${expires} ${version} ${json}`).slice(0, DIGEST_DIGITS);
     const known = this.#ids.get(slot);
     if (known !== undefined && known.command !== digest) return turnedAway('reused', isOwn);
@@ -154,6 +154,15 @@ export class ClientCommands {
     const work =
       applied.work + this.#ids.add(slot, expires, call.from, { command: digest, accepted, output });
     return { ...applied, work };
+  }
+
+  /** Whether the command with this id has been applied, and is not forgotten yet. */
+  remembers(client: string, id: string): boolean {
+    return this.#ids.get(this.#slotOf(client, id)) !== undefined;
+  }
+
+  #slotOf(client: string, id: string): string {
+    return this.#parts.platform.hexDigest(client + id).slice(0, SLOT_DIGITS);
   }
 
   /** Handles an advance of the agreed time by forgetting old ids. Returns whether a seal is due. */

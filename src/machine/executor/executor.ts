@@ -1,4 +1,5 @@
 import type { Key } from '../../proof/trie/key.ts';
+import type { Parts } from './applied.ts';
 import type { Call, Verdict } from './leaves.ts';
 import type { ListedCommand } from './messages.ts';
 import type { Refusal } from './refusal.ts';
@@ -48,6 +49,8 @@ export interface Executor {
   /** Whether the caller must activate the guard around transactions. Only then can a refusal be local. */
   readonly needsGuard: boolean;
   command(listed: ListedCommand, circumstances: Circumstances): Transacted | Rejected;
+  /** Returns an executor of the same rules that works on other parts. */
+  over(parts: Parts): Executor;
   initial(): Transacted;
   tick(now: number): Transacted;
   wake(key: Key, now: number): Transacted;

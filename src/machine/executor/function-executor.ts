@@ -96,6 +96,10 @@ export class FunctionExecutor implements Executor {
     return hasObjected && !done.accepted ? { ...done, mayBeLocal: true } : done;
   }
 
+  over(parts: Parts): Executor {
+    return new FunctionExecutor(this.#rules, this.settings.tickMs, parts);
+  }
+
   initial(): Transacted {
     return this.#run((tx) => this.#rules.initial?.(tx), NO_EVENTS);
   }

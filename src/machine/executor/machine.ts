@@ -19,13 +19,14 @@ import {
   MIGRATION_STEPS_MAX,
   type Standing,
 } from './deployment.ts';
+import { type DryCommand, DryRunner } from './dry-run.ts';
 import { EventLog, withCommitment } from './event-log.ts';
 import { eventsText } from './events-text.ts';
 import { Deferred, type Executor, type Transacted } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
 import { transactSource } from './handlers.ts';
-import { KeyMemory } from './key-memory.ts';
+import { KeyMemory, keyDigest, type Remembered } from './key-memory.ts';
 import { type Call, LeafWriter, type Verdict } from './leaves.ts';
 import { LogBuffer } from './log-buffer.ts';
 import {
@@ -158,6 +159,7 @@ export class Machine {
   readonly #deployment: Deployment;
   /** By digest: the agreed rules that have been loaded, which are those in force and those that are to follow them. */
   readonly #agreed = new Map<string, Transactor>();
+  #dryRunner: DryRunner | undefined;
   #deploymentError: string | undefined;
   #partsTaken = 0;
   #revision: Revision;
@@ -556,6 +558,19 @@ export class Machine {
   /** The same, but a long query of agreed rules runs in a thread. It sees the state as it is now. */
   async queryAsync(name: string, args: readonly unknown[]): Promise<unknown> {
     return this.#answering(name).queryAsync(name, args);
+  }
+
+  /** Runs a command without effect. @throws as `read` and `DryRunner.run` */
+  dryRun(command: DryCommand): Promise<Applied> {
+    this.#dryRunner ??= new DryRunner(this.#parts, this.#options.origin);
+    return this.#dryRunner.run(this.#readable(), command);
+  }
+
+  /** Returns the outcome that is remembered for an idempotency key of this member. @throws as `read` */
+  remembered(key: string): Remembered | undefined {
+    this.#readable();
+    const { keys, platform } = this.#parts;
+    return keys.get(this.#options.self, keys.slotOf(keyDigest(platform, key)));
   }
 
   #answering(query: string): Executor {

@@ -72,14 +72,7 @@ export class MachineMessages {
     if (this.#rules.versions.get(version)?.form === 'plain')
       return { version, text: commandText(this.#rules.name, command, warn), plain: { key } };
     const digest = key === undefined ? undefined : keyDigest(this.#platform, key);
-    try {
-      return { version, text: lineOf(encodeValue(command), digest), plain: undefined };
-    } catch (cause) {
-      throw new QuorumcastError('ERR_USAGE', `the command does not fit: ${reasonOf(cause)}`, {
-        hint: 'a command is JSON of up to 64 KiB and 64 levels',
-        cause,
-      });
-    }
+    return { version, text: lineOf(commandJson(command), digest), plain: undefined };
   }
 
   /** Packs as many of the commands as fit into one message, and at least one. */
@@ -108,5 +101,17 @@ export class MachineMessages {
       if (parts.push(signed) === COMMANDS_MAX) break;
     }
     return { payload: this.binary.encodeSigned(id, parts), count: parts.length };
+  }
+}
+
+/** Encodes a command for rules with `transact`. @throws QuorumcastError ERR_USAGE */
+export function commandJson(command: unknown): string {
+  try {
+    return encodeValue(command);
+  } catch (cause) {
+    throw new QuorumcastError('ERR_USAGE', `the command does not fit: ${reasonOf(cause)}`, {
+      hint: 'a command is JSON of up to 64 KiB and 64 levels',
+      cause,
+    });
   }
 }

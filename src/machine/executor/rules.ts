@@ -328,3 +328,21 @@ export function defineRules<Command, Result, Named extends Queries = Queries, In
 export function defineRules(rules: unknown): unknown {
   return rules;
 }
+
+/** What a command would give if it came next. It is one member's word: nobody has signed it, and the state may change. */
+export interface DryRun<Result = unknown> {
+  readonly dryRun: true;
+  /** The member whose word it is. */
+  readonly member: string;
+  /** Its state included the order up to this index. */
+  readonly index: number;
+  /** The version of the rules. */
+  readonly version: number;
+  /** Absent if the command would be refused. */
+  readonly result?: Result;
+  /** What it would emit, if anything. A public listener leaves out the topics that it does not show. */
+  readonly events?: readonly { readonly topic: string; readonly value: unknown }[];
+  /** The code of the refusal, and its words. */
+  readonly refused?: string;
+  readonly message?: string;
+}

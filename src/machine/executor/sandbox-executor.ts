@@ -47,6 +47,10 @@ export class SandboxExecutor implements Executor {
     return { refusal: () => done.thrown as Refusal, mayBeLocal: false, readWork: done.readWork };
   }
 
+  over(parts: Parts): Executor {
+    return new SandboxExecutor(this.settings, parts);
+  }
+
   initial(): Transacted {
     return this.#settle(this.settings.initial);
   }
@@ -133,7 +137,7 @@ export class SandboxExecutor implements Executor {
       return earlier.result();
     }
     this.#parts.state.sortAhead();
-    const call = { isQuery: false, text, fuel, idPrefix };
+    const call = { isQuery: false, isDry: this.#parts.isDry, text, fuel, idPrefix };
     const execution = this.settings.attempt(call, this.#state);
     if (execution !== undefined) return execution;
     const deferred: { readonly text: string; result?: () => Execution } = { text };

@@ -106,6 +106,16 @@ const provenOutcome = v.object({
   ...outcomeEvents,
 });
 
+/** The answer to a dry run, on both listeners. */
+export const dryRunAnswer = v.object({
+  dryRun: v.literal(true),
+  member: v.pipe(v.string(), v.description('whose word it is: nobody has signed it')),
+  index: applied,
+  version: machineStatus.entries.version,
+  ...v.pick(provenOutcome, ['result', 'events', 'refused']).entries,
+  message: v.optional(v.pipe(v.string(), v.description('the refusal in words'))),
+});
+
 /** The fields that a problem has if rules have refused a command or a query. */
 export const refusalFields = {
   refused: v.optional(v.pipe(v.string(), v.description('with ERR_REFUSED: the code that the rules gave'))),
@@ -148,6 +158,7 @@ export function machineSchemas<Problem extends v.GenericSchema>(problem: Problem
         v.description('one for each command; `problem` is what it would have got alone'),
       ),
     }),
+    DryRun: dryRunAnswer,
     QueryResult: v.object({ index: applied, result: v.optional(anyJson('absent if there is none')) }),
     StateValue: v.object({ index: applied, key, value: v.optional(anyJson('absent if the key has none')) }),
     StateEntries: v.object({

@@ -124,6 +124,25 @@ test('long queries are limited in number, hold up no command, and end with their
   expect(await new Member(threaded).machine.queryAsync('evaluate', [`${LONG} 1`])).toBe(1);
 });
 
+test('long dry runs see the state of their start, and too many hold up no short one', async () => {
+  const { member, order } = alone(timeless);
+  const { machine } = member;
+  const dryRun = (source: string) =>
+    machine.dryRun({ json: JSON.stringify(source), from: 'p0', index: 9, now: 0 }).then(
+      ({ output }) => output,
+      ({ code }) => code,
+    );
+  order.submit("tx.put(['a'], 1)");
+  const answer = dryRun(`${LONG} tx.put(['b'], 2); tx.get(['a'])`);
+  order.submit("tx.put(['a'], 3)");
+  expect(await answer).toBe('1');
+  const codes = Array.from({ length: 17 }, () => dryRun(ENDLESS));
+  expect([await codes[16], await dryRun("tx.get(['b']) ?? 0")]).toEqual(['ERR_BACKLOG_FULL', '0']);
+  await timeless.executeInThread(callOf('1'), NO_STATE, new AbortController().signal);
+  machine.abandon();
+  expect(await codes[15]).toBe('ERR_NOT_READY');
+});
+
 test('a failure of the store during a call in the thread stops the machine, and refuses nothing', async () => {
   const broken = new Error('the disk is gone');
   const get = (key: string) => {

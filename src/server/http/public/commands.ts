@@ -1,8 +1,16 @@
-// The routes that relay the commands of clients.
+// The routes that relay the commands of clients, try them, and find their outcomes.
 import * as v from 'valibot';
+import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
 import type { AnyMachine } from '../../../cluster/replicate.ts';
 import { CLOCK, monotonicMs } from '../../../host/platform/clock.ts';
-import { COMMAND_GRACE_MS, type SignedCommand } from '../../../proof/signed-command.ts';
+import type { ClientService } from '../../../machine/client-service.ts';
+import { noRecord } from '../../../node/calls/record.ts';
+import {
+  COMMAND_GRACE_MS,
+  hexField,
+  outcomeRequestBytes,
+  type SignedCommand,
+} from '../../../proof/signed-command.ts';
 import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
 import { parseJson } from '../body.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
@@ -11,7 +19,7 @@ import { type HttpConnection, jsonResponse, type Route, route } from '../route.t
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
 import { BODY_BYTES_MAX, type HeldRequest } from './held-request.ts';
-import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
+import { forbidden, offeredMachine, type PublicParts, publicProblem, shownKeys } from './offer.ts';
 import { atOnce } from './settings.ts';
 
 const PRICE_MAX = 32;
@@ -46,6 +54,10 @@ const REMEMBERED_MS_PER_TOKEN = 180_000;
 const COMMAND_BYTES_PER_TOKEN = 1_024;
 const RESULT_BYTES_PER_TOKEN = 256;
 const REMEMBERED_TOKENS_MAX = 4;
+/** A dry run costs one more for so much work of the rules, which is that of about ten transfers. */
+const WORK_PER_TOKEN = 8_192;
+/** Finding an outcome takes a check of a signature, and may read a file of the history. */
+const OUTCOME_TOKENS = 4;
 const TIMEOUT_MS_MIN = 10_000;
 
 const PARAMETERS = { path: { machine: MACHINE }, query: { timeout: TIMEOUT } };
@@ -119,17 +131,93 @@ export function commandRoutes(parts: PublicParts): Route[] {
         },
       ),
   });
-  return [one, many];
+  return [one, many, dryRunRoute(parts), outcomeRoute(parts)];
+}
+
+function dryRunRoute(parts: PublicParts): Route {
+  const { gate, settings } = parts;
+  const only = shownKeys(settings);
+  return route({
+    method: 'POST',
+    path: '/v1/machines/{machine}/dry-run',
+    operationId: 'tryCommand',
+    summary: 'What a command of a client would give now, without effect and without a signature',
+    description:
+      'Answers 403 if the rules read a key that the operator does not show. Nothing of it is proven.',
+    parameters: PARAMETERS,
+    takes: { 'application/json': 'DryCommand', 'text/plain': 'DryCommand' },
+    answers: { 200: jsonResponse('DryRun', 'The word of this member') },
+    problems: [404, 413],
+    handle: (call) => {
+      const { api, path, incoming } = call;
+      const bodyBytes = settings.commandBytes + FIELDS_BYTES;
+      return withBody(gate.held(incoming), bodyBytes, PUBLIC_SCHEMAS.DryCommand, ({ client, command }) => {
+        const clients = offeredMachine(api, path.machine).clients as ClientService;
+        if (only.shown?.length === 0) throw forbidden('any key, and so makes no dry runs', '--public-values');
+        // The work is known only afterwards, so an address has one run at a time, and none while it is in debt.
+        return gate.inTurn(incoming, async () => {
+          gate.take(incoming, costOf({ command, expires: 0 }, parts));
+          const onWork = (work: number): void => gate.charge(incoming, Math.floor(work / WORK_PER_TOKEN));
+          return respondText(
+            call,
+            JSON.stringify(
+              await clients.dryRun(command, { client, topics: settings.topics, ...only }, onWork),
+            ),
+          );
+        });
+      });
+    },
+  });
+}
+
+function outcomeRoute({ gate, settings: { topics } }: PublicParts): Route {
+  return route({
+    method: 'POST',
+    path: '/v1/machines/{machine}/outcome',
+    operationId: 'findOutcome',
+    summary: 'The outcome of a recent command, for the client that has signed it',
+    description: 'An answer without an outcome proves nothing.',
+    parameters: PARAMETERS,
+    takes: { 'application/json': 'OutcomeRequest', 'text/plain': 'OutcomeRequest' },
+    answers: { 200: jsonResponse('FoundOutcome', 'The outcome with its receipt, if there is one') },
+    problems: [404, 410, 413, 504],
+    handle: (call) =>
+      withBody(gate.held(call.incoming), FIELDS_BYTES, PUBLIC_SCHEMAS.OutcomeRequest, (request) => {
+        const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
+        gate.take(call.incoming, OUTCOME_TOKENS);
+        return within(call, call.query.timeout, async (signal) => {
+          await requireAsker(call.api.node as ClusterNode, machine, request);
+          const found = await clients.outcome(request.id, { client: request.client, topics, signal });
+          return respondText(call, JSON.stringify({ outcome: found ? { machine, ...found } : null }));
+        });
+      }),
+  });
+}
+
+/** @throws HttpProblem 400 unless the client itself asks for its outcome */
+async function requireAsker(
+  { ports, current }: ClusterNode,
+  machine: string,
+  { client, id, signature }: Pick<SignedCommand, 'client' | 'id' | 'signature'>,
+): Promise<void> {
+  const { sha256, crypto, verifyInPool = crypto.verify } = ports.platform;
+  const { record } = current.definition;
+  if (record === undefined) throw noRecord();
+  const bytes = outcomeRequestBytes(sha256, record.origin, machine, id);
+  if (await verifyInPool(hexField('client', client, 32), bytes, hexField('signature', signature, 64))) return;
+  throw new HttpProblem(400, 'the signature does not match this client and this id', {
+    hint: 'sign the bytes that docs/reference/http.md gives under "Signing a command"',
+  });
 }
 
 /** Parses the body as JSON, whatever type it claims. */
 async function withBody<Body>(
   request: HeldRequest,
   bytesMax: number,
-  schema: v.GenericSchema<unknown, Body>,
+  schema: v.GenericSchema<unknown, Body> & { readonly entries: object },
   use: (body: Body) => Promise<Response>,
 ): Promise<Response> {
-  const hint = 'a signed command has "log", "client", "id", "expires", "version", "command" and "signature"';
+  const hint = `the body has "${Object.keys(schema.entries).join('", "')}": see GET /openapi.json`;
   const bytes = await request.body().catch((error: unknown) => {
     throw error instanceof HttpProblem && error.status === 413 ? tooLong('the body', bytesMax) : error;
   });
@@ -162,7 +250,10 @@ function untilOutcome(
 }
 
 /** The tokens that a command takes from its address. @throws HttpProblem 413 */
-function costOf({ command, expires }: SignedCommand, { settings }: PublicParts): number {
+function costOf(
+  { command, expires }: Pick<SignedCommand, 'command' | 'expires'>,
+  { settings }: PublicParts,
+): number {
   const bytes = Buffer.byteLength(JSON.stringify(command) ?? '');
   if (bytes > settings.commandBytes) throw tooLong('a command', settings.commandBytes);
   const remembered = (expires + COMMAND_GRACE_MS - CLOCK.wallMs()) / REMEMBERED_MS_PER_TOKEN;

@@ -48,3 +48,17 @@ function notAtPresent(headers: HttpProblem['headers'] = {}): HttpProblem {
     headers,
   });
 }
+
+/** The answer for what the operator does not show. */
+export function forbidden(what: string, flag: string): HttpProblem {
+  return new HttpProblem(403, `this member does not show ${what}`, {
+    code: 'ERR_FORBIDDEN',
+    hint: `its operator decides that, with ${flag}`,
+  });
+}
+
+/** The first parts of the keys that anybody may read, as an option. It is absent if all are shown. */
+export function shownKeys({ values }: PublicSettings): { readonly shown?: readonly string[] } {
+  const shown = values === true ? ['*'] : values || [];
+  return shown.includes('*') ? {} : { shown };
+}

@@ -1,6 +1,5 @@
-import { isShown } from '../../../proof/events.ts';
-import { EVENT_PAGE } from '../routes/machine-events.ts';
 import { abortError } from '../../../node/calls/wait.ts';
+import { isShown } from '../../../proof/events.ts';
 import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
 import { Deadline } from '../deadline.ts';
 import { whole } from '../fields.ts';
@@ -8,6 +7,7 @@ import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { describeApi } from '../openapi.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, type Route, respond, route } from '../route.ts';
+import { EVENT_PAGE } from '../routes/machine-events.ts';
 import { KEY, keyIn } from '../routes/machines.ts';
 import {
   checkpoint,
@@ -22,7 +22,14 @@ import {
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText } from '../state-json.ts';
 import { commandRoutes } from './commands.ts';
-import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from './offer.ts';
+import {
+  forbidden,
+  offeredMachine,
+  offeredMachines,
+  type PublicParts,
+  publicProblem,
+  shownKeys,
+} from './offer.ts';
 
 /** Reading and hashing this many events costs about as much as a request. */
 const EVENTS_PER_TOKEN = 32;
@@ -176,10 +183,8 @@ const seal = route({
   },
 });
 
-function proof({ settings: { values } }: PublicParts): Route {
-  const parts = values === true ? ['*'] : values || [];
-  const only = parts.includes('*') ? {} : { shown: parts };
-  const shown = new Set<unknown>(parts);
+function proof({ settings }: PublicParts): Route {
+  const only = shownKeys(settings);
   return route({
     method: 'GET',
     path: '/v1/machines/{machine}/proof',
@@ -194,7 +199,7 @@ function proof({ settings: { values } }: PublicParts): Route {
       const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
       const { index, time, timeout } = call.query;
       const key = keyIn('key', call.query.key);
-      if (!shown.has('*') && !shown.has(key[0])) throw forbidden('this key', '--public-values');
+      if (only.shown?.every((part) => part !== key[0])) throw forbidden('this key', '--public-values');
       return within(call, timeout, async (signal) =>
         respondText(
           call,
@@ -288,11 +293,4 @@ function hidden(one: Route, what: string, setting: string): Route {
       throw forbidden(what, `--public-record ${setting}`);
     },
   };
-}
-
-function forbidden(what: string, flag: string): HttpProblem {
-  return new HttpProblem(403, `this member does not show ${what}`, {
-    code: 'ERR_FORBIDDEN',
-    hint: `its operator decides that, with ${flag}`,
-  });
 }

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { eventPage, outcomeEvents } from '../machine-schemas.ts';
+import { dryRunAnswer, eventPage, outcomeEvents } from '../machine-schemas.ts';
 
 /** Most commands of one request. One message of a machine holds as many. */
 const COMMANDS_MAX = 256;
@@ -87,6 +87,10 @@ export function publicSchemas<Problem extends v.GenericSchema>(problem: Problem)
         'one for each command, as it would have got alone',
       ),
     }),
+    DryCommand: v.strictObject({ client: unsigned.client, command: unsigned.command }),
+    DryRun: dryRunAnswer,
+    OutcomeRequest: v.pick(signed, ['client', 'id', 'signature']),
+    FoundOutcome: v.object({ outcome: described(v.nullable(outcome), 'null if this member finds none') }),
     Seal: v.object(seal),
     SealedEvents: v.object({
       ...v.partial(v.object(seal)).entries,

@@ -8,7 +8,7 @@ import { drain, resume } from './drain.ts';
 import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
 import { FEEDS } from './feeds.ts';
-import { submit, submitMany } from './machine-commands.ts';
+import { dryRun, earlierOutcome, submit, submitMany } from './machine-commands.ts';
 import { MACHINE_EVENTS } from './machine-events.ts';
 import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
@@ -51,6 +51,8 @@ export const ROUTES: readonly Route[] = [
   payloads,
   submit,
   submitMany,
+  dryRun,
+  earlierOutcome,
   ...MACHINE_READS,
   ...MACHINE_EVENTS,
   ...BACKUP_READS,

@@ -2,12 +2,13 @@ import * as v from 'valibot';
 import type { AnyMachine } from '../../../cluster/replicate.ts';
 import { PLAIN_DEPTH_MAX } from '../../../machine/executor/messages.ts';
 import { parseJson, readJson } from '../body.ts';
-import { flag, headerText } from '../fields.ts';
+import { flag, headerText, optional, text } from '../fields.ts';
 import { MACHINE, machineOf, problemOfRules, refusal, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, route } from '../route.ts';
 import { SCHEMAS } from '../schemas.ts';
 import { boundedJson, respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
+import { READING, reading } from './machines.ts';
 
 const BODY_BYTES_MAX = 1_048_576;
 /** A list puts three levels around each command. */
@@ -78,6 +79,58 @@ export const submitMany = route({
           }
         });
         return respondText(call, `{"outcomes":[${(await Promise.all(outcomes)).join()}]}`);
+      });
+    }),
+});
+
+const CLIENT = optional('the key of a client, in hexadecimal', /^[0-9a-f]{64}$/, '0'.repeat(64));
+
+export const dryRun = route({
+  method: 'POST',
+  path: '/v1/machines/{machine}/dry-run',
+  operationId: 'tryCommand',
+  summary: 'What a command would give now, without effect',
+  description: 'It runs as a command of this member, or of `client`. A refusal gets 200 too.',
+  parameters: { path: { machine: MACHINE }, query: { client: CLIENT, ...READING } },
+  takes: { 'application/json': 'Command' },
+  answers: { 200: jsonResponse('DryRun', 'The word of this member') },
+  problems: [404, 413, 415, 422, 429, 504],
+  handle: (call) =>
+    readJson(call, BODY_BYTES_MAX, (bytes) => {
+      const command = parseJson(bytes, { nestingMax: PLAIN_DEPTH_MAX, hint: 'the body is the command' });
+      return reading(call, async (machine) =>
+        respondText(call, boundedJson(await machine.dryRun(command, { client: call.query.client }))),
+      );
+    }),
+});
+
+export const earlierOutcome = route({
+  method: 'GET',
+  path: '/v1/machines/{machine}/outcome',
+  operationId: 'getOutcome',
+  summary: 'The outcome of an earlier command, by its id',
+  description: 'That of a client comes with the signed fields and the receipt. A refusal gets 200 too.',
+  parameters: {
+    path: { machine: MACHINE },
+    query: {
+      id: text('an idempotency key of this member, or with `client` the id of its command', 256, 'order-17'),
+      client: CLIENT,
+      ...READING,
+    },
+  },
+  answers: { 200: jsonResponse('Outcome', 'Its result, or the code of its refusal') },
+  problems: [404, 410, 422, 504],
+  handle: (call) =>
+    reading(call, async (machine, signal) => {
+      const { id, client } = call.query;
+      const found =
+        client === undefined
+          ? machine.outcome(id)
+          : await machine.clients.outcome(id, { client, topics: ['*'], signal });
+      if (found !== undefined) return respondText(call, boundedJson({ machine: machine.name, ...found }));
+      throw new HttpProblem(404, 'this member knows no outcome with this id', {
+        code: 'ERR_NOT_FOUND',
+        hint: 'the command may be on its way, or long ago; an idempotency key is known only at the member that it was given to',
       });
     }),
 });

@@ -22,7 +22,7 @@ const READ_ENTRIES = 32;
 
 const LIST = /^\[/;
 const PATH = { machine: MACHINE };
-const READING = {
+export const READING = {
   sync: flag('whether to wait until the state includes all that was ordered anywhere before the request'),
   timeout: TIMEOUT,
 };
@@ -215,7 +215,7 @@ interface ReadCall extends HttpConnection {
 }
 
 /** Runs `work` on the machine of a request, after a `sync` if that was asked for. */
-function reading(
+export function reading(
   call: ReadCall,
   work: (machine: AnyMachine, signal: AbortSignal) => Promise<Response>,
 ): Promise<Response> {

@@ -1,0 +1,21 @@
+import { visible } from '../../base/visible.ts';
+import { CommandError } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import type { Terminal } from '../terminal.ts';
+import { shown } from './words.ts';
+
+/** What a command has given, or would give. */
+export interface Verdict {
+  readonly result?: unknown;
+  readonly refused?: string;
+  readonly message?: string;
+}
+
+/** Prints a result or a refusal, and with `--json` all fields of the answer. */
+export function printVerdict(terminal: Terminal, verdict: Verdict): ExitCode {
+  const { result, refused, message } = verdict;
+  if (terminal.json || result !== undefined) terminal.emit(verdict, shown(result ?? null));
+  else if (refused === undefined) terminal.talk('accepted');
+  else terminal.error(new CommandError('ERR_REFUSED', visible(message ? `${refused}: ${message}` : refused)));
+  return refused === undefined ? EXIT.ok : EXIT.failed;
+}
