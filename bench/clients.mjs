@@ -1,6 +1,6 @@
 // Clients with their own keys at four durable members, each a process: signed transfers beside verifying alone, a proven read beside
 // a plain one, and the latency of others while one client floods their member. docs/reference/performance.md says what the figures mean.
-// npm run bench:clients -- [--quick] [--json] [--only transfers|reads|flood] [--dir FOLDER] [--profile FOLDER]
+// npm run bench:clients -- [--quick] [--json] [--only transfers|reads|flood|idle] [--dir FOLDER] [--profile FOLDER]
 import { mkdtemp, rm } from 'node:fs/promises';
 import { Agent } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -29,6 +29,9 @@ const VERIFY_MS = flags.quick ? 1_000 : 3_000;
 const READS = flags.quick ? 200 : 3_000;
 const PACE = { perSecond: 50, count: flags.quick ? 150 : 1_000 };
 const UNDER_WAY = 512;
+/** After this time the members rest, and have saved their states. */
+const SETTLE_MS = 20_000;
+const IDLE_MS = flags.quick ? 5_000 : 30_000;
 
 const say = (text, line) => console.log(flags.json ? JSON.stringify(line) : text);
 const median = (values) => percentile(values, 50);
@@ -162,7 +165,24 @@ async function flood(members, [{ limited: address }]) {
   }
 }
 
-const PARTS = { transfers, reads, flood };
+/** What a member does while nobody uses it, and how long the first command after that takes. */
+async function idle(members, [{ unlimited }]) {
+  const [first, second] = await signed(members, 2);
+  await sleep(SETTLE_MS);
+  const before = await members[0].ask('activity');
+  await sleep(IDLE_MS);
+  const after = await members[0].ask('activity');
+  const [ordered, writtenBytes] = [after.ordered - before.ordered, 512 * (after.blocks - before.blocks)];
+  const firstMs = await timed(unlimited, COMMANDS, { body: JSON.stringify(first) });
+  const secondMs = await timed(unlimited, COMMANDS, { body: JSON.stringify(second) });
+  say(
+    `idle for ${IDLE_MS / 1_000} s: ${ordered} messages ordered, ${writtenBytes} bytes written` +
+      `; then a transfer takes ${short(firstMs)} ms, and the next ${short(secondMs)} ms`,
+    { figure: 'idle', ordered, writtenBytes, firstMs, secondMs },
+  );
+}
+
+const PARTS = { transfers, reads, flood, idle };
 if (flags.only !== undefined && !Object.hasOwn(PARTS, flags.only)) {
   console.error(`--only takes one of ${Object.keys(PARTS).join(', ')}`);
   process.exit(2);

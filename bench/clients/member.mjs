@@ -10,7 +10,6 @@ const SIGNED_BYTES = 195;
 const rules = {
   name: 'ledger',
   clients: true,
-  tickMs: 1_000,
   transact(tx, { to, amount }, { client }) {
     const left = (tx.get(['balance', client]) ?? OPENING_BALANCE) - amount;
     if (left < 0) throw new Refusal('no-funds');
@@ -38,6 +37,8 @@ serve({
     return { operator, unlimited, limited };
   },
   seal: () => ledger.clients.seal(),
+  /** The messages that were ordered, and the blocks of 512 bytes that this process has written. */
+  activity: () => ({ ordered: ledger.status().index, blocks: process.resourceUsage().fsWrite }),
   sync: async () => void (await ledger.sync()),
   /** Verifies with keys that are imported already, and returns the signatures a second and the microseconds of each. */
   verify(ms) {

@@ -2,6 +2,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { replicate } from '../../src/index.ts';
 import { bankRules, digestOf } from '../deployment/kit.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { four } from '../http/four.ts';
@@ -48,6 +49,19 @@ describe('the page of a node', () => {
     const { page } = await open(`http://127.0.0.1:${(await serve(node)).port}`);
     const machine = page.locator('li', { hasText: 'version 1 of the agreed rules' });
     expect(await machine.locator('code').textContent()).toBe(digestOf(bankRules()));
+    await expectNoSidewaysScrolling(page);
+  });
+
+  test("hides the machines' own messages until it is asked, and finds the commands behind them", async () => {
+    const node = await (await EpochCluster.make(['p0'], true)).start('p0');
+    const machine = await replicate(node, { tickMs: 0, transact() {} });
+    await machine.submit('buried');
+    for (let i = 0; i < 60; i += 1) await machine.sync();
+    const { page } = await open(`http://127.0.0.1:${(await serve(node)).port}`);
+    await page.getByText('"buried"').waitFor();
+    expect(await page.locator('.messages ol li').count()).toBe(1);
+    await page.getByRole('button', { name: "Machines' own" }).click();
+    await page.getByText('its clock shows').first().waitFor();
     await expectNoSidewaysScrolling(page);
   });
 

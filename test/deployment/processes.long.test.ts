@@ -18,7 +18,7 @@ import { bankRules, digestOf, toCents } from './kit.ts';
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
 /** Longer than a cluster file without rules may be. */
 const CENTS = bankRules(100, toCents(), 700_000);
-const SHOP = bankRules(1, 'clients: true, tickMs: 500,');
+const SHOP = bankRules(1, 'clients: true,');
 
 /** Four processes of `run`, which have nothing but their keys and the cluster file. */
 async function founded() {
@@ -109,6 +109,12 @@ test('processes start, change and add machines without a file or a restart, and 
   });
   expect(await client.submit({ to: 'bob', amount: 3 })).toMatchObject({ result: 3 });
   expect(await client.get(['balance', 'bob'])).toMatchObject({ value: 3 });
+  const tail = async (...args) => (await quorumcast(['tail', '--ordered', ...args], { cwd: p0.dir })).stdout;
+  expect(await tail('-n', '1')).toMatch(/^.*\[shop\] for client.*\n$/);
+  expect(await tail('--limit', '1')).toContain('"ann"');
+  expect(await tail('--no-follow')).not.toContain('its clock shows');
+  expect(await tail('--no-follow', '--all')).toContain('its clock shows');
+  expect(jsonLines(await tail('--limit', '2', '--json')).map(({ index }) => index)).toEqual([1, 2]);
 
   await p0.cli('backup', join(dir, 'backup'));
   await p0.cli('backup', 'verify', join(dir, 'backup'), ...trust);
