@@ -453,7 +453,7 @@ type TestNodeState = NodeState;
 interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
     readonly machine?: string;
 }
-interface TestClient<Rules = unknown> extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'dryRun' | 'outcome' | 'get'> {
+interface TestClient<Rules = unknown> extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'dryRun' | 'outcome' | 'get' | 'events'> {
     readonly publicKey: string;
 }
 

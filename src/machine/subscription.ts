@@ -32,6 +32,11 @@ export class Subscription {
     if (from === 'now') this.#read();
   }
 
+  /** The place after the last page that was read. */
+  get cursor(): string {
+    return this.#from;
+  }
+
   /** Yields events until the signal fires or the replica is closed. */
   async *events(): AsyncGenerator<TopicEvent, void> {
     for await (const { events } of this.pages())

@@ -9,11 +9,13 @@ export const OFFERS_SOURCE = `{
     if (id === undefined) return now;
     tx.put(['offer', id], from);
     tx.wakeAt(now + forMs, ['offer', id]);
+    tx.emit('offers', ['made', id]);
     if (refuses) throw new Refusal('no', 'not this one');
     return now + forMs;
   },
   onWake(tx, key, { now }) {
     tx.delete(key);
+    tx.emit('offers', ['lapsed', key[1]]);
     if (key[1] === 'bad') throw new Error('bad offer');
     if (key[1] === 'daily') tx.wakeAt(now + ${DAY_MS}, key);
     tx.put(['lapsed'], [...(tx.get(['lapsed']) ?? []), [key[1], now]]);

@@ -84,6 +84,23 @@ test('ticks, ids and the commands of clients are replayed', async () => {
   expect(lines).toMatchObject([{ event: expect.stringMatching(/replayed$/), commands: 2 }]);
 }, 120_000);
 
+test('a deadline outlasts a change of members, and is replayed', async () => {
+  const file = rulesFile(`{
+    transact: (tx, { to, amount }, { now }) => tx.wakeAt(now + amount, [to]),
+    onWake: (tx, key) => tx.put(key, (tx.get(key) ?? 0) + 1),
+  }`);
+  const bank = await AgreedBank.open(4, { rules: { state: file } });
+  await bank.inVersion(1);
+  await bank.pay('p1', 'bob', 20_000);
+  await elect(bank, { cards: [bank.card('p4')], without: ['p3'] });
+  await bank.inVersion(1);
+  expect(bank.machine('p4').get(['bob'])).toBeUndefined();
+  await bank.until(() => bank.machine('p4').get(['bob']) === 1);
+  await bank.equal();
+  const { lines } = await auditor(bank.cluster).json(await backUp(bank));
+  expect(lines).toMatchObject([{ event: expect.stringMatching(/replayed$/), commands: 2 }]);
+}, 120_000);
+
 test('a write that the members leave out of their outcomes shows in the next state root', async () => {
   const bank = await AgreedBank.open(4, { rules: { state: FIRST } });
   await bank.inVersion(1);

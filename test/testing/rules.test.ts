@@ -65,6 +65,20 @@ test('a client avoids a member that is cut off, and is refused like a real one',
   await expect(client.send(late)).rejects.toMatchObject({ refused: 'expired', retryable: true });
 });
 
+test('a client follows events over the crash of its member, also those of deadlines', async () => {
+  const { cluster } = await start(OFFERS);
+  const alice = cluster.client('alice');
+  const { events } = await alice.submit({ id: 1, forMs: DAY_MS });
+  const following = alice.events('offers');
+  expect((await following.next()).value).toMatchObject(events[0]);
+  const next = following.next();
+  cluster.crash(0);
+  await cluster.jump(DAY_MS);
+  expect((await next).value.value).toEqual(['lapsed', 1]);
+  await cluster.close();
+  expect((await following.next()).done).toBe(true);
+});
+
 test('mistakes are named', async () => {
   const { cluster } = await start({ transact() {} });
   expect(() => cluster.client(7)).toThrow(/a name or a signing key/);

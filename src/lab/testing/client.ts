@@ -19,10 +19,12 @@ import type {
 import { ClientService } from '../../machine/client-service.ts';
 import type { DryRun } from '../../machine/executor/rules.ts';
 import type { Replica } from '../../machine/replica.ts';
+import { Subscription } from '../../machine/subscription.ts';
 import { verifyCheckpoint } from '../../proof/checkpoint.ts';
 import { parseReceipt } from '../../proof/receipt.ts';
 import { COMMAND_LIFE_MS_MAX, commandBytes, type SignedCommand } from '../../proof/signed-command.ts';
 import { encodeKey, type Key } from '../../proof/trie/key.ts';
+import type { EventsOptions, TopicEvent } from '../../proof/trie/topic.ts';
 import { EPOCH } from './options.ts';
 import { runningReplicas } from './replicas.ts';
 import type { VirtualWorld } from './world.ts';
@@ -35,7 +37,7 @@ export interface TestClientOptions extends Pick<ClientOptions, 'lifetimeMs'> {
 
 /** A user of a test cluster. Its calls, results and refusals are those of `createClient`. */
 export interface TestClient<Rules = unknown>
-  extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'dryRun' | 'outcome' | 'get'> {
+  extends Pick<Client<Rules>, 'submit' | 'sign' | 'send' | 'dryRun' | 'outcome' | 'get' | 'events'> {
   /** What the rules see as `context.client`. */
   readonly publicKey: string;
 }
@@ -91,7 +93,10 @@ export class VirtualClient implements TestClient {
   async send(signed: SignedCommand, options: CallOptions = {}): Promise<Outcome> {
     checkCall('send', options, SIGNAL_ONLY);
     const replica = await this.#replica();
-    const { message, ...answer } = await new ClientService(replica).relay(signed, signalIn(options));
+    const { message, ...answer } = await new ClientService(replica).relay(signed, {
+      ...signalIn(options),
+      topics: ['*'],
+    });
     const outcome = { ...signed, result: undefined, ...answer, ...vouchedBy(replica, answer.receipt) };
     const { refused } = outcome;
     if (refused === undefined) return outcome;
@@ -133,6 +138,18 @@ export class VirtualClient implements TestClient {
     const { index, now, proof, receipt } = proven;
     const value = proven.value as Value | undefined;
     return { key: proven.key, value, index, now, proof, receipt, ...vouchedBy(replica, receipt) };
+  }
+
+  /** Goes on at another member if the one that it reads from goes down, and ends when the cluster is closed. */
+  async *events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
+    checkCall('events', options, ['from', 'signal']);
+    const { signal } = options;
+    let { from = 'start' } = options;
+    while (!this.#world.closed && signal?.aborted !== true) {
+      const subscription = new Subscription(await this.#replica(), topic, from, signal);
+      yield* subscription.events() as AsyncGenerator<TopicEvent<Value>, void>;
+      from = subscription.cursor;
+    }
   }
 
   /** Runs the cluster until a correct member serves clients and reaches a quorum that runs the machine. */
