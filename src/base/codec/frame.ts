@@ -18,6 +18,8 @@ export const WIRE_VERSION_LIMITS = 7;
 export const WIRE_VERSION_REVISION_2 = 8;
 /** From this version on, members read definitions that name agreed rules. */
 export const WIRE_VERSION_RULES = 9;
+/** From this version on, a member can read a definition with `orderVersion` 5. */
+export const WIRE_VERSION_ORDER_5 = 9;
 /** The highest version that HELLO offers. It is used if both ends support it. */
 export const WIRE_VERSION_MAX = WIRE_VERSION_RULES;
 

@@ -1,4 +1,4 @@
-import { WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_5, WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { Node } from '../../node/node.ts';
@@ -108,18 +108,23 @@ export function givenUpError(next: ClusterDefinition, name: string, dir: string)
   );
 }
 
-/** Returns an error if the change needs members whose release cannot read a definition with rules. */
+/** Returns an error if the change needs members whose release cannot read its definition. */
 export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
-  if (next.agreedRules.length === 0) return undefined;
+  const hasRules = next.agreedRules.length > 0;
+  const takesUpOrder = next.orderVersion >= 5 && node.current.definition.orderVersion < 5;
+  if (!hasRules && !takesUpOrder) return undefined;
+  const [needed, news] = hasRules
+    ? [WIRE_VERSION_RULES, 'agreed rules']
+    : [WIRE_VERSION_ORDER_5, 'version 5 of the order'];
   const names = [...node.machines.wireVersions].flatMap(([name, version]) => {
     const isNeeded = node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name);
-    return isNeeded && version < WIRE_VERSION_RULES ? [name] : [];
+    return isNeeded && version < needed ? [name] : [];
   });
   if (names.length === 0) return undefined;
   const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
   return new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
-    `${names.sort().join(', ')} ${verb} an earlier release, which does not know agreed rules`,
+    `${names.sort().join(', ')} ${verb} an earlier release, which does not know ${news}`,
     { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
   );
 }
