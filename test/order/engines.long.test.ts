@@ -29,7 +29,7 @@ function answersAhead(orderVersion, parks) {
   return ahead;
 }
 
-test('a leader cannot put its answer ahead of a command, as it can in version 2', () => {
+test('in version 3 a leader cannot order its answer and leave the command out, as it can in version 2', () => {
   expect([answersAhead(2, true), answersAhead(3, true), answersAhead(3, false)]).toEqual([12, 0, 0]);
 });
 

@@ -3,7 +3,13 @@ import { Committee } from '../../src/base/committee/committee.ts';
 import { type Mark, type OrderCut, TotalOrder } from '../../src/protocol/order/total-order.ts';
 import { runs } from '../kit/runs.ts';
 import { playOrder } from './ideal-streams.ts';
-import { isOneOrder, isReleased, isWholeAfterCheckpoint, THIRD_VERSION_PLOTS } from './plots.ts';
+import {
+  FIFTH_VERSION_PLOTS,
+  isOneOrder,
+  isReleased,
+  isWholeAfterCheckpoint,
+  THIRD_VERSION_PLOTS,
+} from './plots.ts';
 
 const SEEDS = runs(1_000);
 
@@ -25,6 +31,10 @@ test.each([
 
 test.each(Object.keys(THIRD_VERSION_PLOTS))('version 3: %s', (name) => {
   expect(THIRD_VERSION_PLOTS[name]()).toBe(true);
+});
+
+test.each(Object.keys(FIFTH_VERSION_PLOTS))('version 5: %s', (name) => {
+  expect(FIFTH_VERSION_PLOTS[name]()).toBe(true);
 });
 
 test('a leader that forgets what its marks have seen cannot make two orders', () => {

@@ -144,10 +144,10 @@ function markAll(committee: Committee, order: TotalOrder, round: number, but: re
   }
 }
 
-/** Four members of version 3, of which p0 looks. `say` delivers a member's next instance, with a mark if it has a round. */
-function thirdVersion(make: Make) {
+/** Four members, of which `self` looks. `say` delivers a member's next instance, with a mark if it has a round. */
+function fourMembers(make: Make, version = 3, self = 0) {
   const committee = new Committee(4, 1);
-  const order = make({ committee, self: committee.member(0), version: 3, early: false });
+  const order = make({ committee, self: committee.member(self), version, early: false });
   const ordered: string[] = [];
   const say = (sender, round?, seen = committee.ids.map((id) => order.next(id) - 1)) => {
     const cuts = order.deliver(sender, order.next(sender), round && { round, seen }, true);
@@ -159,7 +159,7 @@ function thirdVersion(make: Make) {
 
 /** p2 leads round 2. Its first instance is seen by `witnesses` marks of round 1, its own among them. */
 function isOwnOrdered(make: Make, witnesses: 1 | 2): boolean {
-  const { ordered, say } = thirdVersion(make);
+  const { ordered, say } = fourMembers(make);
   say(2);
   say(1, 1, [0, 0, 0, 0]);
   say(0, 1, [0, 1, witnesses - 1, 0]);
@@ -170,7 +170,7 @@ function isOwnOrdered(make: Make, witnesses: 1 | 2): boolean {
 
 /** Round 1 of p1 is cut, though `impatient` members marked it without p1's mark. Returns who is suspended after round 2. */
 function suspendedAfter(make: Make, impatient: 1 | 2): string {
-  const { order, say } = thirdVersion(make);
+  const { order, say } = fourMembers(make);
   for (const id of [0, 3].slice(0, impatient)) say(id, 1);
   for (const id of [1, 2]) say(id, 1);
   for (const id of [2, 0]) say(id, 2);
@@ -183,7 +183,7 @@ export const THIRD_VERSION_PLOTS = {
   'f+1 impatient members suspend a leader, and f do not': (make = correct) =>
     suspendedAfter(make, 1) === '' && suspendedAfter(make, 2) === '1',
   'the last leader comes last in the next cut': (make = correct) => {
-    const { ordered, say } = thirdVersion(make);
+    const { ordered, say } = fourMembers(make);
     say(1);
     say(1, 1, [0, 0, 0, 0]);
     say(0);
@@ -199,9 +199,67 @@ export const THIRD_VERSION_PLOTS = {
   },
 };
 
+/** Whether the leader of the present round would propose a message of p0 that is on its way. */
+function expectsOfFirst(order: TotalOrder): boolean {
+  order.hear(0, order.next(0), undefined, true);
+  return order.mark().expected !== undefined;
+}
+
+/** Returns in how many of its next turns p1 expects nothing of p0. */
+function doubtingTurns(order: TotalOrder): number {
+  for (let turns = 0; ; turns += 1) {
+    if (expectsOfFirst(order)) return turns;
+    passTurns(order, 1);
+  }
+}
+
+function passTurns(order: TotalOrder, turns: number): void {
+  const committee = new Committee(4, 1);
+  for (let rounds = 0; rounds < 4 * turns; rounds += 1) markAll(committee, order, order.round, []);
+}
+
+export const FIFTH_VERSION_PLOTS = {
+  'a leader orders its own message at once, behind those of others': (make = correct) => {
+    const { ordered, say } = fourMembers(make, 5);
+    for (const id of [1, 2, 0]) say(id);
+    for (const id of [1, 3]) say(id, 1);
+    return ordered.join() === 'p2#1,p0#1,p1#1,p1#2';
+  },
+  "nobody doubts a sender on a leader's word": (make = correct) => {
+    const { order, say } = fourMembers(make, 5, 3);
+    order.deliver(1, 1, { round: 1, seen: [0, 0, 0, 0], expected: [99, 0, 0, 0] }, false);
+    const blamed = order.lacking();
+    for (const round of [1, 2]) for (const id of [2, 0, 3]) say(id, round);
+    return blamed === undefined && expectsOfFirst(order);
+  },
+  'a leader doubts a sender briefly, and for long if it is late again soon': (make = correct) => {
+    const { order } = fourMembers(make, 5, 1);
+    const turns = [1, 1, 256].map((punctualTurns) => {
+      passTurns(order, punctualTurns);
+      // One late instance is reported for as long as it is missing.
+      order.doubt(0);
+      order.doubt(0);
+      return doubtingTurns(order);
+    });
+    return turns.join() === '16,256,16';
+  },
+  'after a round without a cut a leader expects nothing': (make = correct) => {
+    const { order, say } = fourMembers(make, 5, 2);
+    for (const id of [0, 2, 3]) say(id, 1);
+    return order.round === 2 && !expectsOfFirst(order);
+  },
+  'a member marks a decided round though nothing is left to order': (make = correct) => {
+    const { order, say } = fourMembers(make, 5);
+    say(1, 1);
+    order.deliver(2, 1, { round: 1, seen: [0, 1, 0, 0] }, false);
+    return !order.pending && order.awaits() === 0;
+  },
+};
+
 /** What random schedules do not come upon. */
 export const PLOTS = {
   ...THIRD_VERSION_PLOTS,
+  ...FIFTH_VERSION_PLOTS,
   'forgetful leader': isOneOrder,
   'missing instance': isReleased,
   'restarted member': isSaidOnce,

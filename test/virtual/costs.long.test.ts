@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commandCosts } from '../../bench/costs.mjs';
+import { commandCosts, commandDelays } from '../../bench/costs.mjs';
 
 /** What `npm run bench:costs` prints, and a tenth more: another moment of a seal shifts the means a little. */
 const CEILINGS = [
@@ -28,3 +28,11 @@ test.each(CEILINGS)(
       }
   },
 );
+
+test('with seals in between, a command takes four message delays on average, and its receipt one more', async () => {
+  const { inARow, afterAPause, withAReceipt, twoInARow } = await commandDelays(4);
+  expect(inARow).toBeLessThanOrEqual(4);
+  expect(afterAPause).toBeLessThanOrEqual(4.15);
+  expect(withAReceipt).toBeLessThanOrEqual(5);
+  expect(twoInARow).toBeLessThanOrEqual(4.3);
+});

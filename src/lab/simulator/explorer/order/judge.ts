@@ -26,8 +26,10 @@ export function brokenBy(committee: Committee, said: StreamsState): readonly str
  * was ordered before it was compared when that was all there was. And some hear all INITIALs first, and then get what a leader names.
  */
 export function differenceOf(committee: Committee, said: StreamsState): Difference | undefined {
-  // Version 1 is version 2 with marks that expect nothing.
-  return differenceIn(2, committee, said) ?? differenceIn(3, committee, said);
+  // Version 1 is version 2 with marks that expect nothing, and version 4 makes the cuts of version 3.
+  return (
+    differenceIn(2, committee, said) ?? differenceIn(3, committee, said) ?? differenceIn(5, committee, said)
+  );
 }
 
 function differenceIn(
