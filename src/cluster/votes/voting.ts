@@ -19,6 +19,7 @@ import type { EpochManager } from '../change/epoch-manager.ts';
 import { Alarm } from '../epochs/alarm.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
+import { unupgradedError } from '../epochs/refusals.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
@@ -339,6 +340,9 @@ export class Voting {
     }
     const { proposal, winner } = this.#saved;
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
+    const changesOrder = digest !== winner && definition.orderVersion > this.cluster.orderVersion;
+    const refusal = changesOrder ? unupgradedError(this.#options.node, definition) : undefined;
+    if (refusal !== undefined) throw refusal;
     const replaces =
       action === 'propose' && proposal !== undefined && proposal !== digest && proposal !== winner;
     const saved = replaces ? this.#without(proposal) : this.#saved;
