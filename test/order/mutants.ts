@@ -307,10 +307,18 @@ export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })
   {
     name: 'order-doubts-on-hearsay',
     file: ORDER,
-    find: 'if (this.#version >= 5)',
-    replace: 'if (false)',
+    find: 'if (this.leader(round) === this.#self)',
+    replace: 'if (true)',
     wrong: 'a round that fails makes all members doubt whom its leader has named',
     killedBy: { plot: "nobody doubts a sender on a leader's word" },
+  },
+  {
+    name: 'order-never-learns',
+    file: ORDER,
+    find: 'if (this.leader(round) === this.#self)',
+    replace: 'if (false)',
+    wrong: 'a leader expects the same missing instance in each of its turns',
+    killedBy: { plot: 'a leader doubts the sender that has cost it a round' },
   },
   {
     name: 'order-blames-on-hearsay',

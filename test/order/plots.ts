@@ -232,6 +232,14 @@ export const FIFTH_VERSION_PLOTS = {
     for (const round of [1, 2]) for (const id of [2, 0, 3]) say(id, round);
     return blamed === undefined && expectsOfFirst(order);
   },
+  'a leader doubts the sender that has cost it a round': (make = correct) => {
+    const { order, say } = fourMembers(make, 5, 1);
+    order.deliver(1, 1, { round: 1, seen: [0, 0, 0, 0], expected: [1, 0, 0, 0] }, false);
+    for (const id of [2, 3]) say(id, 1);
+    // It is suspended for that round.
+    while (order.leader(order.round) !== 1) markAll(new Committee(4, 1), order, order.round, []);
+    return !expectsOfFirst(order);
+  },
   'a leader doubts a sender briefly, and for long if it is late again soon': (make = correct) => {
     const { order } = fourMembers(make, 5, 1);
     const turns = [1, 1, 256].map((punctualTurns) => {

@@ -340,7 +340,7 @@ export class TotalOrder {
     const leader = this.leader(this.#round);
     const expected = leader === this.#self ? this.#expectation() : undefined;
     // This member waited for it in vain.
-    this.#doubt(this.#votes.get(this.#round)?.[leader], this.#taken);
+    if (this.#version < 5) this.#doubt(this.#votes.get(this.#round)?.[leader], this.#taken);
     const seen = [...this.#taken];
     return expected === undefined ? { round: this.#round, seen } : { round: this.#round, seen, expected };
   }
@@ -362,11 +362,16 @@ export class TotalOrder {
     return this.#committee.ids.find((id) => (expected?.[id] ?? 0) > (this.#taken[id] ?? 0));
   }
 
-  /** A leader expected more of some members than was seen. Before version 5 this member takes its word, and doubts them. */
+  /** A round has passed without enough support for its proposal. Before version 5 all members take the leader's word for the reason. */
+  #doubtAfter(round: number, proposal: Vote): void {
+    if (this.#version < 5) this.#doubt(proposal, proposal.seen);
+    else if (this.leader(round) === this.#self) this.#doubt(proposal, this.#taken);
+  }
+
+  /** A leader expected more of some members than was seen: this member will not. */
   #doubt(proposal: Vote | undefined, seen: readonly number[]): void {
-    if (this.#version >= 5) return;
     for (const [member, instance] of (proposal?.expected ?? []).entries())
-      if (instance > (seen[member] ?? 0)) this.#doubted[member] = this.#round + DOUBT_ROUNDS;
+      if (instance > (seen[member] ?? 0)) this.doubt(this.#committee.member(member));
   }
 
   /** This member marked that round before it was restarted; its log says so, and the instance may still be open. */
@@ -504,7 +509,7 @@ export class TotalOrder {
       const vote = this.#proposal(round);
       if (vote === undefined) continue;
       if (!this.#isAgreed(round, vote)) {
-        if (round < this.#round) this.#doubt(vote, vote.seen);
+        if (round < this.#round) this.#doubtAfter(round, vote);
         continue;
       }
       if (this.#missing(vote) !== undefined) {
