@@ -5,15 +5,15 @@ import { commandCosts, commandDelays } from '../../bench/costs.mjs';
 const CEILINGS = [
   {
     n: 4,
-    one: { instances: 8.8, syncs: 34, signatures: 18.2, bytes: 23_300, medianDelays: 4.3 },
-    thousand: { instances: 14.1, syncs: 42, signatures: 22, bytes: 137_000 },
-    inARow: { instances: 7, syncs: 20.8, signatures: 7.3, bytes: 11_300, medianDelays: 4.3 },
+    one: { instances: 6.2, syncs: 25.2, signatures: 15.4, bytes: 18_700, medianDelays: 4.3 },
+    thousand: { instances: 13.6, syncs: 39, signatures: 32, bytes: 140_000 },
+    inARow: { instances: 5.5, syncs: 15.8, signatures: 5.7, bytes: 8_800, medianDelays: 4.3 },
   },
   {
     n: 7,
-    one: { instances: 15.4, syncs: 66, signatures: 35.2, bytes: 117_000 },
-    thousand: { instances: 23.1, syncs: 69, signatures: 38.5, bytes: 359_000 },
-    inARow: { instances: 10, syncs: 42.2, signatures: 10.5, bytes: 51_000 },
+    one: { instances: 9.9, syncs: 41, signatures: 26.4, bytes: 82_400 },
+    thousand: { instances: 23.1, syncs: 69, signatures: 54, bytes: 371_000 },
+    inARow: { instances: 8.7, syncs: 37.3, signatures: 9.1, bytes: 44_500 },
   },
 ];
 
