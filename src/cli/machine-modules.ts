@@ -90,7 +90,10 @@ function loadFailure(path: string, url: string, cause: unknown): CommandError {
   if (codeOf(cause).endsWith('MODULE_NOT_FOUND'))
     return failed(why, 'install what it imports in its folder, or in one above');
   if (codeOf(cause) === 'ERR_UNKNOWN_FILE_EXTENSION')
-    return failed(why, 'name a file of JavaScript: rules.mjs');
+    return failed(
+      why,
+      'name a file of JavaScript: rules.mjs; agreed rules may be TypeScript: `quorumcast dev rules.ts`',
+    );
   // Node keeps the place of a syntax error to itself.
   const isUnplaced = cause.name === 'SyntaxError' && place === undefined;
   return failed(why, isUnplaced ? `\`node ${path}\` shows the place` : 'mend the module');

@@ -11,10 +11,11 @@ const dir = temporaryFolder();
 const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 
 describe('the program itself', () => {
-  test('without arguments it prints the three likeliest next commands', async () => {
+  test('without arguments it prints the likeliest next commands', async () => {
     const { code, stdout } = await quorumcast([], { cwd: dir });
     expect(code).toBe(0);
     expect(stdout.match(/^ {2}quorumcast (\w+)/gm)?.map((line) => line.trim().split(' ')[1])).toEqual([
+      'new',
       'demo',
       'dev',
       'keygen',

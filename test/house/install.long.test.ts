@@ -18,7 +18,7 @@ const TO_BUILD = [
 function checkout(): string {
   const folder = folderForTest();
   const files = readdirSync(ROOT).filter((name) =>
-    /^(\.npmrc|tsconfig\..*|LICENSE|src|web|scripts|examples)$/.test(name),
+    /^(\.npmrc|tsconfig\..*|LICENSE|src|web|scripts|examples|template)$/.test(name),
   );
   for (const name of files) cpSync(join(ROOT, name), join(folder, name), { recursive: true });
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -83,6 +83,12 @@ test('npm installs it from a git repository', { timeout: 300_000 }, async () => 
   expectInstalled(project, join(project, 'node_modules/.bin/quorumcast'));
   write(project, { 'program.js': "import { VERSION } from 'quorumcast'; console.log(VERSION);" });
   expect(run(project, process.execPath, ['program.js']).text).toBe(`${VERSION}\n`);
+  // What was installed has no sources and cannot build, and yet passes itself on.
+  const made = run(project, join(project, 'node_modules/.bin/quorumcast'), ['new', 'shop']);
+  expect(made.status, made.text).toBe(0);
+  const packed = run(project, 'tar', ['-tzf', `shop/vendor/quorumcast-${VERSION}.tgz`]).text;
+  for (const path of ['dist/command/main.js', 'template/gitignore'])
+    expect(packed).toContain(`package/${path}`);
 });
 
 test('npm installs a checkout for the whole machine, and packs it for others', {

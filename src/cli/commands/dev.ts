@@ -352,7 +352,7 @@ function tellReady(
   const where = first === undefined || first.http === DEFAULT_URL ? '' : ` --http ${first.http}`;
   terminal.talk(`ready in ${formatDuration(performance.now() - began)}; Ctrl-C ends it`);
   // The address is long: on a separate line it fits, and can be copied.
-  terminal.talk('in a browser:');
+  terminal.talk('to look at the members in a browser:');
   terminal.talk(`  ${pageOf(members)}`);
   terminal.talk('in another terminal:');
   terminal.talk(`  quorumcast ${hasMachines ? 'state' : 'send hello'}${where}`);

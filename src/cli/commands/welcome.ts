@@ -5,6 +5,7 @@ import { exists } from '../files.ts';
 import { table } from '../terminal.ts';
 
 const NEWCOMER = [
+  ['quorumcast new DIR', 'begin an application: rules, a test and a page'],
   ['quorumcast demo', 'watch four members agree while one of them lies'],
   ['quorumcast dev', 'run a cluster on this machine, then `quorumcast send hello`'],
   ['quorumcast keygen NAME --address HOST:PORT', 'become a member of a cluster with others'],
@@ -21,7 +22,7 @@ export interface WelcomeOptions {
   readonly version?: boolean;
 }
 
-/** Without a command: suggests three. */
+/** Without a command: suggests a few. */
 export async function run(cli: Cli, _args: readonly string[], options: WelcomeOptions): Promise<ExitCode> {
   if (options.version === true) return (await import('./version.ts')).run(cli);
   const { terminal, cwd } = cli;

@@ -9,6 +9,15 @@ import { simCommands } from './sim.ts';
 /** Commands for demos, for finding problems, and about this program. */
 export function toolCommands(program: Command, lazily: LoadCommand): void {
   program.commandsGroup('Try and examine:');
+  program
+    .command('new')
+    .summary('write a project with rules, a test and a page')
+    .description(
+      'Writes a small TypeScript project, with a packed copy of this quorumcast as its dependency. Never overwrites.',
+    )
+    .argument('<dir>', 'a new or empty folder')
+    .addHelpText('after', jsonHelp('{"event":"created","dir"}'))
+    .action(lazily(() => import('../commands/new.ts')));
   demo(program, lazily);
   dev(program, lazily);
   doctor(program, lazily);

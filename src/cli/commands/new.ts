@@ -1,0 +1,110 @@
+import { cp, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { visible } from '../../base/visible.ts';
+import { makeFolder } from '../../host/platform/durable-file.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { packPackage } from '../pack.ts';
+
+/** The fields of quorumcast's own package.json that are used here. */
+interface Manifest {
+  readonly version: string;
+  readonly files: readonly string[];
+  readonly engines: object;
+  readonly dependencies: Readonly<Record<string, string>>;
+  readonly devDependencies: Readonly<Record<string, string>>;
+}
+
+const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
+
+/**
+ * Writes a project from `template/`. It depends on a packed copy of this very package, because the registry may have a
+ * stranger's under its name, and a path into a checkout or a cache would not work for long, or for a colleague.
+ */
+export async function run({ terminal, cwd }: Cli, [word = '']: readonly string[]): Promise<ExitCode> {
+  if (word === '') throw usage('the name of the folder is empty', 'write `quorumcast new shop`');
+  const dir = pathFrom(cwd, word);
+  await requireEmpty(dir);
+  try {
+    await writeProject(dir);
+  } catch (cause) {
+    throw new CommandError('ERR_CONFIG', `no project can be made in ${dir}: ${reasonOf(cause)}`, {
+      hint: 'it takes a folder that you may write, on a disk with room',
+      cause,
+    });
+  }
+  terminal.emit({ event: 'created', dir }, `${visible(dir)}  rules.ts, rules.test.ts and page/`);
+  terminal.talk(
+    `next:\n  cd ${visible(quoted(word.startsWith('-') ? dir : word))}\n  npm install\n  npm test\n  npm run dev`,
+  );
+  return EXIT.ok;
+}
+
+/** A new git repository counts as empty. */
+async function requireEmpty(dir: string): Promise<void> {
+  const hint = 'name a new folder, or an empty one: nothing is overwritten';
+  const names = await readdir(dir).catch((cause: unknown) => {
+    if (codeOf(cause) === 'ENOENT') return [];
+    throw usage(`${dir} cannot hold a project: ${reasonOf(cause)}`, hint);
+  });
+  if (names.some((name) => name !== '.git')) throw usage(`${dir} is not empty`, hint);
+}
+
+/** Writes all of the project, or none of its files. */
+async function writeProject(dir: string): Promise<void> {
+  const own: Manifest = JSON.parse(await readFile(join(PACKAGE, 'package.json'), 'utf8'));
+  const packed = packPackage(PACKAGE, own);
+  const vendored = `vendor/quorumcast-${own.version}.tgz`;
+  const template = join(PACKAGE, 'template');
+  const names = await readdir(template);
+  // The rest takes a moment, so Ctrl-C lets it finish.
+  interruptSignal();
+  await makeFolder(dir);
+  // Of two commands that make the same project, the second fails here.
+  await mkdir(join(dir, 'vendor'));
+  try {
+    await writeFile(join(dir, vendored), packed);
+    for (const name of names)
+      await cp(join(template, name), join(dir, name), { recursive: true, dereference: true });
+    // npm leaves a file of that name out of every package.
+    await rename(join(dir, 'gitignore'), join(dir, '.gitignore'));
+    const manifest = projectManifest(dir, own, vendored);
+    await writeFile(join(dir, 'package.json'), `${JSON.stringify(manifest, undefined, 2)}\n`);
+  } catch (error) {
+    for (const name of [...names, 'vendor', '.gitignore', 'package.json'])
+      await rm(join(dir, name), { recursive: true, force: true });
+    throw error;
+  }
+}
+
+/** The project gets the versions of the tools with which quorumcast itself is tested. */
+function projectManifest(dir: string, own: Manifest, vendored: string): object {
+  const versions = { ...own.dependencies, ...own.devDependencies };
+  const pinned = (...names: string[]) => Object.fromEntries(names.map((name) => [name, versions[name]]));
+  const words = basename(dir)
+    .toLowerCase()
+    .match(/[a-z0-9]+/g) ?? ['app'];
+  return {
+    name: words.join('-').slice(0, 64),
+    private: true,
+    type: 'module',
+    engines: own.engines,
+    scripts: {
+      dev: 'quorumcast dev rules.ts --dir .dev --public --exec vite',
+      test: 'tsc && vitest run',
+      build: 'vite build',
+    },
+    dependencies: { quorumcast: `file:${vendored}`, ...pinned('valibot') },
+    devDependencies: pinned('@types/node', 'typescript', 'vite', 'vitest'),
+  };
+}
+
+function quoted(path: string): string {
+  return /^[\w./~:-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}

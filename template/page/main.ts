@@ -1,0 +1,93 @@
+import {
+  type Client,
+  ClientError,
+  createClient,
+  generateKey,
+  loadKey,
+  RefusedError,
+} from 'quorumcast/client';
+import type rules from '../rules.ts';
+import type { Payment } from '../rules.ts';
+
+const $ = <Kind extends HTMLElement>(selector: string) => document.querySelector(selector) as Kind;
+const input = (name: string) => $<HTMLInputElement>(`input[name=${name}]`);
+
+// What users and members write is shown with `textContent`, never as HTML.
+function say(text: string, className = '') {
+  Object.assign($('#status'), { textContent: text, className });
+}
+
+function showError(error: unknown) {
+  if (error instanceof RefusedError) say(`Refused (${error.refused}): ${error.unsignedMessage ?? ''}`, 'bad');
+  else if (error instanceof ClientError && !error.definite)
+    say('It is not known whether this took effect. Reload the page, and check your balance.', 'bad');
+  else say(error instanceof Error ? error.message : String(error), 'bad');
+}
+addEventListener('error', ({ error }) => showError(error));
+
+// The secret key never leaves this browser. The digest of the cluster is all that the client trusts.
+if (localStorage.getItem('key') === null) localStorage.setItem('key', generateKey().save());
+const key = loadKey(localStorage.getItem('key') ?? '');
+const { CLUSTER_DIGEST: digest, CLUSTER_URLS: urls = '' } = import.meta.env;
+const client = createClient<typeof rules>({ digest, urls: urls.split(','), machine: 'ledger', key });
+const PENDING = `pending ${digest}`;
+let name: string | undefined;
+
+async function showAccount() {
+  name ??= (await client.get<string>(['user', key.publicKey])).value;
+  $('#open').hidden = name !== undefined;
+  if (name === undefined) return;
+  const { value, signers } = await client.get<number>(['balance', name]);
+  $('#name').textContent = name;
+  $('#balance').textContent = String(value);
+  $('#signers').textContent = `Signed by ${signers.map((signer) => signer.name).join(', ')}`;
+  $('#account').hidden = $('#pay').hidden = false;
+}
+
+/** A signed command takes effect at most once. It is stored until its outcome is known, so a reload never pays twice. */
+async function sendPending() {
+  const signed = sessionStorage.getItem(PENDING);
+  if (signed === null) return say('');
+  const outcome = await client.send(JSON.parse(signed)).catch((error) => {
+    if (!(error instanceof ClientError && error.retryable)) sessionStorage.removeItem(PENDING);
+    throw error;
+  });
+  sessionStorage.removeItem(PENDING);
+  const { command } = outcome;
+  say(command.type === 'pay' ? `Paid ${command.amount} to ${command.to}.` : 'Your account is open.', 'good');
+  const href = `data:application/json,${encodeURIComponent(JSON.stringify(outcome))}`;
+  Object.assign($('#receipt'), { href, hidden: false });
+}
+
+/** Sends the command, unless an earlier one is still pending, and shows the result. */
+async function act(command?: Parameters<Client<typeof rules>['sign']>[0]) {
+  $<HTMLFieldSetElement>('fieldset').disabled = $('#receipt').hidden = true;
+  try {
+    say('Waiting for the members…');
+    if (command !== undefined && sessionStorage.getItem(PENDING) === null)
+      sessionStorage.setItem(PENDING, JSON.stringify(await client.sign(command)));
+    await sendPending();
+  } catch (error) {
+    showError(error);
+  }
+  await showAccount().catch(showError);
+  $<HTMLFieldSetElement>('fieldset').disabled = false;
+}
+
+/** Members push the events of the rules, and the client checks that none is forged or missing. */
+async function followPayments() {
+  for await (const { value } of client.events<Payment>('payments', { from: 'now' })) {
+    const item = document.createElement('li');
+    item.textContent = `${value.from} → ${value.to} `;
+    item.appendChild(document.createElement('b')).textContent = String(value.amount);
+    $('#payments').prepend(item);
+    $('#payments').children[10]?.remove();
+    if (value.to === name || value.from === name) await showAccount().catch(showError);
+  }
+}
+
+addEventListener('submit', (event) => event.preventDefault());
+$('#open').onsubmit = () => act({ type: 'open', name: input('name').value });
+$('#pay').onsubmit = () => act({ type: 'pay', to: input('to').value, amount: input('amount').valueAsNumber });
+followPayments().catch(showError);
+await act();

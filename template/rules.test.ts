@@ -1,0 +1,40 @@
+import { buildRules, openMachine } from 'quorumcast';
+import { createTestCluster } from 'quorumcast/testing';
+import { expect, onTestFinished, test } from 'vitest';
+import type rules from './rules.ts';
+
+const { file } = await buildRules('rules.ts');
+
+/** Starts four members in virtual time. anna has an account, and mallory has only a key. */
+async function start() {
+  const cluster = await createTestCluster({ rules: { ledger: file } });
+  onTestFinished(() => cluster.close());
+  const [member] = await Promise.all(cluster.nodes.map((node) => openMachine<typeof rules>(node, 'ledger')));
+  const anna = cluster.client<typeof rules>('anna');
+  await anna.submit({ type: 'open', name: 'anna' });
+  return { cluster, member, anna, mallory: cluster.client<typeof rules>('mallory') };
+}
+
+const pay = (amount: number, to = 'bakery') => ({ type: 'pay', to, amount }) as const;
+const refuses = (outcome: Promise<unknown>, refused: string) =>
+  expect(outcome).rejects.toMatchObject({ refused });
+
+test('a payment moves credits, and is announced', async () => {
+  const { anna } = await start();
+  const { result, events } = await anna.submit(pay(12));
+  expect(result.left).toBe(88);
+  expect(events).toEqual([{ topic: 'payments', value: { from: 'anna', to: 'bakery', amount: 12 } }]);
+  expect((await anna.get(['balance', 'bakery'])).value).toBe(12);
+});
+
+test('nobody spends what is not theirs, and a refusal costs nothing', async () => {
+  const { member, anna, mallory } = await start();
+  await refuses(anna.submit(pay(101)), 'no-funds');
+  await refuses(anna.submit(pay(-5)), 'invalid-command');
+  await refuses(anna.submit(pay(5, 'nobody')), 'no-such-account');
+  await refuses(anna.submit({ type: 'open', name: 'anna-2' }), 'has-account');
+  await refuses(mallory.submit({ type: 'open', name: 'anna' }), 'name-taken');
+  await refuses(mallory.submit(pay(5)), 'no-account');
+  await expect(member.submit(pay(5))).rejects.toMatchObject({ code: 'no-account' });
+  expect((await anna.get(['balance', 'anna'])).value).toBe(100);
+});

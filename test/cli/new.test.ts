@@ -1,0 +1,39 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { packPackage } from '../../src/cli/pack.ts';
+import { run, write } from '../house/workshop.ts';
+import { quorumcast, temporaryFolder } from './harness.ts';
+
+// The test of the tutorial makes a project, and uses it.
+
+test.each([
+  ['.', 'is not empty'],
+  ['rules.ts', 'cannot hold a project'],
+  ['rules.ts/shop', 'cannot hold a project'],
+  ['', 'empty'],
+])('new refuses the folder "%s", and overwrites nothing', async (dir, complaint) => {
+  const cwd = temporaryFolder();
+  writeFileSync(join(cwd, 'rules.ts'), 'mine');
+  expect(await quorumcast(['new', dir], { cwd })).toMatchObject({
+    code: 64,
+    stderr: expect.stringContaining(complaint),
+  });
+  expect(readdirSync(cwd)).toEqual(['rules.ts']);
+  expect(readFileSync(join(cwd, 'rules.ts'), 'utf8')).toBe('mine');
+});
+
+test('tar reads the packed copy, which has no scripts, secrets or excluded files', () => {
+  const root = temporaryFolder();
+  const kept = { 'dist/empty.js': '', 'dist/key.js': 'x'.repeat(512), 'dist/lab/one.js': 'y'.repeat(513) };
+  const others = ['acme.key', 'acme.key.next', 'p0.coin', 'token', '.quorumcast/log', 'lab/campaigns/a.js'];
+  write(root, { ...kept, ...Object.fromEntries(others.map((name) => [`dist/${name}`, 'no'])) });
+  const files = ['dist', '!dist/lab/campaigns', 'missing'];
+  writeFileSync(join(root, 'packed.tgz'), packPackage(root, { files, scripts: { prepare: 'build' } }));
+  expect(run(root, 'tar', ['-xvzmf', 'packed.tgz']).text.trim().split('\n')).toEqual(
+    ['package.json', ...Object.keys(kept)].map((path) => `package/${path}`),
+  );
+  const unpacked = (path: string) => readFileSync(join(root, 'package', path), 'utf8');
+  expect(Object.keys(kept).map(unpacked)).toEqual(Object.values(kept));
+  expect(JSON.parse(unpacked('package.json'))).toEqual({ files });
+});
