@@ -11,7 +11,7 @@ import { CommandError } from './command-error.ts';
 import { count, formatBytes, type Terminal, table } from './terminal.ts';
 
 /** The members, limits and thresholds of a cluster, for people. */
-export function describeCluster(definition: ClusterDefinition): string {
+export function describeCluster(definition: ClusterDefinition, { withThresholds = false } = {}): string {
   const { n, f } = definition.committee;
   const report = verifySignatures(definition);
   const signedBy = (name: string): string =>
@@ -41,8 +41,7 @@ export function describeCluster(definition: ClusterDefinition): string {
     '',
     table([['  #', 'member', 'key', 'addresses', 'signature'], ...rows]),
     '',
-    ...thresholds(definition).map((line) => `  ${line}`),
-    '',
+    ...(withThresholds ? [...thresholds(definition).map((line) => `  ${line}`), ''] : []),
     signatureLine(definition),
   ].join('\n');
 }

@@ -40,13 +40,13 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
     await replaceFile(path, serializeClusterDefinition(definition));
     terminal.emit({ event: 'created', file: path, ...clusterObject(definition) }, path);
   }
-  terminal.talk(`${describeCluster(definition)}\n`);
+  terminal.talk(`${describeCluster(definition, { withThresholds: true })}\n`);
   if (definition.committee.f === 0) {
     terminal.warn('with fewer than 4 members, one that stops halts delivery');
     terminal.talk('to add members, before the first one signs: `quorumcast cluster join CARD`');
   }
   remarkOnMembers(terminal, definition);
-  terminal.talk('next: pass this file on until all members are in it; then each compares the');
+  terminal.talk('next: once all members are in this file, send it to them; each compares the');
   terminal.talk('      digest by telephone and signs: `quorumcast cluster sign --key NAME.key`');
   remarkOnRecord(terminal, definition, cards);
   return EXIT.ok;

@@ -144,7 +144,7 @@ function whatNext(signed: ClusterDefinition, before: ClusterDefinition | undefin
   if (signed.previous !== undefined) {
     return 'next: new members start with this complete file; then one member of the epoch before runs\n      `quorumcast cluster switch FILE`';
   }
-  return 'next: every member needs this complete file; then each runs `quorumcast run`';
+  return 'next: every member needs this complete file; then each runs\n      `quorumcast run --identity NAME.key`';
 }
 
 /** The previous definition: as given, otherwise the `cluster.json` next to this one, if it matches. */

@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { makeCard, writeCard } from '../../host/membership/identity/card.ts';
@@ -61,11 +61,8 @@ export async function run(cli: Cli, args: readonly string[], options: KeygenOpti
     `${keyPath}  secret, mode 0600: back it up and do not share it\n${cardPath}  public: send this one`,
   );
   for (const address of card.addresses) remarkOnReach(terminal, name, address);
-  const own = basename(cardPath);
-  terminal.talk(
-    `next: the first member runs \`quorumcast cluster init --name NAME --ordered ${own} --out cluster.json\``,
-  );
-  terminal.talk(`      and passes that file on; the others run \`quorumcast cluster join ${own}\``);
+  terminal.talk('next: all send their cards to one member, which runs');
+  terminal.talk('      `quorumcast cluster init --name NAME --ordered *.card.json --out cluster.json`');
   terminal.talk(
     `      to join a cluster that runs, send the card to a member for \`quorumcast cluster propose\``,
   );
