@@ -25,7 +25,7 @@ let peerPorts: readonly number[] = [];
 let httpPorts: readonly number[] = [];
 
 const home = (name: Name): string => join(root, name);
-/** Only members are processes here. The test of the tutorial starts one for every command. */
+/** Only members are processes here. */
 const run = (name: Name, ...args: string[]) =>
   (args[0] === 'run' ? spawned : quorumcast)(args, { cwd: home(name) });
 const url = (name: Name): string => `http://127.0.0.1:${httpPorts[NAMES.indexOf(name)]}`;

@@ -1,10 +1,11 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import { begin, quorumcast, type Running, spawned, temporaryFolder, until } from '../cli/harness.ts';
+import { begin, quorumcast, type Running, temporaryFolder } from '../cli/harness.ts';
+import { ROOT } from '../house/rules/tree.ts';
 
-// Types what the tutorial shows, in its order, as somebody who tries it alone on one machine.
+// Types what the guide shows, in its order, as somebody who tries it alone on one machine.
 
 const NAMES = ['acme', 'globex', 'initech', 'umbrella'];
 const DIGEST = /\b[0-9A-Z]{4}-[0-9A-Z]{4}-[0-9A-Z]{4}\b/;
@@ -17,7 +18,7 @@ interface Step {
   readonly shown: readonly string[];
 }
 
-const page = readFileSync(new URL('../../docs/guides/tutorial.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/guides/founding.md', import.meta.url), 'utf8');
 const root = temporaryFolder();
 const running: Running[] = [];
 
@@ -43,17 +44,16 @@ function stepsOf(text: string): Step[] {
   return steps;
 }
 
-/** What is shown, with this machine's own digests, folders, sizes and times. */
+/** What is shown, with this machine's own digests, addresses and folders. */
 function patternOf(line: string, here: (text: string) => string): RegExp {
   const escaped = here(line).replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  const open = escaped
-    .replace(DIGEST, '[0-9A-Z-]{14}')
-    .replace(/digest [0-9a-f]{8}\b/, 'digest [0-9a-f]{8}')
-    .replaceAll(/\b[\d\\.]+ (?:ms|s)\b/g, '[\\d.]+ m?s');
+  const open = escaped.replace(DIGEST, '[0-9A-Z-]{14}');
   return new RegExp(`^${open}`, 'm');
 }
 
-test('the tutorial works, and shows the documented output', { timeout: 240_000 }, async () => {
+test('four organisations found a cluster by the guide, and see the documented output', {
+  timeout: 240_000,
+}, async () => {
   const [peerPorts, httpPorts] = [await freePorts(4), await freePorts(4)];
   const here = (text: string): string =>
     text
@@ -62,41 +62,43 @@ test('the tutorial works, and shows the documented output', { timeout: 240_000 }
         (_, name: string) => `127.0.0.1:${peerPorts[NAMES.indexOf(name)]}`,
       )
       .replaceAll('/srv/', `${root}/`);
-  const [, settings = ''] = /^```jsonc\n([\s\S]*?)^```/m.exec(page) ?? [];
-  for (const [index, name] of NAMES.entries()) {
-    mkdirSync(join(root, name));
-    const own = settings.replace('acme.key', `${name}.key`).replace(':7480', `:${httpPorts[index]}`);
-    writeFileSync(join(root, name, 'quorumcast.json'), own);
-  }
+  for (const name of NAMES) mkdirSync(join(root, name));
+  symlinkSync(join(ROOT, 'template'), join(root, 'shop'));
+  const cards = NAMES.map((name) => `../${name}/${name}.card.json`);
   let holder = '';
   for (const { name, words, shown } of stepsOf(page)) {
     const cwd = join(root, name);
+    const http = `127.0.0.1:${httpPorts[NAMES.indexOf(name)]}`;
+    const env = { NO_COLOR: '1', QUORUMCAST_HTTP: http };
     // The file is sent on, or comes back complete.
     const last = join(root, holder, 'cluster.json');
     if (holder !== name && existsSync(last)) cpSync(last, join(cwd, 'cluster.json'));
     if (words[0] === 'cluster') holder = name;
     if (words[0] === 'run') {
-      running.push(begin(['run'], { cwd }));
+      running.push(begin([...words, '--http', http], { cwd }));
       continue;
     }
-    const args = words.map(here);
+    const args = words.flatMap((word) => (word === '*.card.json' ? cards : here(word)));
     const definition = join(cwd, 'cluster.json');
     const heard = existsSync(definition)
       ? DIGEST.exec((await quorumcast(['cluster', 'show'], { cwd })).stdout)
       : null;
-    const isTyped = words[1] === 'sign';
     const run = () =>
-      isTyped
-        ? quorumcast(args, { cwd, typed: `${heard?.[0]}\n`, env: { NO_COLOR: '1' } })
-        : spawned(args, { cwd });
+      quorumcast(args, { cwd, env, ...(words[1] === 'sign' && { typed: `${heard?.[0]}\n` }) });
     let { code, stdout, stderr } = await run();
     // A member that has just started may still look for the others.
-    if (words[0] === 'status' || words[0] === 'tail')
-      await until(`${words.join(' ')} shows ${shown.join('\n')}`, async () => {
-        ({ code, stdout, stderr } = await run());
-        return shown.every((line) => patternOf(line, here).test(stdout));
-      });
-    expect([0, 2], `${name}$ quorumcast ${words.join(' ')}\n${stderr}`).toContain(code);
+    if (words[0] === 'status' || words[0] === 'state')
+      await vi.waitFor(
+        async () => {
+          ({ code, stdout, stderr } = await run());
+          for (const line of shown) expect(stdout, stderr).toMatch(patternOf(line, here));
+        },
+        { timeout: 60_000, interval: 250 },
+      );
+    expect(
+      words[0] === 'status' ? [0, 2] : [0],
+      `${name}$ quorumcast ${words.join(' ')}\n${stderr}`,
+    ).toContain(code);
     // A terminal shows what was typed.
     const screen = `${stderr.replace('none did): ', (question) => `${question}${heard?.[0]}\n`)}\n${stdout}`;
     for (const line of shown) expect(screen).toMatch(patternOf(line, here));
