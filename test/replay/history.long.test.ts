@@ -8,6 +8,7 @@ import { PendingState } from '../../src/machine/executor/pending.ts';
 import { commandBytes } from '../../src/proof/signed-command.ts';
 import { AgreedBank, bankRules, digestOf, rulesFile, toCents } from '../deployment/kit.ts';
 import { elect } from '../epochs/votes-kit.ts';
+import { take, valuesOf } from '../machine/events-kit.ts';
 import { auditor } from './kit.ts';
 
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
@@ -156,4 +157,27 @@ test('machines of functions, and those that moved over, are named as not replaye
     ],
   });
   expect(await auditor(mixed.cluster).json(backup, '--machine', 'other')).toMatchObject({ exit: 0 });
+}, 180_000);
+
+test('events are replayed, and after a recovery only the cursors of kept events continue', async () => {
+  const old = await AgreedBank.open();
+  const read = async (bank: AgreedBank, count: number, from?: string) => {
+    const machine = await bank.settle(openMachine(bank.node('p1')));
+    return bank.settle(take(machine.events('paid', { from }), count));
+  };
+  await old.agree(rulesFile("{ transact: (tx, { to }) => tx.emit('paid', to) }"));
+  await old.inVersion(1);
+  await old.pay('p0', 'kept', 1);
+  const backup = await backUp(old);
+  await old.pay('p1', 'lost', 1);
+  const [kept, lost] = await read(old, 2);
+  expect(await auditor(old.cluster).json(backup)).toMatchObject({ exit: 0, lines: [{ commands: 1 }] });
+
+  const { next } = await old.recover(4, 2, { backups: [backup] });
+  next.killAtEnd();
+  next.resume();
+  await next.inVersion(1);
+  await next.pay('p1', 'later', 1);
+  expect(valuesOf(await read(next, 1, kept.cursor))).toEqual(['later']);
+  await expect(read(next, 1, lost.cursor)).rejects.toMatchObject({ code: 'ERR_CURSOR' });
 }, 180_000);
