@@ -152,8 +152,13 @@ export class Members {
   }
 
   #begin<Value>(question: Question<Value>, isEnough: () => boolean): Inquiry<Value> {
+    /** A subscription retries for as long as it waits, and reports an unreachable member only once meanwhile. */
+    const reported = new Set<Member>();
     const inquiry: Inquiry<Value> = new Inquiry(question, this.#options.timeoutMs, (member, miss) => {
-      if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) this.#passOver(member, miss);
+      if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) {
+        if (miss.isLie || !reported.has(member)) this.#passOver(member, miss);
+        if (question.isSubscription === true) reported.add(member);
+      }
       // Any one member may be the only correct one in the list, so the question fails early only if all have declined
       // it.
       if (isEnough() || finalsOf(inquiry) === this.count || this.#isRecovered(inquiry)) inquiry.stop();

@@ -1,7 +1,5 @@
 // Reads and verifies whatever users save as a proof: a receipt as text, or an outcome, a value, events or a seal as JSON.
 
-import type { OutcomeEvents } from '../events.ts';
-import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from './proven-events.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
 import { JsonError, parseExactJson } from '../../base/json.ts';
@@ -10,6 +8,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { decodeText } from '../../base/text.ts';
 import { visible } from '../../base/visible.ts';
 import { ProofError } from '../error.ts';
+import type { OutcomeEvents } from '../events.ts';
 import { excerpt, isObject, type TextInput, textOf } from '../lines.ts';
 import { type CallEntry, decodeOutcomeEntry, parseOutcomeOrigin, sortedJson } from '../outcome.ts';
 import { parseReceipt } from '../receipt.ts';
@@ -24,6 +23,7 @@ import {
   verifySealWith,
 } from '../verify-outcome.ts';
 import { type Trust, type VerifiedReceipt, verifyReceiptWith } from '../verify-receipt.ts';
+import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from './proven-events.ts';
 import { type ProvenValue, verifyValueWith } from './proven-value.ts';
 
 /** A command and its answer fit, even if all their characters are escaped. */

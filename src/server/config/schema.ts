@@ -1,10 +1,10 @@
-import { SHOWN_TOPIC_PATTERN } from '../../proof/events.ts';
 import * as v from 'valibot';
 import { parseBytes, parseDurationMs } from '../../base/text.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../host/logging/logger.ts';
 import { nameField } from '../../host/membership/identity/identity.ts';
 import { RETENTION_RANGE } from '../../host/options/store-notices.ts';
 import { addressProblem } from '../../host/platform/address.ts';
+import { SHOWN_TOPIC_PATTERN } from '../../proof/events.ts';
 import { COMMAND_BYTES_MAX, RATE_MAX } from '../http/public/settings.ts';
 
 const pathField = v.pipe(v.string(), v.minLength(1, 'must not be empty'));
