@@ -99,7 +99,7 @@ export function sinkHistory(bridge: Bridge, machine: string, skipGap: boolean): 
   };
 
   return bridge.persist(async (progressed) => {
-    await requireUtf8(database.sql);
+    await requireUtf8(database.sql, 'history');
     const head = await member.order(START, 'skip');
     await openTable(bridge, name, head);
     let position = await database.transaction((sql) => checkedPosition(sql, head));

@@ -12,14 +12,14 @@ export function storable(json: string): string {
 }
 
 /** In another encoding any user could stop the sink with one character. */
-export async function requireUtf8(sql: Sql): Promise<void> {
+export async function requireUtf8(sql: Sql, what: 'state' | 'history'): Promise<void> {
   const [{ encoding = '' } = {}] = await sql<{ encoding: string }>(
     "select current_setting('server_encoding') as encoding",
   );
   if (encoding !== 'UTF8')
     throw new QuorumcastError(
       'ERR_CONFIG',
-      `this database has the encoding ${encoding}, and a state or a history needs UTF8`,
+      `this database has the encoding ${encoding}, and a ${what} needs UTF8`,
       {
         hint: 'create one with `createdb --encoding UTF8 --template template0`',
       },

@@ -92,7 +92,7 @@ export function sinkState(bridge: Bridge, machine: string): Promise<number> {
     });
 
   return bridge.persist(async (progressed) => {
-    await requireUtf8(database.sql);
+    await requireUtf8(database.sql, 'state');
     const head = await member.order(START, 'skip');
     await openTable(bridge, name, head);
     let position = await database.transaction((sql) => checkedPosition(sql, head));
