@@ -26,6 +26,9 @@ interface Block {
   readonly bytes: Uint8Array;
 }
 
+/** Stands for the rest of a file that cannot be split into blocks. */
+const UNREADABLE: Block = { first: Number.POSITIVE_INFINITY, bytes: new Uint8Array(0) };
+
 /** One file. `offset` is the size of all segments before it, including the deleted ones. */
 interface Segment {
   readonly offset: number;
@@ -151,7 +154,9 @@ export class HistoryLog {
 
   /** Returns the texts of an entry; undefined if this member does not have them. @throws QuorumcastError ERR_DATA_DIR */
   async get(base: number, leaf: number): Promise<CallTexts | undefined> {
-    const { first, records } = await this.#around(base, leaf);
+    const { first, records, blocks, segment } = await this.#around(base, leaf);
+    // What a crash has cut off is hidden by a newer segment, so nobody looks for it here.
+    if (segment && !records[leaf - first] && blocks.at(-1) === UNREADABLE) this.#reportDamage(segment);
     const [now, input, output = '', events = ''] = records[leaf - first]?.split(END_OF_FIELD) ?? [];
     return input === undefined ? undefined : { now: Number(now), input, output, events };
   }
@@ -173,7 +178,12 @@ export class HistoryLog {
   async #around(
     base: number,
     leaf: number,
-  ): Promise<{ first: number; records: readonly string[]; blocks: readonly Block[] }> {
+  ): Promise<{
+    first: number;
+    records: readonly string[];
+    blocks: readonly Block[];
+    segment?: Segment | undefined;
+  }> {
     const covers = (segment: Segment): boolean => segment.base === base && segment.first <= leaf;
     const open = this.#open.findLast(covers);
     const first = this.#next - this.#records.length;
@@ -183,6 +193,7 @@ export class HistoryLog {
     const blocks = open?.blocks ?? (segment === undefined ? [] : await this.#blocksOf(segment));
     const block = lastUpTo(blocks, leaf);
     return {
+      segment,
       first: block?.first ?? 0,
       records: segment && block ? this.#decode(segment, block) : [],
       blocks,
@@ -191,12 +202,16 @@ export class HistoryLog {
 
   #decode(segment: Segment, block: Block): readonly string[] {
     if (this.#decoded?.block === block) return this.#decoded.records;
-    const { codec, sha256, folder, onDamage } = this.#options;
+    const { codec, sha256 } = this.#options;
     const bytes = checked(sha256, nameOf(segment), block.bytes);
-    if (bytes === undefined) onDamage(`${folder.path}/${nameOf(segment)}`);
+    if (bytes === undefined) this.#reportDamage(segment);
     const text = bytes && codec.textOf(bytes.subarray(HEADER_BYTES));
     this.#decoded = { block, records: text?.split(END_OF_RECORD) ?? [] };
     return this.#decoded.records;
+  }
+
+  #reportDamage(segment: Segment): void {
+    this.#options.onDamage(`${this.#options.folder.path}/${nameOf(segment)}`);
   }
 
   #blocksOf(segment: Segment): Promise<Block[]> {
@@ -231,7 +246,7 @@ function blocksIn(file: Uint8Array): Block[] {
     const isBlock = bytesEqual(reader.view(MAGIC.length), MAGIC);
     const first = reader.u64();
     reader.view(reader.u32() + CHECKSUM_BYTES);
-    if (!isBlock || reader.error !== undefined) return blocks;
+    if (!isBlock || reader.error !== undefined) return start < file.length ? [...blocks, UNREADABLE] : blocks;
     blocks.push({ first, bytes: file.subarray(start, file.length - reader.remaining) });
   }
 }

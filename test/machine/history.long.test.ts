@@ -35,6 +35,11 @@ describe('the history log', () => {
     expect(await inputs(log, [0, 1, 2, 3, 4, 5])).toEqual([undefined, ...expected.slice(1)]);
     expect(damaged).toHaveLength(1);
     expect([await log.after(0, 0), await log.after(0, 4), await log.get(9, 1)]).toEqual([1, 5, undefined]);
+    folder.write(folder.list()[1], [{ position: 0, bytes: Uint8Array.of(0) }]);
+    expect([await (await open()).get(0, 3), damaged.at(-1)]).toEqual([
+      undefined,
+      `kv.history/${folder.list()[1]}`,
+    ]);
   });
 
   test('asks for a flush before much has gathered, repeats a failed one, and deletes the oldest', async () => {

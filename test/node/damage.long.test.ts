@@ -20,6 +20,7 @@ const BLOCKS = 5;
 const KEYS = 256 * BLOCKS + 1;
 const LOG = 'log-0000000000000001.qcl';
 const TILE = 'kv.outcomes/tile-1-0.qct';
+const HISTORY = 'kv.history/0000000000000000-0-0.qch';
 
 const identity = generateIdentity('p0');
 const first = signCluster(
@@ -73,6 +74,15 @@ async function expectWhole(kv) {
   expect((await kv.prove(['k', 300])).value).toBe('the value of 300');
 }
 
+/** The member is whole, but tells a sink that it lacks the first outcomes. */
+async function expectGap(kv) {
+  const { signal } = new AbortController();
+  await expectWhole(kv);
+  expect(await kv.history({ after: 0, current: true, signal, patience: signal })).toMatchObject({
+    gap: true,
+  });
+}
+
 function edit(path, change) {
   const bytes = readFileSync(path);
   change(bytes);
@@ -106,6 +116,7 @@ const FILES = {
   'epoch-1.json': ['silent', 'fails'],
   'epoch-2.json': ['fails', 'fails'],
   [`epoch-2/${LOG}`]: ['fails', 'lost'],
+  [HISTORY]: ['silent', 'warns'],
   'kv.offer.json': ['silent', 'silent'],
   'kv.outcomes/head-a.qct': ['silent', 'silent'],
   'kv.outcomes/head-b.qct': ['silent', 'silent'],
@@ -139,7 +150,8 @@ describe('the files of a data directory', { timeout: 60_000 }, () => {
     const naming = new RegExp(basename(file).replace(/^log-\d+/, 'log-[0-9*]+'));
     // Members that vote keep starting with the definition of their first epoch.
     const [cluster, told] = [first, []];
-    const error = await run(dir, expectWhole, { cluster, told }).catch((error) => error);
+    const work = file === HISTORY ? expectGap : expectWhole;
+    const error = await run(dir, work, { cluster, told }).catch((error) => error);
     if (result === 'silent') expect([error, told]).toEqual([undefined, []]);
     else if (result === 'warns')
       expect([error, JSON.stringify(told)]).toEqual([undefined, expect.stringMatching(naming)]);
