@@ -7,6 +7,8 @@ import { unlessAborted } from '../interrupt.ts';
 
 /** How long the command may take to end before it is killed. */
 const STOP_MS = 3_000;
+/** Descriptor 3 closes even if `dev` is killed. This line of shell then ends the command's process group. */
+const WATCHDOG = '{ read -r _ <&3; kill 0; } >/dev/null 2>&1 &';
 
 /**
  * Runs the shell command of `--exec`, such as the server of a page, and tells it how clients reach the cluster. Resolves
@@ -19,7 +21,7 @@ export async function runCompanion(
   signal: AbortSignal,
 ): Promise<boolean> {
   const hasGroup = process.platform !== 'win32';
-  const child = spawn(command, {
+  const child = spawn(hasGroup ? `${WATCHDOG}\n(${command}\n)` : command, {
     cwd,
     shell: true,
     detached: hasGroup,
@@ -28,8 +30,8 @@ export async function runCompanion(
       CLUSTER_DIGEST: toHex(folder.definition.digest),
       CLUSTER_URLS: members.flatMap((member) => member.public ?? []).join(),
     },
-    // Its input closes even if this process is killed, which servers such as Vite take as the sign to end.
-    stdio: ['pipe', terminal.json ? process.stderr : 'inherit', 'inherit'],
+    // Its input stays open, because some servers end when it closes.
+    stdio: ['pipe', terminal.json ? process.stderr : 'inherit', 'inherit', 'pipe'],
   });
   const end = (how: NodeJS.Signals): void => {
     try {

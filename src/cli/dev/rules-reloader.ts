@@ -10,7 +10,7 @@ import { listMachines } from '../state/client.ts';
 import { SourceWatch } from './source-watch.ts';
 import { voteFor } from './vote.ts';
 
-/** How long a vote and its migration are followed. */
+/** How long a migration is followed. */
 const DEPLOY_MS = 120_000;
 
 /**
@@ -50,8 +50,8 @@ export class RulesReloader {
     );
     if (changed.length === 0) return false;
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
-    const untilMs = performance.now() + DEPLOY_MS;
-    for (const agreed of await voteFor(this.#cli, [first, ...others], changed, untilMs)) {
+    for (const agreed of await voteFor(this.#cli, [first, ...others], changed)) {
+      const untilMs = performance.now() + DEPLOY_MS;
       const { machine, version, digest } = agreed;
       // A member refuses to vote on the next version before it runs this one.
       const progress = await Promise.all(

@@ -1,4 +1,5 @@
 import { toHex } from '../../base/bytes.ts';
+import { visible } from '../../base/visible.ts';
 import { pause } from '../../client/requests/pause.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
@@ -11,16 +12,19 @@ import { CommandError } from '../command-error.ts';
 import { interrupted, NodeClient } from '../http-client.ts';
 import type { RulesInput } from '../rules/input.ts';
 
+/** After this time `dev` says what a vote waits for, and then again at the longer interval. */
+const PATIENCE_MS = 5_000;
+const REMINDER_MS = 60_000;
+
 /**
  * Lets the members of `dev`, whose keys it has, vote for the next version of these rules. Resolves when all of them have
- * begun the new epoch, so that another vote can follow.
+ * begun the new epoch, so that another vote can follow. That has no time limit: a member that is away holds it up until it returns.
  * @throws CommandError, QuorumcastError
  */
 export async function voteFor(
   cli: Cli,
   members: readonly [MemberProcess, ...MemberProcess[]],
   rules: readonly RulesInput[],
-  untilMs: number,
 ): Promise<readonly AgreedRules[]> {
   const voterAt = ({ folder, http }: MemberProcess) => Voter.of(cli, { key: folder.keyFile, http });
   const proposer = await voterAt(members[0]);
@@ -42,13 +46,18 @@ export async function voteFor(
     await noteVote(voter.keyPath, present, next, false);
     await voter.cast(ballot);
   }
-  for (const { name, http } of members) {
+  let tellAtMs = performance.now() + PATIENCE_MS;
+  for (const { http } of members) {
     const node = new NodeClient(http);
     while ((await node.json<{ epoch: number }>('/v1/epochs', { signal })).epoch < next.epoch) {
-      if (performance.now() >= untilMs)
-        throw new CommandError('ERR_TIMEOUT', `the vote has not taken effect at ${name} yet`, {
-          hint: `\`quorumcast cluster proposals --http ${http}\` says what it waits for`,
-        });
+      if (performance.now() >= tellAtMs) {
+        const { proposals } = await proposer.view();
+        const reasons = proposals.find(({ digest }) => digest === ballot.digest)?.reasons ?? [];
+        if (reasons.length > 0) {
+          cli.terminal.talk(`the new rules wait: ${visible(reasons.join('; '))}`);
+          tellAtMs = performance.now() + REMINDER_MS;
+        }
+      }
       await pause(POLL_MS, signal);
       if (signal.aborted) throw interrupted();
     }
