@@ -29,6 +29,8 @@ export class ClusterWatch {
   readonly #away = new Set<string>();
   /** Members that have closed their links in good order. */
   readonly #closed = new Set<string>();
+  /** The machines that change their version, each as `MEMBER NAME`. */
+  readonly #migrating = new Set<string>();
   /** Events that were shown already. */
   readonly #said = new Set<string>();
 
@@ -113,12 +115,23 @@ export class ClusterWatch {
   }
 
   #showEvent(member: MemberProcess, event: MemberEvent): void {
+    if (!this.#terminal.json && this.#isOfMigration(member, event)) return;
     const lines = eventText(member, event);
     if (this.#signal.aborted || !this.#isNews(event, lines[0] ?? '')) return;
     const style = eventStyle(event);
     const text = lines.map((line) => fold(visible(line), COLUMNS)).join('\n');
     const styled = style === undefined ? text : this.#terminal.style(style, text);
     this.#terminal.emit({ event: event.kind, member: member.name, detail: event.detail }, styled);
+  }
+
+  /** Every member pauses for every new version, even one without `migrate`. A reload says once how that has ended. */
+  #isOfMigration({ name }: MemberProcess, { kind, detail }: MemberEvent): boolean {
+    if (kind !== 'machine:state') return false;
+    const machine = `${name} ${detail.name}`;
+    if (!detail.reason.startsWith('it migrates'))
+      return this.#migrating.delete(machine) && detail.to === 'running';
+    this.#migrating.add(machine);
+    return true;
   }
 
   /** Several members report the same event, some of them repeatedly. */

@@ -180,7 +180,7 @@ test('the tutorial leads from an empty folder to a vote', { timeout: 900_000 }, 
     expect(await seriousFindings(anna)).toEqual([]);
   }
   expect(reader.dev.screen.match(/anna pays 12|refused daily-limit/g)).toHaveLength(2);
-  expect(reader.dev.screen).not.toMatch(/warning|ERR_/);
+  expect(reader.dev.screen).not.toMatch(/warning|ERR_|migrates/);
   expect((await fetch(`${url}/@fs${reader.cwd}/.dev/p0/p0.key`)).status).toBe(403);
 
   await reader.dev.interrupt();

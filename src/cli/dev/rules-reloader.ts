@@ -53,6 +53,8 @@ export class RulesReloader {
     for (const agreed of await voteFor(this.#cli, [first, ...others], changed)) {
       const untilMs = performance.now() + DEPLOY_MS;
       const { machine, version, digest } = agreed;
+      const hasMigrate = changed.some((one) => one.machine === machine && one.hasMigrate);
+      if (hasMigrate && version > 1) terminal.talk(`${machine} migrates to version ${version}`);
       // A member refuses to vote on the next version before it runs this one.
       const progress = await Promise.all(
         [first, ...others].map(({ http }) => awaitRules(undefined, new NodeClient(http), agreed, untilMs)),
@@ -65,7 +67,6 @@ export class RulesReloader {
         );
         continue;
       }
-      const hasMigrate = changed.some((one) => one.machine === machine && one.hasMigrate);
       const state = version === 1 ? 'new' : hasMigrate ? 'migrated' : 'kept';
       terminal.emit(
         { event: 'reloaded', machine, version, digest, state },
