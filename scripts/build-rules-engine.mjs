@@ -3,7 +3,15 @@
  * thread. Both are texts inside modules, so that they survive any bundler.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -36,7 +44,8 @@ function buildEngine() {
   const quickjs = dirname(createRequire(import.meta.url).resolve(`${QUICKJS}/package.json`));
   const wasm = readFileSync(join(quickjs, 'dist/emscripten-module.wasm'));
   const hash = createHash('sha256').update(wasm);
-  for (const script of ['build-rules-engine.mjs', 'rules-engine/meter.mjs'])
+  const parts = readdirSync(join(root, 'scripts/rules-engine')).map((name) => `rules-engine/${name}`);
+  for (const script of ['build-rules-engine.mjs', ...parts])
     hash.update(readFileSync(join(root, 'scripts', script)));
   const banner = `${INPUTS}${hash.digest('hex')}`;
   if (firstLineOf(file) === banner) return;

@@ -1,141 +1,59 @@
 /**
  * Rewrites the WebAssembly of QuickJS so that nothing it does depends on the host: docs/design/rules.md, "The meter". The
- * output is part of engine 1, and must never change. Only the instructions that this one build uses are known.
+ * output is part of engine 1, and must never change.
  */
+import { helpersAmong } from './helpers.mjs';
+import { coveredStores, NEAR, OVERHANG } from './marks.mjs';
+import {
+  bodyOf,
+  COPY,
+  constant,
+  extended,
+  F32,
+  F64,
+  FILL,
+  get,
+  getGlobal,
+  I32,
+  I64,
+  isStore,
+  OP,
+  Reader,
+  SECTION,
+  set,
+  setGlobal,
+  sized,
+  tee,
+  unsigned,
+  VOID,
+} from './wasm.mjs';
 
-/** A store marks its block of 2^9 bytes. `src/machine/sandbox/heap.ts` has the same number. */
-const BLOCK_BITS = 9;
+/** A store marks its block of 2^8 bytes. `src/machine/sandbox/heap.ts` has the same number. */
+const BLOCK_BITS = 8;
 /** Copying or filling 2^4 bytes costs one unit of fuel. */
 const BULK_BITS = 4;
 /** The stack in linear memory must stay above this address. The engine's static data lies below. */
-const STACK_LOW = 262_144;
+const STACK_LOW = 131_072;
+/** The module imports this many functions, which have the first numbers. */
+const IMPORTS = 19;
+/** The number of QuickJS's `js_poll_interrupts`. Fuel replaces it, so its calls are removed. */
+const POLL_INTERRUPTS = 127;
 
-const [I32, I64, F32, F64, VOID] = [0x7f, 0x7e, 0x7d, 0x7c, 0x40];
-const SECTION = { type: 1, function: 3, global: 6, export: 7, start: 8, code: 10 };
-const OP = {
-  unreachable: 0x00,
-  block: 0x02,
-  loop: 0x03,
-  if: 0x04,
-  end: 0x0b,
-  branchTable: 0x0e,
-  return: 0x0f,
-  call: 0x10,
-  callIndirect: 0x11,
-  select: 0x1b,
-  globalSet: 0x24,
-  store8: 0x3a,
-  memorySize: 0x3f,
-  f32: 0x43,
-  f64: 0x44,
-  lessThan: 0x48,
-  f32Equal: 0x5b,
-  f64Equal: 0x61,
-  add: 0x6a,
-  subtract: 0x6b,
-  shiftRight: 0x76,
-  prefixed: 0xfc,
-};
-const [COPY, FILL] = [10, 11];
 /** The type of the value of each store instruction, from 0x36 on. */
 const STORED = [I32, I64, F32, F64, I32, I32, I64, I64, I64];
 
 /** The module has one global, its stack pointer. The others are added, and all are exported under these names. */
 const GLOBALS = ['stack', 'fuel', 'depth', 'pages', 'marks'];
 const [STACK, FUEL, DEPTH, PAGES, MARKS] = [0, 1, 2, 3, 4];
-/** The locals that each function gains: an address, a length, and a value of each type. */
-const SPARE = [I32, I32, I32, I64, F32, F64];
+/** The locals that each function gains: an address, a length, a counter, and a value of each type. */
+const SPARE = [I32, I32, I32, I32, I64, F32, F64];
 
-/** @param {number} n @returns {number[]} */
-const unsigned = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...unsigned(n >>> 7)]);
-/** @param {number} n @returns {number[]} */
-const signed = (n) => (n >= -64 && n < 64 ? [n & 127] : [(n & 127) | 128, ...signed(n >> 7)]);
-/** @param {number} op @returns {(index: number) => number[]} */
-const indexed = (op) => (index) => [op, ...unsigned(index)];
-const [get, set, tee, getGlobal, setGlobal] = [0x20, 0x21, 0x22, 0x23, 0x24].map(indexed);
-/** @param {number} n */
-const constant = (n) => [0x41, ...signed(n)];
-/** @param {Uint8Array} bytes */
-const sized = (bytes) => Buffer.concat([Buffer.from(unsigned(bytes.length)), bytes]);
+/** Traps if the number on the stack is negative. */
+const CHECK_SIGN = [constant(0), OP.lessThan, OP.if, VOID, OP.unreachable, OP.end];
 
-class Reader {
-  at = 0;
-
-  /** @param {Uint8Array} bytes */
-  constructor(bytes) {
-    this.bytes = bytes;
-  }
-
-  get isDone() {
-    return this.at === this.bytes.length;
-  }
-
-  byte() {
-    return this.bytes[this.at++];
-  }
-
-  number() {
-    for (let n = 0, shift = 0; ; shift += 7) {
-      const byte = this.byte();
-      n += (byte & 127) * 2 ** shift;
-      if (byte < 128) return n;
-    }
-  }
-
-  sized() {
-    const length = this.number();
-    this.at += length;
-    return this.bytes.subarray(this.at - length, this.at);
-  }
-
-  /** @template Item @param {() => Item} item */
-  list(item) {
-    return Array.from({ length: this.number() }, item);
-  }
-
-  /** Reads an instruction. `detail` is the offset of a load or store, or else its first number. */
-  instruction() {
-    const from = this.at;
-    const op = this.byte();
-    let detail = 0;
-    if (op === OP.prefixed) {
-      detail = this.number();
-      if (detail === COPY || detail === FILL) this.at += detail === COPY ? 2 : 1;
-      else if (detail > 7) throw new Error(`unknown instruction 0xfc ${detail}`);
-    } else if (op === OP.branchTable) {
-      this.list(() => this.number());
-      this.number();
-    } else if (op === OP.callIndirect || (op >= 0x28 && op <= 0x3e)) {
-      this.number();
-      detail = this.number();
-    } else if ([2, 3, 4, 0x0c, 0x0d, 0x10, 0x3f, 0x41, 0x42].includes(op) || (op >= 0x20 && op <= 0x24))
-      detail = this.number();
-    else if (op === OP.f32 || op === OP.f64) this.at += op === OP.f32 ? 4 : 8;
-    else if (!([0, 1, 5, 0x0b, 0x0f, 0x1a, 0x1b].includes(op) || (op >= 0x45 && op <= 0xc4)))
-      throw new Error(`unknown instruction ${op}`);
-    return { op, detail, bytes: this.bytes.subarray(from, this.at) };
-  }
-}
-
-/** Subtracts from a global, and traps if that is negative then. @param {number} global @param {number[]} amount */
-function spend(global, amount) {
-  const isNegative = [getGlobal(global), constant(0), OP.lessThan];
-  return [
-    getGlobal(global),
-    amount,
-    OP.subtract,
-    setGlobal(global),
-    isNegative,
-    OP.if,
-    VOID,
-    OP.unreachable,
-    OP.end,
-  ];
-}
-
-/** Runs after the stack pointer has moved. An overflow shows as a negative depth. */
+/** Checks the new value of the stack pointer. An overflow shows as a negative depth. */
 const CHECK_STACK = [
-  [getGlobal(STACK), constant(STACK_LOW), OP.lessThan],
+  [constant(STACK_LOW), OP.lessThan],
   [OP.if, VOID, constant(-1), setGlobal(DEPTH), OP.unreachable, OP.end],
 ];
 /** Turns the address on the stack into the number of its block. */
@@ -147,32 +65,53 @@ function nanTypeOf(op) {
   return (op >= 0x9b && op <= 0xa5) || op === 0xbb ? F64 : undefined;
 }
 
+/** @param {import('./wasm.mjs').Instruction} instruction */
+const isPoll = ({ op, detail }) => op === OP.call && detail === POLL_INTERRUPTS;
+
 /** @param {Uint8Array} body @param {{ params: number[], results: number[] }} type */
-function meterFunction(body, { params, results }) {
+function readFunction(body, type) {
   const reader = new Reader(body);
   const groups = reader.list(() => [reader.number(), reader.byte()]);
+  const instructions = [];
+  while (!reader.isDone) instructions.push(reader.instruction());
+  const calls = instructions.filter(
+    (one) => (one.op === OP.call || one.op === OP.callIndirect) && !isPoll(one),
+  );
+  return { type, groups, instructions, calls, callees: [] };
+}
+
+/** @param {ReturnType<typeof readFunction>} routine @param {boolean} pays whether a call of it takes fuel and depth */
+function meterFunction({ type: { params, results }, groups, instructions }, pays) {
   const locals = groups.reduce((sum, [count]) => sum + count, params.length);
   const [address, length] = [locals, locals + 1];
   /** @param {number} type */
   const spareOf = (type) => locals + SPARE.lastIndexOf(type);
-  const instructions = [];
-  while (!reader.isDone) instructions.push(reader.instruction());
+  const rest = locals + 2;
+  /** Subtracts from a global, and leaves the rest on the stack. @param {number} global @param {unknown[]} amount */
+  const spend = (global, amount) => [
+    getGlobal(global),
+    amount,
+    OP.subtract,
+    tee(rest),
+    setGlobal(global),
+    get(rest),
+  ];
+  const frame = constant(400 + 4 * locals);
+  const enter = pays ? [spend(FUEL, constant(2)), spend(DEPTH, frame), OP.or, CHECK_SIGN] : [];
+  const leave = pays ? [getGlobal(DEPTH), frame, OP.add, setGlobal(DEPTH)] : [];
+  const covered = coveredStores(instructions);
 
-  // A function that calls no other adds at most one frame, and its caller has paid for the call.
-  const calls = instructions.some(({ op }) => op === OP.call || op === OP.callIndirect);
-  const frame = constant(192 + 8 * locals);
-  const enter = calls ? [spend(FUEL, constant(1)), spend(DEPTH, frame)] : [];
-  const leave = calls ? [getGlobal(DEPTH), frame, OP.add, setGlobal(DEPTH)] : [];
-
-  const code = instructions.map(({ op, detail, bytes }) => {
+  const code = instructions.map((instruction) => {
+    const { op, detail, bytes } = instruction;
     const own = [...bytes];
-    if (op === OP.loop) return [own, spend(FUEL, constant(1))];
+    if (isPoll(instruction)) return [OP.drop, constant(0)];
+    if (op === OP.loop) return [own, spend(FUEL, constant(1)), CHECK_SIGN];
     if (op === OP.return) return [leave, own];
     if (op === OP.memorySize) return getGlobal(PAGES);
-    if (op === OP.globalSet) return [own, CHECK_STACK];
-    if (op >= 0x36 && op <= 0x3e) {
+    if (op === OP.globalSet) return [tee(rest), own, get(rest), CHECK_STACK];
+    if (isStore(op) && !covered.has(instruction)) {
       const value = spareOf(STORED[op - 0x36]);
-      const target = [tee(address), get(address), detail === 0 ? [] : [constant(detail), OP.add]];
+      const target = [tee(address), get(address), detail <= NEAR ? [] : [constant(detail), OP.add]];
       const mark = [TO_BLOCK, getGlobal(MARKS), OP.add, constant(1), OP.store8, 0, 0];
       return [set(value), target, mark, get(value), own];
     }
@@ -181,7 +120,8 @@ function meterFunction(body, { params, results }) {
       const count = [get(address), get(length), OP.add, TO_BLOCK, first, OP.subtract, constant(1), OP.add];
       return [
         [set(length), set(spareOf(I32)), tee(address)],
-        spend(FUEL, [get(length), constant(BULK_BITS), OP.shiftRight].flat()),
+        spend(FUEL, [get(length), constant(BULK_BITS), OP.shiftRight]),
+        CHECK_SIGN,
         [first, getGlobal(MARKS), OP.add, constant(1), count, OP.prefixed, FILL, 0],
         [get(spareOf(I32)), get(length), own],
       ];
@@ -202,18 +142,71 @@ function meterFunction(body, { params, results }) {
   });
 
   const declared = [...groups, ...SPARE.map((type) => [1, type])];
-  const head = [unsigned(declared.length), declared.map(([count, type]) => [unsigned(count), type])];
   // The function's own `end` closes the added block, so that every branch out of the body passes `leave`.
-  const all = [head, enter, OP.block, results[0] ?? VOID, code, leave, OP.end];
-  return sized(Buffer.from(all.flat(Number.POSITIVE_INFINITY)));
+  return bodyOf(declared, [enter, OP.block, results[0] ?? VOID, code, leave]);
 }
 
-/** Appends items to the list that is a section. @param {Uint8Array} section @param {number[][]} items */
-function extended(section, items) {
-  const reader = new Reader(section);
-  const count = Buffer.from(unsigned(reader.number() + items.length));
-  return Buffer.concat([count, section.subarray(reader.at), Buffer.from(items.flat())]);
+/** @param {ReturnType<typeof readFunction>[]} routines @param {object[]} types @param {number[]} table */
+function meterFunctions(routines, types, table) {
+  const inTable = table.flatMap((number) => routines[number - IMPORTS] ?? []);
+  const byType = types.map((type) => inTable.filter((routine) => routine.type === type));
+  for (const routine of routines)
+    routine.callees = [
+      ...new Set(
+        routine.calls.flatMap(({ op, detail }) =>
+          op === OP.call ? (routines[detail - IMPORTS] ?? []) : byType[detail],
+        ),
+      ),
+    ];
+  // A function that calls no other adds at most one frame, and its caller has paid for the call.
+  const callers = routines.filter(({ calls }) => calls.length > 0);
+  // A function that moves the stack pointer is no helper, however short: bound functions and proxies recurse through such.
+  const helpers = helpersAmong(
+    callers.filter(({ instructions }) => instructions.every(({ op }) => op !== OP.globalSet)),
+  );
+  return routines.map((routine) => meterFunction(routine, routine.calls.length > 0 && !helpers.has(routine)));
 }
+
+/** Copies each marked block back from the image, and clears its mark. Blocks beyond the image get the zeros that follow it. */
+function restore() {
+  const [imageAt, imageLength, marksEnd, at, found] = [0, 1, 2, 3, 4];
+  /** @param {number} offset */
+  const eightMarks = (offset) => [get(at), OP.i64Load, 3, offset];
+  const offsets = [0, 8, 16, 24, 32, 40, 48, 56];
+  /** @param {number} offset */
+  const restoreEight = (offset) => [
+    [OP.block, VOID, OP.loop, VOID, eightMarks(offset), OP.i64IsZero, OP.branchIf, 1],
+    // Find the first mark, and clear it.
+    [eightMarks(offset), OP.i64TrailingZeros, OP.wrap, constant(3), OP.shiftRight],
+    [get(at), OP.add, constant(offset), OP.add, tee(found), constant(0), OP.store8, 0, 0],
+    // The target of the copy, its source, and its length.
+    [get(found), getGlobal(MARKS), OP.subtract, constant(BLOCK_BITS), OP.shiftLeft, tee(found)],
+    [get(found), get(imageLength), get(found), get(imageLength), OP.below, OP.select, get(imageAt), OP.add],
+    [constant(2 ** BLOCK_BITS + OVERHANG), OP.prefixed, COPY, 0, 0],
+    [OP.branch, 0, OP.end, OP.end],
+  ];
+  const noneIsSet = [offsets.map(eightMarks), offsets.slice(1).map(() => OP.i64Or), OP.i64IsZero];
+  const code = [
+    [getGlobal(MARKS), set(at), OP.loop, VOID],
+    [OP.block, VOID, noneIsSet, OP.branchIf, 0, offsets.map(restoreEight), OP.end],
+    [get(at), constant(64), OP.add, tee(at), get(marksEnd), OP.below, OP.branchIf, 0, OP.end],
+  ];
+  return bodyOf([[2, I32]], code);
+}
+
+/** Functions for the host, which reaches globals and memory slowly. The engine cannot call them. `quickjs.ts` describes them. */
+const ADDED = [
+  {
+    name: 'begin',
+    type: [3, I32, I32, I32, 0],
+    body: bodyOf(
+      [],
+      [FUEL, DEPTH, STACK].map((global, i) => [get(i), setGlobal(global)]),
+    ),
+  },
+  { name: 'fuelLeft', type: [0, 1, I32], body: bodyOf([], getGlobal(FUEL)) },
+  { name: 'restore', type: [3, I32, I32, I32, 0], body: restore() },
+];
 
 /** @param {Uint8Array} wasm */
 export function meter(wasm) {
@@ -221,30 +214,53 @@ export function meter(wasm) {
   const parts = [wasm.subarray(0, 8)];
   let types = [];
   let functions = [];
+  let table = [];
   while (!module.isDone) {
     const id = module.byte();
     let section = module.sized();
     // The start function only clears memory that is new anyway, and would run before the host has set the globals.
     if (id === SECTION.start) continue;
     const reader = new Reader(section);
-    if (id === SECTION.type)
+    if (id === SECTION.type) {
       types = reader.list(() => {
         reader.byte();
         return { params: [...reader.sized()], results: [...reader.sized()] };
       });
-    else if (id === SECTION.function) functions = reader.list(() => types[reader.number()]);
+      section = extended(
+        section,
+        ADDED.map(({ type }) => [0x60, ...type]),
+      );
+    } else if (id === SECTION.function) {
+      functions = reader.list(() => types[reader.number()]);
+      section = extended(
+        section,
+        ADDED.map((_, i) => unsigned(types.length + i)),
+      );
+    } else if (id === SECTION.element)
+      table = reader
+        .list(() => {
+          reader.byte();
+          while (reader.instruction().op !== OP.end);
+          return reader.list(() => reader.number());
+        })
+        .flat();
     else if (id === SECTION.global)
       section = extended(
         section,
         GLOBALS.slice(1).map(() => [I32, 1, ...constant(0), OP.end]),
       );
     else if (id === SECTION.export)
-      section = extended(
-        section,
-        GLOBALS.map((name, index) => [...sized(Buffer.from(name)), 3, index]),
-      );
+      section = extended(section, [
+        ...GLOBALS.map((name, index) => [...sized(Buffer.from(name)), 3, index]),
+        ...ADDED.map(({ name }, i) => [
+          ...sized(Buffer.from(name)),
+          0,
+          ...unsigned(IMPORTS + functions.length + i),
+        ]),
+      ]);
     else if (id === SECTION.code) {
-      const bodies = reader.list(() => reader.sized()).map((body, i) => meterFunction(body, functions[i]));
+      const routines = reader.list(() => reader.sized()).map((body, i) => readFunction(body, functions[i]));
+      const bodies = [...meterFunctions(routines, types, table), ...ADDED.map(({ body }) => body)];
       section = Buffer.concat([Buffer.from(unsigned(bodies.length)), ...bodies]);
     }
     parts.push(Buffer.from([id]), sized(section));

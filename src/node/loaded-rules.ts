@@ -55,14 +55,24 @@ export interface LoadedRules extends RulesSettings {
 /** The state that a call reads. A call never changes it, but returns its writes. */
 export type RulesState = Pick<StateReader, 'get' | 'range'>;
 
+/** What the context of a command says. */
+export type CommandFacts = readonly [
+  from: string,
+  index: number,
+  now?: number | undefined,
+  client?: string,
+  via?: string,
+];
+
 /** One call of the rules. */
 export interface RulesCall {
   /** A query cannot write. */
   readonly isQuery: boolean;
   /** A long dry run goes to the thread of the queries. */
   readonly isDry?: true | undefined;
-  /** A JSON list: what is called, and then the arguments. */
+  /** JSON. With `facts` it is a command, and otherwise a list: what is called, and then the arguments. */
   readonly text: string;
+  readonly facts?: CommandFacts | undefined;
   readonly fuel: number;
   /** `context.id` hashes this text with a counter. */
   readonly idPrefix: string;

@@ -1,7 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
-import type { Execution, LoadedRules, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import type { CommandFacts, Execution, LoadedRules, RulesCall, RulesState } from '../../node/loaded-rules.ts';
 import type { Key } from '../../proof/trie/key.ts';
 import type { Parts } from './applied.ts';
 import { type Circumstances, Deferred, type Executor, type Rejected, type Transacted } from './executor.ts';
@@ -39,9 +39,9 @@ export class SandboxExecutor implements Executor {
   command({ json }: ListedCommand, { call, now, idPrefix }: Circumstances): Transacted | Rejected {
     const { from, index, signed } = call;
     // Rules that authorize by `from` must never mistake a client for the member that relayed its command.
-    const sender = signed === undefined ? [from, null, null] : [signed.client, signed.client, from];
-    const text = `["command",${json},${JSON.stringify([...sender, index, now]).slice(1)}`;
-    const execution = this.#execute(text, this.settings.limits.commandFuel, idPrefix);
+    const facts: CommandFacts =
+      signed === undefined ? [from, index, now] : [signed.client, index, now, signed.client, from];
+    const execution = this.#execute(json, this.settings.limits.commandFuel, idPrefix, facts);
     const done = this.#settle(execution);
     if (execution.ending !== 'invalid') return done;
     return { refusal: () => done.thrown as Refusal, mayBeLocal: false, readWork: done.readWork };
@@ -126,7 +126,7 @@ export class SandboxExecutor implements Executor {
     throw this.#refusalOf(execution);
   }
 
-  #execute(text: string, fuel: number, idPrefix = ''): Execution {
+  #execute(text: string, fuel: number, idPrefix = '', facts?: CommandFacts): Execution {
     const earlier = this.#deferred;
     if (earlier !== undefined) {
       assert(
@@ -137,7 +137,7 @@ export class SandboxExecutor implements Executor {
       return earlier.result();
     }
     this.#parts.state.sortAhead();
-    const call = { isQuery: false, isDry: this.#parts.isDry, text, fuel, idPrefix };
+    const call = { isQuery: false, isDry: this.#parts.isDry, text, facts, fuel, idPrefix };
     const execution = this.settings.attempt(call, this.#state);
     if (execution !== undefined) return execution;
     const deferred: { readonly text: string; result?: () => Execution } = { text };

@@ -30,6 +30,8 @@ const READ_LIMITS: ReadLimits = {
 };
 /** Less than with functions: the main thread applies and hashes the writes of a call in one go. */
 const WRITTEN_LENGTH_MAX = 4 * MIB;
+/** Asks the prelude to call again with a copy of the key. No JSON is empty. */
+const NOT_DENSE = '';
 const ID_DIGITS = 32;
 const BEGINS_NUMBER = /^[-\d]/;
 export const MESSAGE_LENGTH_MAX = 4_096;
@@ -61,7 +63,7 @@ export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, wa
     WRITTEN_LENGTH_MAX,
   );
   const host = new CallHost(session, call, sandbox.hexDigest, watch);
-  const ran = sandbox.instance.run(call.text, call.fuel, host.answer);
+  const ran = sandbox.instance.run(call.text, call.facts, call.fuel, host.answer);
   session.close(true);
   const { ending, output, message, stack } =
     ran.halt === undefined && session.excess !== undefined
@@ -123,10 +125,10 @@ class CallHost {
     this.#hexDigest = hexDigest;
   }
 
-  readonly answer: Host = (name, self, args) => {
+  readonly answer: Host = (name, args) => {
     this.#watch?.();
     try {
-      return this.#answer(name, self, args);
+      return this.#answer(name, args);
     } catch (error) {
       if (error instanceof StateInputError) return thrown(error.reason, error.message, '');
       if (error instanceof QuorumcastError && error.code === 'ERR_USAGE')
@@ -135,27 +137,28 @@ class CallHost {
     }
   };
 
-  #answer(name: HostFunction, self: unknown, args: unknown[]): string | number | undefined {
+  #answer(name: HostFunction, args: unknown[]): string | number | undefined {
     const tx = this.#tx;
-    const key = args as unknown as Key;
+    const key = args[0] as Key;
     switch (name) {
       case 'get': {
+        if (!Array.isArray(key)) return NOT_DENSE;
         const json = this.#session.getJson(key);
         return json !== undefined && BEGINS_NUMBER.test(json) ? Number(json) : json;
       }
       case 'range':
         return `[${this.#session.rangeJson(rangeOptions(args)).map(entryJson).join()}]`;
       case 'put':
-        return void tx.put(key, self);
+        return Array.isArray(key) ? void tx.put(key, args[1]) : NOT_DENSE;
       case 'putJson':
-        return void tx.put(key, parsed(self));
+        return Array.isArray(key) ? void tx.put(key, parsed(args[1])) : NOT_DENSE;
       case 'remove':
         return void tx.delete(key);
       case 'emit':
         this.#session.eventLimits = eventLimitsOf(this.#call);
         return void tx.emit(args[0] as string, parsed(args[1]));
       case 'wakeAt':
-        return void tx.wakeAt(self as number, key);
+        return void tx.wakeAt(args[1] as number, key);
       case 'id':
         this.#ids += 1;
         return this.#hexDigest(`${this.#call.idPrefix}${this.#ids}`).slice(0, ID_DIGITS);
@@ -185,7 +188,8 @@ class CallHost {
   }
 }
 
-function eventLimitsOf({ text }: RulesCall): EventLimits {
+function eventLimitsOf({ text, facts }: RulesCall): EventLimits {
+  if (facts !== undefined) return COMMAND_EVENTS;
   if (text.startsWith('["initial"') || text.startsWith('["migrate"')) return NO_EVENTS;
   return text.startsWith('["tick"') || text.startsWith('["wake"') ? TICK_EVENTS : COMMAND_EVENTS;
 }

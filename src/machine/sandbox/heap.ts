@@ -4,11 +4,9 @@ import { newMemory } from './quickjs.ts';
 const PAGE = 65_536;
 const MIB = 1_048_576;
 /** The meter marks each block of this size to which the engine stores. */
-const BLOCK = 512;
-/** A store that begins in one block may reach this far into the next. */
-const OVERHANG = 8;
-/** The engine's stack grows down from here, and its heap up. */
-export const STACK_TOP = 5_333_088;
+const BLOCK = 256;
+/** The engine's stack grows down from here, and its heap up. The build has 5 MiB of stack, whose marks every `reset` would read. */
+export const STACK_TOP = 1_179_648;
 /** The engine's static data lies below this address, and its stack above. */
 const STACK_LOW = 131_072;
 /** The module demands a memory of at least this size. */
@@ -20,7 +18,8 @@ const STEP = 4 * PAGE;
  * The memory of one engine, which can be put back to an image at the cost of what was written since.
  *
  * The memory has three parts: the engine's own, the image, and one mark for each block that the engine may write at
- * present. The marks end with the memory, so a store to any other place traps when it sets its mark. Not even a bug in
+ * present. The marks end with the memory, so a store to any other place traps when it sets its mark. A mark also covers
+ * 64 bytes after its block, for which a page lies between the parts. Not even a bug in
  * the engine can therefore leave something behind that `reset` does not remove.
  *
  * Create a heap, instantiate the engine on `memory`, call `attach`, and with an image run `fill` to its end.
@@ -84,22 +83,7 @@ export class Heap {
 
   /** Undoes every write since the image was taken. */
   reset(): void {
-    const { bytes, words } = this;
-    const marksAt = this.#marksAt;
-    for (let word = marksAt >> 2; word < words.length; word += 4) {
-      const any =
-        (words[word] as number) |
-        (words[word + 1] as number) |
-        (words[word + 2] as number) |
-        (words[word + 3] as number);
-      if (any === 0) continue;
-      for (let mark = word << 2, end = mark + 16; mark < end; mark += 1) {
-        if (bytes[mark] === 0) continue;
-        const first = mark;
-        for (; bytes[mark] === 1; mark += 1) bytes[mark] = 0;
-        this.#restore((first - marksAt) * BLOCK, (mark - marksAt) * BLOCK + OVERHANG);
-      }
-    }
+    (this.#exports as Exports).restore(this.#imageAt, this.#image.length, this.bytes.length);
     if (this.#size !== this.#firstSize) this.#resize(this.#firstSize);
   }
 
@@ -108,12 +92,6 @@ export class Heap {
     const image = allocate(this.#size);
     for (const [from, to] of piecesOf(this.#size)) image.set(this.bytes.subarray(from, to), from);
     return image;
-  }
-
-  #restore(from: number, to: number): void {
-    const imaged = Math.min(to, this.#image.length);
-    if (from < imaged) this.bytes.copyWithin(from, this.#imageAt + from, this.#imageAt + imaged);
-    if (to > imaged) this.bytes.fill(0, Math.max(from, imaged), to);
   }
 
   #resize(size: number): void {

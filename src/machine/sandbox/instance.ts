@@ -1,15 +1,20 @@
+import type { CommandFacts } from '../../node/loaded-rules.ts';
+import { KEY_BYTES_MAX } from '../../proof/trie/key.ts';
 import { Heap, STACK_TOP } from './heap.ts';
 import { HOST_FUNCTIONS, type HostFunction, PRELUDE, QUERY_RESULT_MAX } from './prelude.ts';
 import {
   COLLECTION_THRESHOLD_AT,
   CONTENT_AT,
   type CompiledEngine,
+  DENSE_ARRAY,
   EVALUATE_STRICTLY,
   type Exports,
   FLOAT_BIAS,
+  HEAP_END_AT,
   instantiate,
   isTrap,
   LENGTH_AT,
+  OBJECT,
   type Pointer,
   TAG,
   VALUE_BYTES,
@@ -30,8 +35,17 @@ const OWED_MAX = 8_192;
 const TEXT_MAX = QUERY_RESULT_MAX + 1;
 /** QuickJS balances a rope before it is this deep. */
 const ROPE_DEPTH_MAX = 100;
-/** Stands for any value of the engine that is not null, undefined, a boolean, a number or a string. */
+/** Stands for any value of the engine that is not null, undefined, a boolean, a number, a string or a dense array. */
 const OPAQUE = Object.freeze({});
+
+/** The room for the arguments of a call begins with their addresses. Short values follow, and need no allocation. */
+const ADDRESSES_BYTES = 64;
+const ROOM_BYTES = 2_048;
+/** `fillGaps` fills gaps below this size, with at most this many pieces of 16 bytes. */
+const GAP_BYTES = 16_384;
+const GAPS_MAX = 16_384;
+/** Longer texts are copied faster by a `TextEncoder`. */
+const SHORT_TEXT_MAX = 255;
 
 /** Why the engine was stopped in the middle of a call. `fault` is a bug in it, which all members meet alike. */
 export type Halt = 'fuel' | 'memory' | 'stack' | 'fault';
@@ -51,11 +65,7 @@ export interface Thrown {
 }
 
 /** Answers the prelude's calls. An exception passes through the engine to the caller of `run`. */
-export type Host = (
-  name: HostFunction,
-  self: unknown,
-  args: unknown[],
-) => string | number | Thrown | undefined;
+export type Host = (name: HostFunction, args: unknown[]) => string | number | Thrown | undefined;
 
 /** The memory of an engine that has loaded rules, and the addresses that are needed to call it. */
 export interface Image {
@@ -91,6 +101,8 @@ export class Instance {
   #entry: Pointer;
   /** Room for the arguments of a call. */
   #args: Pointer;
+  /** The first free address in that room. */
+  #free: Pointer = 0;
   #host: Host | undefined;
   /** Fuel that the host has used and not yet taken from the engine's counter. */
   #owed = 0;
@@ -122,7 +134,7 @@ export class Instance {
       memory: heap.memory,
       grow: (end) => heap.grow(end) || halt('memory'),
       clear: (at, bytes) => this.#claim(at, bytes).fill(0, at, at + bytes),
-      call: (id, self, count, args) => this.#answer(id, self, count, args),
+      call: (id, count, args) => this.#answer(id, count, args),
       abort: () => halt('fault'),
     });
     heap.attach(this.#engine);
@@ -136,12 +148,13 @@ export class Instance {
   boot(code: string, fuel: number, host: Host): Ran {
     const engine = this.#engine;
     return this.#metered(fuel, host, () => {
+      this.#heap.words[HEAP_END_AT >> 2] = STACK_TOP;
       engine.start();
       this.#runtime = engine.newRuntime();
       // The meter limits the stack. QuickJS would throw an exception, which rules could catch.
       engine.setMaxStackSize(this.#runtime, 0);
       this.#context = engine.newContext(this.#runtime, 0);
-      this.#args = engine.malloc(4 * HOST_FUNCTIONS.length);
+      this.#args = engine.malloc(ROOM_BYTES);
       const functions = HOST_FUNCTIONS.map((name, id) =>
         engine.newFunction(this.#context, this.#write(name), 0, 0, id),
       );
@@ -157,9 +170,14 @@ export class Instance {
   }
 
   /** Calls the prelude, and then puts the memory back. */
-  run(text: string, fuel: number, host: Host): Ran {
+  run(text: string, facts: CommandFacts | undefined, fuel: number, host: Host): Ran {
     try {
-      return this.call(text, fuel, host);
+      return this.#metered(fuel, host, () => {
+        this.#free = this.#args + ADDRESSES_BYTES;
+        const args = [this.#argument(text)];
+        if (facts !== undefined) for (const fact of facts) args.push(this.#argument(fact));
+        this.#invoke(this.#entry, args);
+      });
     } finally {
       this.#heap.reset();
     }
@@ -168,6 +186,17 @@ export class Instance {
   /** Makes the next `call` collect garbage. An image that was about to do so would repeat the work in every `run`. */
   collectSoon(): void {
     this.#heap.words[(this.#runtime + COLLECTION_THRESHOLD_AT) >> 2] = 0;
+  }
+
+  /** Uses up the small gaps of the heap. What a call allocates then lies together, and few blocks have to be restored. */
+  fillGaps(fuel: number, host: Host): Ran {
+    const { malloc, free } = this.#engine;
+    return this.#metered(fuel, host, () => {
+      const large = malloc(GAP_BYTES);
+      free(large);
+      // The allocator takes the smallest gap that fits.
+      for (let i = 0; i < GAPS_MAX && malloc(1) !== large; i += 1);
+    });
   }
 
   takeImage(allocate: (length: number) => Uint8Array): Image {
@@ -182,11 +211,9 @@ export class Instance {
   }
 
   #metered(given: number, host: Host, run: () => void): Ran {
-    const { fuel, depth, stack } = this.#engine;
+    const { begin, fuelLeft, depth } = this.#engine;
     this.#host = host;
-    fuel.value = given;
-    depth.value = DEPTH;
-    stack.value = STACK_TOP;
+    begin(given, DEPTH, STACK_TOP);
     this.#owed = 0;
     let why: Halt | undefined;
     try {
@@ -197,18 +224,14 @@ export class Instance {
     } finally {
       this.#host = undefined;
     }
-    const used = given - fuel.value + this.#owed;
+    const used = given - fuelLeft() + this.#owed;
     return used > given ? { halt: 'fuel', fuel: given } : { halt: why, fuel: used };
   }
 
-  #answer(id: number, self: Pointer, count: number, at: Pointer): Pointer {
+  #answer(id: number, count: number, at: Pointer): Pointer {
     const name = HOST_FUNCTIONS[id] ?? halt('fault');
-    let cost = HOST_CALL_FUEL + count + this.#lengthOf(self);
-    for (let i = 0; i < count; i += 1) cost += this.#lengthOf(at + i * VALUE_BYTES);
-    this.#spend(cost);
-    const args: unknown[] = [];
-    for (let i = 0; i < count; i += 1) args.push(this.#read(at + i * VALUE_BYTES));
-    const answer = (this.#host as Host)(name, this.#read(self), args);
+    this.#spend(HOST_CALL_FUEL);
+    const answer = (this.#host as Host)(name, this.#readAll(at, count, true));
     if (answer === undefined) return 0;
     if (typeof answer === 'number') return this.#engine.newNumber(this.#context, answer);
     if (typeof answer === 'string') return this.#string(answer);
@@ -242,6 +265,32 @@ export class Instance {
     return this.#engine.call(this.#context, callee, this.#undefined, args.length, this.#args);
   }
 
+  /** Lays a value into the room for arguments, where it stays until the memory is put back. */
+  #argument(value: string | number | undefined): Pointer {
+    if (value === undefined) return this.#undefined;
+    const isText = typeof value === 'string';
+    if (isText && !isShort(value)) return this.#string(value);
+    if (!isText && value !== (value | 0)) return this.#engine.newNumber(this.#context, value);
+    const at = this.#free;
+    const content = at + VALUE_BYTES + CONTENT_AT;
+    this.#free = isText ? (content + value.length + VALUE_BYTES) & -VALUE_BYTES : at + VALUE_BYTES;
+    const bytes = this.#claim(at, this.#free - at);
+    const { words } = this.#heap;
+    const word = at >> 2;
+    words[word] = isText ? at + VALUE_BYTES : value;
+    words[word + 1] = isText ? TAG.string : TAG.integer;
+    if (!isText) return at;
+    this.#spend(value.length);
+    // The string has two references, so that the engine neither frees nor extends it, and no hash yet.
+    words[word + 2] = 2;
+    words[word + 3] = value.length;
+    words[word + 4] = 0;
+    words[word + 5] = 0;
+    for (let i = 0; i < value.length; i += 1) bytes[content + i] = value.charCodeAt(i);
+    bytes[content + value.length] = 0;
+    return at;
+  }
+
   #string(text: string): Pointer {
     const at = this.#write(text);
     const value = this.#engine.newString(this.#context, at);
@@ -252,7 +301,7 @@ export class Instance {
   /** Copies a text into newly allocated memory, as UTF-8 with a final zero. */
   #write(text: string): Pointer {
     this.#spend(text.length);
-    const encoded = text.length < 256 && isAscii(text) ? undefined : new TextEncoder().encode(text);
+    const encoded = isShort(text) ? undefined : new TextEncoder().encode(text);
     const { length } = encoded ?? text;
     const at = this.#engine.malloc(length + 1);
     const bytes = this.#claim(at, length + 1);
@@ -276,6 +325,27 @@ export class Instance {
     const tag = this.#word(value + 4);
     if (tag !== TAG.string && tag !== TAG.rope) return 0;
     return Math.min(this.#word(this.#word(value) + LENGTH_AT) & 0x7fff_ffff, TEXT_MAX);
+  }
+
+  #readAll(at: Pointer, count: number, readsKeys: boolean): unknown[] {
+    this.#spend(count < 0 ? halt('fault') : count);
+    const values = new Array<unknown>(count);
+    for (let i = 0; i < count; i += 1) {
+      const value = at + i * VALUE_BYTES;
+      this.#spend(this.#lengthOf(value));
+      const isKey = readsKeys && i === 0 && this.#word(value + 4) === TAG.object;
+      values[i] = isKey ? this.#readKey(this.#word(value)) : this.#read(value);
+    }
+    return values;
+  }
+
+  /** Reads an array without holes or getters. It is cut where it is too long for a key in any case. */
+  #readKey(object: Pointer): unknown {
+    if ((this.#word(object + OBJECT.kindAt) & DENSE_ARRAY.mask) !== DENSE_ARRAY.kind) return OPAQUE;
+    const count = this.#word(object + OBJECT.countAt);
+    const length = this.#word(object + OBJECT.propertiesAt);
+    if (this.#word(length + 4) !== TAG.integer || this.#word(length) !== count) return OPAQUE;
+    return this.#readAll(this.#word(object + OBJECT.itemsAt), Math.min(count, KEY_BYTES_MAX), false);
   }
 
   /** Reads a value straight from the memory, which is several times faster than asking the engine. */
@@ -323,7 +393,9 @@ export function halt(why: Halt): never {
   throw new Halted(why);
 }
 
-function isAscii(text: string): boolean {
+/** Whether a text is short, and ASCII. */
+function isShort(text: string): boolean {
+  if (text.length > SHORT_TEXT_MAX) return false;
   for (let i = 0; i < text.length; i += 1) if (text.charCodeAt(i) > 0x7f) return false;
   return true;
 }

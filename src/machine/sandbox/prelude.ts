@@ -21,8 +21,8 @@ export const QUERY_RESULT_MAX = 2_097_152;
 
 /**
  * The script that runs in the engine before the rules. It builds `tx` and `context` from the functions of the host, and
- * returns the one function that the host calls. Only primitive values pass between the two. The parts of a key are the
- * arguments of a call, and a value is its `this`.
+ * returns the one function that the host calls. Only primitive values pass between the two, and as the first argument a
+ * key. If that is no dense array the host answers with an empty text, and gets a copy.
  *
  * Every byte of this text, even in a comment, can change how much fuel a call takes. It is part of engine 1.
  */
@@ -94,11 +94,16 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     return text;
   };
 
+  const listOf = (...items) => items;
+  const copyOf = (key) => {
+    if (!isArray(key)) throw notKey(key);
+    return apply(listOf, undefined, key);
+  };
   const view = {
     get(key) {
-      if (!isArray(key)) throw notKey(key);
-      const found = apply(get, undefined, key);
-      return typeof found === 'string' ? parse(found) : found;
+      const found = get(key);
+      if (typeof found !== 'string') return found;
+      return found ? parse(found) : view.get(copyOf(key));
     },
     range(options = {}) {
       const { prefix = [], after, before, reverse, limit } = options;
@@ -115,39 +120,34 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
       emit(typeof topic === 'string' && topic.length <= 128 ? topic : '', jsonOf(value));
     },
     put(key, value) {
-      if (!isArray(key)) throw notKey(key);
-      if (typeof value === 'number' || typeof value === 'string') apply(put, value, key);
-      else apply(putJson, jsonOf(value), key);
+      if (typeof value === 'number' || typeof value === 'string') {
+        if (put(key, value) !== undefined) put(copyOf(key), value);
+        return;
+      }
+      const json = jsonOf(value);
+      if (putJson(key, json) !== undefined) putJson(copyOf(key), json);
     },
     delete(key) {
-      if (!isArray(key)) throw notKey(key);
-      apply(remove, undefined, key);
+      remove(copyOf(key));
     },
     wakeAt(time, key) {
       if (rules.onWake === undefined) throw usage('these rules cannot name a deadline', 'add onWake(tx, key, context) to them');
-      if (!isArray(key)) throw notKey(key);
-      apply(wakeAt, typeof time === 'number' ? time : -1, key);
+      wakeAt(copyOf(key), typeof time === 'number' ? time : -1);
     },
   };
 
   const say = (text) => log(Object(text) === text ? '[not a text: use JSON.stringify]' : String(text).slice(0, 1000));
-  const nextId = () => id();
-  class Context {
-    #now;
-    constructor(call) {
-      this.from = call[2];
-      this.client = call[3] ?? undefined;
-      this.via = call[4] ?? undefined;
-      this.index = call[5];
-      this.id = nextId;
-      this.log = say;
-      this.#now = call[6];
-    }
+  let agreedTime;
+  // Every call starts from the same memory, so one context serves them all.
+  const context = new (class Context {
+    from; client; via; index;
+    id = () => id();
+    log = say;
     get now() {
-      if (this.#now !== null) return this.#now;
+      if (agreedTime !== undefined) return agreedTime;
       throw usage('these rules have no agreed time', 'add ${'`tickMs: 0`'} to them, and the members tell each other their clocks');
     }
-  }
+  })();
 
   const forbid = (what, hint) => {
     throw usage('rules cannot use ' + what + ': members would come to different states', hint);
@@ -184,9 +184,10 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     if (result instanceof Promise) throw new Refusal('async-rules', 'the rules returned a promise; ' + SYNCHRONOUS);
   };
   const finish = (result) => {
+    if (result === undefined) return done();
     if (typeof result === 'object') checkSynchronous(result);
     try {
-      if (result === undefined || typeof result === 'number' || typeof result === 'string') done(result);
+      if (typeof result === 'number' || typeof result === 'string') done(result);
       else doneJson(jsonOf(result));
     } catch (cause) {
       throw new TypeError('the result does not fit: ' + textOf(cause), { cause });
@@ -211,9 +212,16 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
   };
   const outlinesOf = (fields) => keys(fields).map((name) => [name, outlineOf(fields[name])]);
 
+  // QuickJS builds the shape of an object anew, name by name, unless another object with those names is alive.
+  const COMMON_SHAPES = ['key value', 'value done', 'value typed', 'value issues', 'async'];
+  const shapes = [{}];
+  const keepShapes = (names) => {
+    for (let count = 1; count <= names.length && count <= 16 && shapes.length < 1000; count++)
+      shapes.push(Object.fromEntries(names.slice(0, count).map((name) => [name, 0])));
+  };
+
   const CALLS = {
-    command(call) {
-      let command = call[1];
+    command(command) {
       if (schema !== undefined) {
         let validated;
         try {
@@ -221,11 +229,10 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
         } catch (error) {
           return refuseCommand([{ message: textOf(error) }]);
         }
-        if (validated instanceof Promise) return refuseCommand([{ message: 'the schema is asynchronous, or has thrown; ' + SYNCHRONOUS }]);
-        if (validated.issues !== undefined) return refuseCommand(validated.issues);
         command = validated.value;
+        if (command === undefined && validated instanceof Promise) return refuseCommand([{ message: 'the schema is asynchronous, or has thrown; ' + SYNCHRONOUS }]);
+        if (validated.issues !== undefined) return refuseCommand(validated.issues);
       }
-      const context = new Context(call);
       if (typeof rules.transact === 'function') return finish(rules.transact(tx, command, context));
       const type = command?.type;
       if (typeof type !== 'string') throw new TypeError('the command has no ${'`type`'} that is a string');
@@ -279,12 +286,15 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     },
     // Zod prepares each part of a schema when it is first used. Unless that is in the image, every command pays for it.
     warm() {
-      const seen = new Set(schema?.vendor === 'zod' ? [rules.command] : []);
+      for (const names of COMMON_SHAPES) keepShapes(names.split(' '));
+      const isZod = schema?.vendor === 'zod';
+      const seen = new Set(isZod || schema?.vendor === 'valibot' ? [rules.command] : []);
       for (const part of seen) {
         if (seen.size > 20000) break;
         try {
-          const isSchema = '~standard' in part;
+          const isSchema = isZod && '~standard' in part;
           const inner = isSchema ? (part._zod?.def ?? part._def) : part;
+          if (inner.type?.endsWith?.('object')) keepShapes(keys(inner.entries ?? inner.shape));
           for (const child of Object.values(inner)) if (typeof child === 'object' && child !== null) seen.add(child);
           if (isSchema) for (const sample of [{}, [], '', 0]) part['~standard'].validate(sample);
         } catch {}
@@ -294,11 +304,18 @@ export const PRELUDE: string = String.raw`(get, range, put, putJson, remove, emi
     collect: () => done(),
   };
 
-  return (text, thrown) => {
+  // Without a text, the second argument is what the code of the rules has thrown.
+  return (text, from, index, now, client, via) => {
     try {
-      if (text === undefined) throw thrown;
+      if (text === undefined) throw from;
       const call = parse(text);
-      return CALLS[call[0]](call);
+      if (from === undefined) return CALLS[call[0]](call);
+      context.from = from;
+      context.client = client;
+      context.via = via;
+      context.index = index;
+      agreedTime = now;
+      CALLS.command(call);
     } catch (error) {
       try {
         report(error);

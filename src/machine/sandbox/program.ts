@@ -44,6 +44,7 @@ export function prepare(source: Source, { engine, hexDigest, allocate }: Worksho
   if (!loader.call('warm')) loader = new Loader(engine, source, places);
   loader.instance.collectSoon();
   if (!loader.call('collect')) return loader.failure as string;
+  if (!loader.fillGaps()) return loader.failure as string;
   const { settings } = loader;
   if (settings.name !== undefined && !NAME.test(settings.name))
     return '"name" has 1 to 32 of a-z, 0-9 and "-"';
@@ -84,12 +85,16 @@ class Loader {
     return this.#check(this.instance.call(JSON.stringify([name]), LOAD_FUEL, this.#answer));
   }
 
+  fillGaps(): boolean {
+    return this.#check(this.instance.fillGaps(LOAD_FUEL, this.#answer));
+  }
+
   #check({ halt }: Ran): boolean {
     if (halt !== undefined) this.failure = haltText(halt, LOAD_FUEL);
     return this.failure === undefined;
   }
 
-  readonly #answer: Host = (name, _self, args) => {
+  readonly #answer: Host = (name, args) => {
     if (name === 'done') this.#results = args;
     if (name === 'fail')
       this.failure = withPlace(String(args[1]).slice(0, MESSAGE_LENGTH_MAX), String(args[2]), this.#places);

@@ -27,11 +27,15 @@ declare const WebAssembly: {
 
 /** A function that returns a value returns the address of a newly allocated copy. */
 export interface Exports {
-  readonly stack: Global;
   readonly fuel: Global;
   readonly depth: Global;
   readonly pages: Global;
   readonly marks: Global;
+  /** Sets the counters and the stack pointer for a call. */
+  readonly begin: (fuel: number, depth: number, stack: Pointer) => void;
+  readonly fuelLeft: () => number;
+  /** Copies the marked blocks back from the image, which zeros must follow, and clears the marks. */
+  readonly restore: (imageAt: Pointer, imageLength: number, marksEnd: Pointer) => void;
   readonly start: () => void;
   readonly malloc: (bytes: number) => Pointer;
   readonly free: (at: Pointer) => void;
@@ -57,11 +61,13 @@ export interface Exports {
 }
 
 const EXPORTED: Readonly<Record<keyof Exports, string>> = {
-  stack: 'stack',
   fuel: 'fuel',
   depth: 'depth',
   pages: 'pages',
   marks: 'marks',
+  begin: 'begin',
+  fuelLeft: 'fuelLeft',
+  restore: 'restore',
   start: 'u',
   malloc: 'v',
   free: 'M',
@@ -85,7 +91,7 @@ export interface Imports {
   readonly grow: (end: number) => void;
   readonly clear: (at: Pointer, bytes: number) => void;
   /** Calls a function that was made by `newFunction`. Returns its result, or 0 for undefined. */
-  readonly call: (id: number, self: Pointer, count: number, args: Pointer) => Pointer;
+  readonly call: (id: number, count: number, args: Pointer) => Pointer;
   /** The engine has given up, or has asked for files, timers or modules. */
   readonly abort: () => never;
 }
@@ -122,8 +128,7 @@ export function instantiate(engine: CompiledEngine, { memory, grow, clear, call,
       return 1;
     },
     m: (_seconds: bigint, time: Pointer) => clear(time, LOCAL_TIME_BYTES),
-    s: (_context: Pointer, self: Pointer, count: number, args: Pointer, id: number) =>
-      call(id, self, count, args),
+    s: (_context: Pointer, _self: Pointer, count: number, args: Pointer, id: number) => call(id, count, args),
   };
   const { exports } = new WebAssembly.Instance(engine, { a: imports });
   const named = Object.entries(EXPORTED).map(([name, short]) => [name, exports[short]]);
@@ -135,6 +140,7 @@ export const TAG = {
   first: -9,
   string: -7,
   rope: -6,
+  object: -1,
   integer: 0,
   boolean: 1,
   null: 2,
@@ -148,6 +154,12 @@ export const FLOAT_BIAS = 0x7ff8_0000 - TAG.first + 1;
 export const LENGTH_AT = 4;
 /** The characters of a string begin at this offset, as do the two halves of a rope. */
 export const CONTENT_AT = 16;
+/** The offsets of an object's fields. The first property of an array is its length. */
+export const OBJECT = { kindAt: 4, propertiesAt: 24, itemsAt: 36, countAt: 40 };
+/** The bits of the kind that hold the class and say whether the items lie side by side, and their value in such an array. */
+export const DENSE_ARRAY = { mask: 0xffff_0800, kind: 0x0002_0800 };
 /** The offset, in a runtime, of the amount of allocation at which cycles are collected. */
 export const COLLECTION_THRESHOLD_AT = 108;
+/** The address of the variable that holds the end of the heap, as `sbrk` knows it. */
+export const HEAP_END_AT = 86_864;
 export const EVALUATE_STRICTLY = 8;

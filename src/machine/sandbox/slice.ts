@@ -4,7 +4,7 @@ import { restOf } from '../../proof/trie/store.ts';
 import { isStackOverflow } from '../executor/transaction.ts';
 import { execute, type Sandbox } from './execution.ts';
 
-/** A few milliseconds, or about forty transfers. */
+/** A few milliseconds, or about sixty transfers. */
 const SLICE_FUEL = 300_000;
 /** What the ranges of a slice may read. */
 const SLICE_ENTRIES = 2_048;

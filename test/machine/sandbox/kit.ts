@@ -45,7 +45,8 @@ export const NO_STATE = { get: () => undefined, range: () => [] };
 /** The call for a member's command, as the executor makes it. */
 export const callOf = (command: unknown, fuel = 5_000_000) => ({
   isQuery: false,
-  text: JSON.stringify(['command', command, 'p0', null, null, 1, null]),
+  text: JSON.stringify(command),
+  facts: ['p0', 1],
   fuel,
   idPrefix: 'test',
 });

@@ -58,9 +58,21 @@ export function outcomesOf({ machines }) {
         digest: rules.digest,
         image: imageOf(file),
         initial: outcomeOf(rules.initial),
-        calls: calls.map(({ name, text, state }) => {
-          const call = { isQuery: text.startsWith('["query"'), text, fuel: 6_000_000, idPrefix: 'vector' };
-          return { name, text, ...(state && { state }), ...outcomeOf(rules.execute(call, stateOf(state))) };
+        calls: calls.map(({ name, text, facts, state }) => {
+          const call = {
+            isQuery: text.startsWith('["query"'),
+            text,
+            facts,
+            fuel: 6_000_000,
+            idPrefix: 'vector',
+          };
+          return {
+            name,
+            text,
+            ...(facts && { facts }),
+            ...(state && { state }),
+            ...outcomeOf(rules.execute(call, stateOf(state))),
+          };
         }),
       };
     }),

@@ -53,6 +53,12 @@ const VALUES = [
   'Array.from({ length: 40 }).reduce((a) => [a, a], 1)',
 ];
 const KEYS = [
+  ...["Object.freeze(['a', 1])", "new Proxy(['a'], {})", "['a', , 1]", "Object.assign(['a'], { length: 2 })"],
+  ...[
+    "Object.defineProperty(['a'], 1, { get: () => 2 })",
+    'new Uint8Array(1)',
+    '(function () { return arguments; })(1)',
+  ],
   ...['[]', "['a', 1, true, false, -0, -1.5]", "['\\0\\x01é😀']", "['\\ud800']", "['x'.repeat(509)]"],
   ...["['x'.repeat(510)]", 'Array(600).fill(true)', '[null]', '[undefined]', '[NaN]', '[[]]', "'a'", 'null'],
 ];
@@ -273,4 +279,17 @@ test('the index of the guide lists the newest lots of a holder in pages, and fol
       [12],
     ]);
   }
+});
+
+test('commands of any length arrive whole, and the sender can be extended and used as a name', async () => {
+  const order = pair(`{
+    transact(tx, command, { from }) {
+      tx.emit('seen', from);
+      return [command, from + '!', { [from]: 1 }, new Set([from]).has('p' + 0)];
+    },
+  }`);
+  for (const length of [0, 5, 6, 253, 254, 3_000])
+    for (const letter of 'aé') order.submit(letter.repeat(length));
+  order.submit(['initial']);
+  await expectEqual(order);
 });

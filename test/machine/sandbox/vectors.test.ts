@@ -26,7 +26,7 @@ test('the executor gives the engine the pinned texts and fuel', () => {
   const rules = loaded('{ transact() {} }', { limits });
   const calls: string[] = [];
   const attempt = (call, state) => {
-    calls.push(`${call.text} ${call.fuel}`);
+    calls.push(`${call.text} ${call.fuel}${call.facts ? ` ${call.facts}` : ''}`);
     return rules.attempt(call, state);
   };
   const executor = new SandboxExecutor({ ...rules, attempt }, { state: new PendingState(NO_STATE) });
@@ -37,8 +37,8 @@ test('the executor gives the engine the pinned texts and fuel', () => {
   executor.migrate('');
   executor.migrate('{"step":1}');
   expect(calls).toEqual([
-    '["command",{ "a": 1.0 },"p1",null,null,7,null] 100001',
-    '["command",2,"c1","c1","p1",7,1000] 100001',
+    '{ "a": 1.0 } 100001 p1,7,',
+    '2 100001 c1,7,1000,c1,p1',
     '["tick",2000] 100002',
     '["migrate"] 100003',
     '["migrate",{"step":1}] 100003',
@@ -57,9 +57,9 @@ test('a machine turns calls into the pinned entries and debts', async () => {
   for (const [from, source] of Object.entries(sources)) order.submit(source, 'key', from);
   await member.save();
   expect(JSON.parse(member.store.get(ownKey('statements'))).debts).toEqual([
-    ['p0', 15_966],
-    ['p1', 30_332],
-    ['p2', 2_641_256],
+    ['p0', 13_521],
+    ['p1', 17_686],
+    ['p2', 2_632_467],
   ]);
   const [log] = await order.seal();
   expect(hash('sha256', log.join())).toBe('334f28a0e8d0ca57ec7e9a43e839f2f6f65e32d95d0ea7dd9a5fa5d353d6c069');
