@@ -22,6 +22,7 @@ const ACTIONS = {
   loop(tx, { from }) {
     while (from !== undefined) from = tx.get(['next', from]);
   },
+  index: (tx, command, { index }) => index,
   evaluate: (tx, { source }) => (0, eval)(source),
 };
 
@@ -93,7 +94,8 @@ test('odd URLs and dates, a logger, a cycle and deep nesting leave all members r
   begun[3] = start(3);
   expect(await looping).toEqual(['over-limit']);
 
-  const { index } = await ask(0, '');
+  // The machine's own index may be that of a late request for a seal, which no seal ever covers.
+  const { result: index } = await ask(0, '/commands', { action: 'index' });
   let last = [];
   await until(async () => {
     last = await statuses();
