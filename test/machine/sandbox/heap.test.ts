@@ -22,3 +22,13 @@ test('after any call every byte of the memory is as before', () => {
   expect(changing).toEqual([]);
   reset.mockRestore();
 });
+
+test('a field is restored although its object begins in the block before', () => {
+  const before = `const all = Array.from({ length: 200 }, (_, i) => [new Date(0), 'x'.repeat(i)]);
+    const dates = all.map(([date]) => date);`;
+  const rules = loaded(EVALUATING, { before });
+  for (let i = 0; i < 200; i += 1) {
+    const call = callOf(`dates[${i}].setTime(dates[${i}].getTime() + 1)`);
+    expect([1, 2].map(() => rules.execute(call, NO_STATE).output)).toEqual(['1', '1']);
+  }
+});
