@@ -270,10 +270,13 @@ export async function rulesFileOf(
  * start.
  */
 export function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine> {
-  const handles = nodeOf(node).machines.all.flatMap((replica) =>
-    replica instanceof Replica && replica.served?.machine.version === 0 ? [] : (HANDLES.get(replica) ?? []),
-  );
-  return new Map(handles.map((handle) => [handle.name, handle]));
+  const handles = new Map<string, AnyMachine>();
+  for (const replica of nodeOf(node).machines.all) {
+    const hasNoRules = replica instanceof Replica && replica.served?.machine.version === 0;
+    const handle = hasNoRules ? undefined : HANDLES.get(replica);
+    if (handle !== undefined) handles.set(handle.name, handle);
+  }
+  return handles;
 }
 
 function closed(): QuorumcastError {

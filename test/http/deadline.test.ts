@@ -1,7 +1,8 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
+import { Trigger } from '../../src/base/signal.ts';
 import { withSignal } from '../../src/node/calls/wait.ts';
-import { Deadline, Trigger } from '../../src/server/http/deadline.ts';
+import { Deadline } from '../../src/server/http/deadline.ts';
 
 const never = new Promise(() => undefined);
 

@@ -26,9 +26,9 @@ describe('a client that stops reading', () => {
   test('is disconnected after the timeout, not after twice the timeout', async () => {
     const stuck = new StuckReaders(90_000);
     let answer: ServerResponse | undefined;
-    const server = createHttpServer((_, response) => {
+    const server = createHttpServer((request, response) => {
       answer = response;
-      stuck.watch(response);
+      stuck.watch(request.socket);
       Readable.from(Array.from({ length: 1_000 }, () => Buffer.alloc(65_536))).pipe(response);
     }).listen(0, '127.0.0.1');
     afterwards(() => server.close());
@@ -51,16 +51,16 @@ describe('a client that stops reading', () => {
     const taken = answer?.socket?.bytesWritten ?? 0;
     stuck.check(0);
     stuck.check(89_999);
-    expect(answer?.destroyed).toBe(false);
+    expect(answer?.socket?.destroyed).toBe(false);
     // Whoever takes something has as long again.
     socket.resume();
     await until(() => (answer?.socket?.bytesWritten ?? 0) > taken);
     socket.pause();
     await full();
     stuck.check(90_000);
-    expect(answer?.destroyed).toBe(false);
+    expect(answer?.socket?.destroyed).toBe(false);
     stuck.check(180_000);
-    expect(answer?.destroyed).toBe(true);
+    expect(answer?.socket?.destroyed).toBe(true);
     socket.resume();
     await closed;
   });

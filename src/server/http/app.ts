@@ -1,6 +1,7 @@
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
-import { Trigger } from './deadline.ts';
+import { PatternRouter } from 'hono/router/pattern-router';
+import { Trigger } from '../../base/signal.ts';
 import { notFound, type TokenCheck, unauthorized } from './guard.ts';
 import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
 import type { ResponseBudget } from './response-budget.ts';
@@ -13,25 +14,30 @@ interface Env {
 /** Every request ends with this reason. A new one for each would have its stack recorded. */
 const GONE = new DOMException('the request is over', 'AbortError');
 
-/** The routes behind the guard. Every error is returned as a problem document. */
+/**
+ * The routes behind the guard. Every error is returned as a problem document. There is no middleware and no catch-all route,
+ * because Hono calls a handler directly only if no other one matches the request.
+ */
 export function createApp(api: Api, token: TokenCheck | undefined): Hono<Env> {
-  const app = new Hono<Env>();
+  const app = new Hono<Env>({ router: new PatternRouter() });
   const open = openPaths(api.routes);
-  const authorizes = (context: Context<Env>): boolean => token?.accepts(context.env.incoming) ?? true;
+  const allowed = new PatternRouter<readonly string[]>();
+  /** Returns whether the request has the token, and throws if its path needs one that it lacks. */
+  const authorize = (context: Context<Env>): boolean => {
+    const authorized = token?.accepts(context.env.incoming) ?? true;
+    if (!authorized && !open.test(context.req.path)) throw unauthorized();
+    return authorized;
+  };
 
-  app.use(async (context, next) => {
-    if (!authorizes(context) && !open.test(context.req.path)) throw unauthorized();
-    await next();
+  for (const route of api.routes)
+    app.on(route.method, honoPath(route.path), (context) => run(api, route, context, authorize(context)));
+  for (const [path, methods] of methodsByPath(api.routes)) allowed.add('ALL', honoPath(path), methods);
+  app.notFound((context) => {
+    authorize(context);
+    const { method, path } = context.req;
+    const [[match]] = allowed.match(method, path);
+    return match === undefined ? problemResponse(notFound()) : otherMethod(method, match[0]);
   });
-  for (const route of api.routes) {
-    app.on(route.method, honoPath(route.path), (context) => {
-      return run(api, route, context, authorizes(context));
-    });
-  }
-  for (const [path, methods] of methodsByPath(api.routes)) {
-    app.all(honoPath(path), (context) => otherMethod(context.req.method, methods));
-  }
-  app.notFound(() => problemResponse(notFound()));
   app.onError((error, context) => {
     const problem = problemOf(error);
     if (problem.status === 500) {

@@ -8,6 +8,8 @@ import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
 
+const EMPTY = Buffer.alloc(0);
+
 /**
  * Reads the body of a request, and checks its length meanwhile. The chunks are copied into one buffer, since each of them takes
  * hundreds of bytes however short it is.
@@ -19,7 +21,7 @@ export function readBody(incoming: IncomingMessage, bytesMax: number, share: Bod
   if (announced > bytesMax) return Promise.reject(tooLarge(bytesMax));
   const { timeoutMs, chunksMax = Number.POSITIVE_INFINITY, revoked } = share;
   return new Promise((resolve, reject) => {
-    let buffer = Buffer.alloc(0);
+    let buffer = EMPTY;
     let bytes = 0;
     let chunks = 0;
     const timer = setTimeout(() => fail(new HttpProblem(408, 'the body did not come in time')), timeoutMs);
@@ -30,7 +32,7 @@ export function readBody(incoming: IncomingMessage, bytesMax: number, share: Bod
       incoming.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
       act();
       // The stack trace of an error keeps this scope alive.
-      buffer = Buffer.alloc(0);
+      buffer = EMPTY;
     };
     const fail = (error: Error): void => {
       settle(() => {

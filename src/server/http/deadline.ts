@@ -1,28 +1,5 @@
 import { clearTimeout, setTimeout } from 'node:timers';
-import { onAbort, type Signal } from '../../base/signal.ts';
-
-/** An abort signal with its controller. A request needs two, and making those of the platform takes longer than a command. */
-export class Trigger implements Signal {
-  aborted = false;
-  reason: unknown;
-  #listeners: (() => void)[] = [];
-
-  addEventListener(_kind: 'abort', listener: () => void): void {
-    if (!this.aborted) this.#listeners.push(listener);
-  }
-
-  removeEventListener(_kind: 'abort', listener: () => void): void {
-    this.#listeners = this.#listeners.filter((other) => other !== listener);
-  }
-
-  /** Only the first call counts. */
-  fire(reason: unknown): void {
-    if (this.aborted) return;
-    this.aborted = true;
-    this.reason = reason;
-    while (this.#listeners.length > 0) this.#listeners.shift()?.();
-  }
-}
+import { onAbort, type Signal, Trigger } from '../../base/signal.ts';
 
 /** An abort signal that fires when one of several others does, or after a time. Call `release` afterwards. */
 export class Deadline {

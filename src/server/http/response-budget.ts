@@ -110,7 +110,7 @@ export class ResponseBudget {
 
   #set(share: ResponseMemory, answer: number, source: number): void {
     if (share.released) return;
-    this.#shares.add(share);
+    if (answer + source > 0) this.#shares.add(share);
     this.#bytes += answer + source - share.bytes;
     share.answer = answer;
     share.source = source;

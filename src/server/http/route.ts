@@ -109,6 +109,11 @@ export function route<
   const path: Fields = parameters?.path ?? NONE;
   const query: Fields = parameters?.query ?? NONE;
   const header: Fields = parameters?.header ?? NONE;
+  const [readPath, readQuery, readHeader] = [
+    readerOf<Path>(path),
+    readerOf<Query>(query),
+    readerOf<Header>(header),
+  ];
   return {
     ...rest,
     parameters: { path, query, header },
@@ -122,9 +127,9 @@ export function route<
         gone,
         share,
         authorized,
-        path: valuesOf<Path>(path, (name) => call.path[name]),
-        query: valuesOf<Query>(query, (name) => search.get(name) ?? undefined),
-        header: valuesOf<Header>(header, (name) => headerOf(incoming, name)),
+        path: readPath((name) => call.path[name]),
+        query: readQuery((name) => search.get(name) ?? undefined),
+        header: readHeader((name) => headerOf(incoming, name)),
       });
     },
   };
@@ -154,10 +159,23 @@ function headerOf(incoming: IncomingMessage, name: string): string | undefined {
   return value;
 }
 
-function valuesOf<F extends Fields>(fields: Fields, textOf: (name: string) => string | undefined): Values<F> {
-  const values: Record<string, unknown> = {};
-  for (const name in fields) values[name] = parsed(name, fields[name] as Field<unknown>, textOf(name));
-  return values as Values<F>;
+/** Returns the function that parses these parameters. Most requests omit most of them, so each default is parsed only once. */
+function readerOf<F extends Fields>(
+  fields: Fields,
+): (textOf: (name: string) => string | undefined) => Values<F> {
+  const all = Object.entries(fields).map(([name, field]) => ({
+    name,
+    field,
+    omitted: v.safeParse(field.schema, undefined),
+  }));
+  return (textOf) => {
+    const values: Record<string, unknown> = {};
+    for (const { name, field, omitted } of all) {
+      const text = textOf(name);
+      values[name] = text === undefined && omitted.success ? omitted.output : parsed(name, field, text);
+    }
+    return values as Values<F>;
+  };
 }
 
 function parsed(name: string, field: Field<unknown>, text: string | undefined): unknown {

@@ -171,7 +171,6 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
   const turns = new SocketTurns(limits.pipelined);
   const stuck = new StuckReaders(limits.idleTimeoutMs);
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
-    stuck.watch(outgoing);
     harden(outgoing);
     try {
       if (!admission.admit(incoming, outgoing)) return;
@@ -209,7 +208,10 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
   server.on('checkExpectation', onArrival);
   server.timeout = limits.idleTimeoutMs;
   server.maxHeadersCount = HEADERS_MAX;
-  server.on('connection', (socket) => admission.connect(socket));
+  server.on('connection', (socket) => {
+    stuck.watch(socket);
+    admission.connect(socket);
+  });
   answerBadSockets(server, turns);
   server.once('listening', () => {
     const timer = setInterval(() => stuck.check(monotonicMs()), limits.checkIntervalMs).unref();
@@ -345,7 +347,8 @@ export function writeProblem(outgoing: ServerResponse, problem: HttpProblem): vo
  */
 class SocketTurns {
   readonly #waitingMax: number;
-  readonly #waiting = new WeakMap<Duplex, (() => void)[]>();
+  /** For each connection the request in progress, followed by those that wait. */
+  readonly #queues = new WeakMap<Duplex, (() => void)[]>();
 
   constructor(waitingMax: number) {
     this.#waitingMax = waitingMax;
@@ -353,7 +356,7 @@ class SocketTurns {
 
   /** Whether a response is in progress on this connection. */
   has(socket: Duplex): boolean {
-    return this.#waiting.has(socket);
+    return this.#queueOf(socket).length > 0;
   }
 
   /**
@@ -362,22 +365,25 @@ class SocketTurns {
    */
   enter(socket: Duplex, outgoing: ServerResponse, begin: () => void): void {
     if (!socket.writable) return;
-    const waiting = this.#waiting.get(socket);
-    if (waiting !== undefined && waiting.length >= this.#waitingMax) {
+    const queue = this.#queueOf(socket);
+    if (queue.length > this.#waitingMax) {
       socket.destroy();
       return;
     }
     outgoing.on('close', () => {
-      const next = this.#waiting.get(socket)?.shift();
-      if (next === undefined || !socket.writable) this.#waiting.delete(socket);
-      else next();
+      queue.shift();
+      if (socket.writable) queue[0]?.();
+      else queue.length = 0;
     });
-    if (waiting !== undefined) {
-      waiting.push(begin);
-      return;
-    }
-    this.#waiting.set(socket, []);
-    begin();
+    if (queue.push(begin) === 1) begin();
+  }
+
+  #queueOf(socket: Duplex): (() => void)[] {
+    const queue = this.#queues.get(socket);
+    if (queue !== undefined) return queue;
+    const empty: (() => void)[] = [];
+    this.#queues.set(socket, empty);
+    return empty;
   }
 }
 
@@ -394,28 +400,27 @@ interface WriteProgress {
  */
 export class StuckReaders {
   readonly #timeoutMs: number;
-  readonly #answers = new Map<ServerResponse, WriteProgress>();
+  /** A connection has no progress to track while nothing is queued for it. */
+  readonly #sockets = new Map<Socket, WriteProgress | undefined>();
 
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Watches a response until it was sent. */
-  watch(outgoing: ServerResponse): void {
-    this.#answers.set(outgoing, { given: 0, left: 0, sinceMs: 0 });
-    outgoing.on('close', () => this.#answers.delete(outgoing));
+  /** Watches a connection until it closes. */
+  watch(socket: Socket): void {
+    this.#sockets.set(socket, undefined);
+    socket.on('close', () => this.#sockets.delete(socket));
   }
 
   /** Call it regularly. `nowMs`: of a monotonic clock. */
   check(nowMs: number): void {
-    for (const [outgoing, { given, left, sinceMs }] of this.#answers) {
-      const now = {
-        given: outgoing.socket?.bytesWritten ?? 0,
-        left: outgoing.writableLength,
-        sinceMs: nowMs,
-      };
-      if (now.left === 0 || now.left !== left || now.given !== given) this.#answers.set(outgoing, now);
-      else if (nowMs - sinceMs >= this.#timeoutMs) outgoing.destroy();
+    for (const [socket, last] of this.#sockets) {
+      const left = socket.writableLength;
+      if (left === 0) this.#sockets.set(socket, undefined);
+      else if (left !== last?.left || socket.bytesWritten !== last.given)
+        this.#sockets.set(socket, { given: socket.bytesWritten, left, sinceMs: nowMs });
+      else if (nowMs - last.sinceMs >= this.#timeoutMs) socket.destroy();
     }
   }
 }

@@ -27,7 +27,7 @@ export function boundedJson(value: object, bytesMax = STATE_ANSWER_BYTES_MAX): s
     else if (Array.isArray(this)) length += 1;
     if (length > bytesMax) throw tooLong(bytesMax);
     // A promise that rejects without a handler would end the process.
-    if (types.isPromise(part)) part.catch(() => undefined);
+    if (typeof part === 'object' && types.isPromise(part)) part.catch(() => undefined);
     const lost = lostKind(part);
     if (lost !== undefined) throw new TypeError(`it contains ${lost}`);
     return part;
@@ -48,6 +48,7 @@ export function boundedJson(value: object, bytesMax = STATE_ANSWER_BYTES_MAX): s
 /** Names what `JSON.stringify` would silently turn into something else. */
 function lostKind(part: unknown): string | undefined {
   if (typeof part === 'number' && !Number.isFinite(part)) return String(part);
+  if (typeof part !== 'object') return undefined;
   if (types.isMap(part)) return 'a Map';
   if (types.isSet(part)) return 'a Set';
   return types.isPromise(part) ? 'a promise' : undefined;
@@ -86,9 +87,12 @@ export async function respondRead<Name extends SchemaName>(
 export function respondText({ share, outgoing }: HttpConnection, json: string): Response {
   const body = `${json}\n`;
   const bytes = Buffer.byteLength(body);
-  share.left(json.length);
-  if (bytes > SLICE_BYTES) return sliced(body, { headers: { 'Content-Type': JSON_TYPE }, left: share.left });
+  if (bytes > SLICE_BYTES) {
+    share.left(json.length);
+    return sliced(body, { headers: { 'Content-Type': JSON_TYPE }, left: share.left });
+  }
   // A `Response` puts even a short body through a stream, which costs more than a command.
   outgoing.writeHead(200, { 'Content-Type': JSON_TYPE, 'Content-Length': bytes }).end(body);
+  share.left(outgoing.writableLength);
   return RESPONSE_ALREADY_SENT;
 }

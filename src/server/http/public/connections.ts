@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { Trigger } from '../deadline.ts';
+import { Trigger } from '../../../base/signal.ts';
 import { FairPool, takePlace } from '../fair-pool.ts';
 
 /** One open connection of a public listener. */

@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { onAbort, type Signal } from '../../../base/signal.ts';
+import { onAbort, type Signal, Trigger } from '../../../base/signal.ts';
 import { readBody } from '../body.ts';
-import { Trigger } from '../deadline.ts';
 import type { FairPool, PoolShare } from '../fair-pool.ts';
 import { HttpProblem } from '../problem.ts';
 
