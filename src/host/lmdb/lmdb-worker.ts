@@ -2,7 +2,7 @@
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { Writes } from '../../proof/trie/store.ts';
+import type { Write } from '../../proof/trie/update.ts';
 import { type ExitGate, throughGate } from './exit-gate.ts';
 import { cannotCommit, notPermitted } from './failures.ts';
 import type { Label } from './label.ts';
@@ -41,7 +41,7 @@ function failure({ code, message, hint, definite, retryable }: QuorumcastError):
   return { code, message, details: { hint, definite, retryable } };
 }
 
-function commit(writer: LmdbWriter, writes: Writes, meta: string, partial: boolean): WorkerReply {
+function commit(writer: LmdbWriter, writes: readonly Write[], meta: string, partial: boolean): WorkerReply {
   try {
     writer.commit(writes, meta, partial);
     return writer.size;
@@ -57,13 +57,13 @@ async function serve(
   gate: ExitGate,
 ): Promise<void> {
   const writer = await throughGate(gate, () => LmdbWriter.open(library, folder, label));
-  const writes = new Map<ByteString, string | undefined>();
+  const writes: Write[] = [];
   port.on('message', async (request: WorkerRequest) => {
     if (request.kind === 'writes') {
-      for (const [i, key] of request.keys.entries()) writes.set(key, request.values[i]);
+      for (const [i, key] of request.keys.entries()) writes.push({ key, value: request.values[i] });
     } else if (request.kind === 'commit') {
       port.postMessage(await throughGate(gate, () => commit(writer, writes, request.meta, request.partial)));
-      writes.clear();
+      writes.length = 0;
     } else await writer.close().finally(() => port.postMessage('closed'));
   });
   port.postMessage(writer.size);

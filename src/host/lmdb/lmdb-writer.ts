@@ -1,14 +1,14 @@
 import { existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { Prng } from '../../base/prng.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { damagedState } from '../../proof/trie/errors.ts';
-import type { Writes } from '../../proof/trie/store.ts';
-import { sortWrites, TrieWriter } from '../../proof/trie/update.ts';
+import { TrieWriter, type Write } from '../../proof/trie/update.ts';
 import { syncFolder } from '../platform/durable-file.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { cannotCommit, needsRestart } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
-import { checkPages } from './lmdb-pages.ts';
+import { checkPages, PAGE_BYTES } from './lmdb-pages.ts';
 import { DATA_FILE, LmdbTable, type TableSize, VIEWS_FOLDER } from './lmdb-table.ts';
 
 /** Has one byte for each start since the state was last closed or checked. */
@@ -19,10 +19,12 @@ const CHECKED_BYTES_MAX = 64 * 2 ** 20;
 const UNCLOSED_STARTS_MAX = 2;
 
 /**
- * A long commit gives this many writes to each of its child transactions. lmdb inserts every page that it changes into a sorted
- * list, which takes the square of their number, but merges the list of a child in one pass.
+ * A long commit gives at most this many writes to each of its child transactions. lmdb inserts every page that it changes into a
+ * sorted list, which takes the square of their number, but merges the list of a child in one pass.
  */
 const CHILD_WRITES = 4_096;
+/** A slice of a long commit changes about this many pages. Each slice hashes the branches above its keys once more. */
+const SLICE_PAGES = 256;
 
 /** Creates, checks and changes a state in lmdb. Its calls block, so it runs in a thread of its own. */
 export class LmdbWriter {
@@ -64,19 +66,21 @@ export class LmdbWriter {
     return this.#table.size;
   }
 
-  /** @throws QuorumcastError */
-  commit(writes: Writes, meta: string, partial: boolean): void {
+  /** The keys must be distinct. @throws QuorumcastError */
+  commit(writes: readonly Write[], meta: string, partial: boolean): void {
     if (this.#panic !== undefined) throw this.#panic;
     const table = this.#table;
     const writer = new TrieWriter(table, nativeHashBytes);
-    const sorted = sortWrites(writes);
+    const sorted = [...writes].sort((a, b) => (a.key < b.key ? -1 : 1));
+    const write = (slice: readonly Write[]): void => writer.write(slice, meta, partial);
     try {
-      table.transact(() => {
-        if (sorted.length <= CHILD_WRITES) writer.write(sorted, meta, partial);
-        else
-          for (let at = 0; at < sorted.length; at += CHILD_WRITES)
-            table.transact(() => writer.write(sorted.slice(at, at + CHILD_WRITES), meta, partial));
-      });
+      if (sorted.length <= CHILD_WRITES) table.transact(() => write(sorted));
+      else {
+        const children = planChildren(sorted, table.size.liveBytes / PAGE_BYTES);
+        table.transact(() => {
+          for (const slices of children) table.transact(() => slices.forEach(write));
+        });
+      }
     } catch (error) {
       if (table.hasPanicked) {
         this.#panic = needsRestart(this.#folder, error);
@@ -107,6 +111,24 @@ export class LmdbWriter {
     await this.#table.close();
     rmSync(join(this.#folder, STARTS_FILE), { force: true });
   }
+}
+
+/**
+ * Cuts sorted writes into slices of neighbouring keys, and returns the slices of each child transaction. `pages` is the size of
+ * the state.
+ *
+ * The slices are shuffled, which has no effect on the root. lmdb inserts the pages that a commit has freed one by one into a
+ * sorted array with gaps. In the order of the keys they would arrive at one place, use up its gaps, and each move much of the array.
+ */
+function planChildren(sorted: readonly Write[], pages: number): Write[][][] {
+  const sliceWrites = Math.min(CHILD_WRITES, SLICE_PAGES * Math.ceil(sorted.length / pages));
+  const random = new Prng(sorted.length);
+  const slices: Write[][] = [];
+  for (let at = 0; at < sorted.length; at += sliceWrites)
+    slices.splice(random.below(slices.length + 1), 0, sorted.slice(at, at + sliceWrites));
+  const children: Write[][][] = [];
+  while (slices.length > 0) children.push(slices.splice(0, Math.floor(CHILD_WRITES / sliceWrites)));
+  return children;
 }
 
 /** MDB_PAGE_NOTFOUND, MDB_CORRUPTED */
