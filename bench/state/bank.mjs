@@ -1,5 +1,5 @@
 // Durable members with a record, each a process with its own callers, that keep the accounts of a bank.
-import { mkdir } from 'node:fs/promises';
+import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeClusterFolder } from '../../dist/cli/cluster-folder.js';
 import { buildRules } from '../../dist/host/bundler/build-rules.js';
@@ -30,12 +30,15 @@ export class Bank {
     this.#hasThread = hasThread;
   }
 
-  /** Without accounts the members have no machine, and their callers only broadcast. `rules` names a module of `rules/`. */
+  /**
+   * Without accounts the members have no machine, and their callers only broadcast. `rules` names a module of `rules/`. `state` is a
+   * folder with a store that has the accounts already.
+   */
   async start(
     dir,
     accounts,
     members = 4,
-    { rules = 'bank', isAgreed = false, isDurable = true, ports } = {},
+    { rules = 'bank', isAgreed = false, isDurable = true, ports, state } = {},
   ) {
     this.#ports = ports;
     this.#accounts = accounts;
@@ -49,8 +52,10 @@ export class Bank {
     });
     await Promise.all(this.#cluster.members.map((_, i) => this.#spawn(i, isDurable)));
     if (accounts === undefined) return;
+    if (state !== undefined)
+      for (const { dataDir } of this.#cluster.members) await cp(state, dataDir, { recursive: true });
     await this.all(isAgreed ? 'openMachine' : 'replicate', rules);
-    for (let from = 0; from < accounts; from += OPENING) {
+    for (let from = 0; state === undefined && from < accounts; from += OPENING) {
       this.#signal.throwIfAborted();
       await this.members[0].ask('open', { from, until: Math.min(accounts, from + OPENING) });
       if (from % 1e6 === 0 && from > 0) console.error(`${from.toLocaleString('en')} accounts are open`);

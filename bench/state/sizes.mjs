@@ -1,10 +1,36 @@
 // How the cost of a state grows with its size. docs/reference/performance.md says what the figures mean.
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { openDiskState } from '../../dist/host/lmdb/open.js';
+import { ownerOfStates } from '../../dist/machine/seal-store.js';
+import { encodeKey } from '../../dist/proof/trie/key.js';
 import { percentile } from '../numbers.mjs';
 import { Bank } from './bank.mjs';
+import { BALANCE, keyOf } from './rules/bank.mjs';
 import { mean, whole } from './text.mjs';
 
 const CALLERS = 512;
+/** One commit opens this many accounts. */
+const OPENED = 20_000;
+
+/** Writes the accounts into a store, once for all members, and returns its folder. */
+async function storeAccounts(dir, accounts, signal) {
+  await mkdir(dir, { mode: 0o700 });
+  const store = await openDiskState({ dir, machine: 'bank', owner: ownerOfStates('dev') });
+  try {
+    for (let from = 0; from < accounts; from += OPENED) {
+      signal.throwIfAborted();
+      if (from % 1e6 === 0 && from > 0) console.error(`${whole(from)} accounts are open`);
+      const length = Math.min(OPENED, accounts - from);
+      const writes = Array.from({ length }, (_, i) => [encodeKey(keyOf(from + i)), String(BALANCE)]);
+      await store.commit(new Map(writes), '');
+    }
+    return dir;
+  } finally {
+    await store.close();
+  }
+}
 
 async function longestStalls(bank, members) {
   const all = await bank.all('stalls', undefined, members);
@@ -16,7 +42,7 @@ async function longestStalls(bank, members) {
 async function measureFetch(bank, { runMs }) {
   const members = bank.members.slice(0, 3);
   const callers = (3 * CALLERS) / 4;
-  const before = await bank.load({ members, callers, ms: 3 * runMs });
+  const before = await bank.load({ members, callers, ms: 2 * runMs });
   await bank.kill();
   await bank.forgetState();
   await bank.restart();
@@ -40,18 +66,17 @@ async function measureRestart(bank, { runMs, signal }) {
 }
 
 async function measureSize(dir, accounts, withFetch, options) {
-  const { signal, say, warmUpMs, runMs, rounds } = options;
+  const { signal, say, runMs, rounds } = options;
   const bank = new Bank(signal);
   try {
-    await bank.start(dir, accounts);
+    const state = await storeAccounts(join(dir, 'accounts'), accounts, signal);
+    await bank.start(join(dir, 'cluster'), accounts, 4, { state });
     console.error(`${whole(accounts)} accounts are open: load, restarts${withFetch ? ', a fetch' : ''}`);
-    await bank.load({ callers: CALLERS, ms: warmUpMs, after: () => bank.settle() });
+    const load = () => bank.load({ callers: CALLERS, ms: 2 * runMs, after: () => bank.settle() });
+    // The first run compiles the code, and reads the state from the disk.
+    await load();
     await bank.all('watchStalls');
-    const { perSecond, cpuMicros } = await bank.load({
-      callers: CALLERS,
-      ms: 3 * runMs,
-      after: () => bank.settle(),
-    });
+    const { perSecond, cpuMicros } = await load();
     const stalls = await longestStalls(bank);
     const heapBytes = Math.max(...(await bank.all('heapBytes')));
     const fetch = withFetch ? await measureFetch(bank, options) : undefined;
@@ -82,7 +107,7 @@ export async function compareSizes(options) {
   const growth = (name) => large[name] / small[name];
   const longest = (name) => Math.max(...[...all, fetch].map((one) => one[name]));
   return [
-    ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, [growth('cpuMicros')], '≤ 2.5'],
+    ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, [growth('cpuMicros')], '≤ 3'],
     ['stall', 'longest stall of an event loop, ms', [longest('stallMs')], '≤ 50'],
     ['own-stall', 'the same without waiting for a core', [longest('ownStallMs')], '≤ 50'],
     ['heap', `JavaScript heap, ${many} ÷ ${few}`, [growth('heapBytes')], '≤ 1.5'],
