@@ -82,13 +82,14 @@ export class Bank {
     });
   }
 
-  /** The same with callers in one other process, `together` transfers in each request. */
-  async loadOverHttp({ callers, together, ms }) {
+  /** The same with callers in one other process, `together` transfers in each request. `isBare` uses the server of bare-http.mjs. */
+  async loadOverHttp({ callers, together, ms, isBare = false }) {
     this.#http ??= {
       callers: new Helper(new URL('http-callers.mjs', import.meta.url)),
       addresses: await this.all('listen'),
+      bareAddresses: await this.all('listenBare'),
     };
-    const { addresses } = this.#http;
+    const addresses = isBare ? this.#http.bareAddresses : this.#http.addresses;
     const task = { addresses, accounts: this.#accounts, callers, together, ms };
     return measured(this.#pids(this.members), () => this.#http.callers.ask('load', task));
   }

@@ -29,6 +29,13 @@ function trialsFor(accounts, isSmall, options) {
     if (hasHttp) {
       await bank.loadOverHttp({ callers, together: 1, ms: firstMs });
       runs['ours, HTTP'] = await bank.loadOverHttp({ callers, together: 1, ms: runMs });
+      await bank.loadOverHttp({ callers, together: 1, ms: firstMs, isBare: true });
+      runs['ours, bare node:http'] = await bank.loadOverHttp({
+        callers,
+        together: 1,
+        ms: runMs / 2,
+        isBare: true,
+      });
       runs['ours, HTTP in lists'] = await bank.loadOverHttp({ callers, together: LIST, ms: runMs / 3 });
     }
     await bank.check();
@@ -78,6 +85,7 @@ export async function compareWithOthers(given) {
     row('p99', 'ours', 'etcd', 'p99');
     row('idle', 'ours, one caller', 'etcd, one caller', 'p50');
     row('http', 'ours, HTTP', 'etcd', 'perSecond', '≥ 0.8');
+    row('http-bare', 'ours, bare node:http', 'etcd', 'perSecond');
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond');
     row('order', 'the order alone', 'etcd', 'perSecond');
     for (const [name, figure] of Object.entries(COSTS)) {

@@ -54,18 +54,24 @@ class Connection {
   }
 }
 
-/** By caller. They last from one run to the next, as those of etcd's client do. */
-const connections = [];
+/** By caller and address. They last from one run to the next, as those of etcd's client do. */
+const kept = new Map();
 
-/** Node accepts one connection in each turn of its event loop, so under load the last caller would join seconds late. */
-async function ensureAccepted(caller, address) {
-  if (connections[caller]?.isOpen) return;
-  connections[caller] = new Connection(address);
-  await post(caller, 'commands', { from: 0, to: 0 });
+/**
+ * Resolves to a connection that the member has accepted. Node accepts one in each turn of its event loop, so under load the last
+ * caller would join seconds late.
+ */
+async function connectionOf(caller, address) {
+  const name = `${caller} ${address}`;
+  if (!kept.get(name)?.isOpen) {
+    kept.set(name, new Connection(address));
+    await post(kept.get(name), 'commands', { from: 0, to: 0 });
+  }
+  return kept.get(name);
 }
 
-async function post(caller, path, body) {
-  const text = await connections[caller].post(`/v1/machines/bank/${path}`, JSON.stringify(body));
+async function post(connection, path, body) {
+  const text = await connection.post(`/v1/machines/bank/${path}`, JSON.stringify(body));
   if (JSON.parse(text).outcomes?.some(({ problem }) => problem !== undefined))
     throw new Error(`a transfer has failed: ${text.slice(0, 300)}`);
 }
@@ -74,7 +80,9 @@ serve({
   /** Each request has `together` transfers, and `callers` transfers are under way. */
   async load({ addresses, accounts, callers, together, ms }) {
     const length = Math.floor(callers / together);
-    await Promise.all(Array.from({ length }, (_, i) => ensureAccepted(i, addresses[i % addresses.length])));
+    const connections = await Promise.all(
+      Array.from({ length }, (_, i) => connectionOf(i, addresses[i % addresses.length])),
+    );
     const untilMs = performance.now() + ms;
     const list = () => Array.from({ length: together }, () => ({ command: anyTransfer(accounts) }));
     const took = await keepCalling(
@@ -82,8 +90,8 @@ serve({
       (nowMs) => nowMs < untilMs,
       (i) =>
         together === 1
-          ? post(i, 'commands', anyTransfer(accounts))
-          : post(i, 'commands/list', { commands: list() }),
+          ? post(connections[i], 'commands', anyTransfer(accounts))
+          : post(connections[i], 'commands/list', { commands: list() }),
     );
     return took.flatMap((one) => new Array(together).fill(one));
   },

@@ -6,6 +6,7 @@ import { createNode, openMachine, replicate } from '../../dist/index.js';
 import { startHttp } from '../../dist/server/http/server.js';
 import { createMetrics } from '../../dist/server/metrics/metrics.js';
 import { serve } from '../cluster/calls.mjs';
+import { listenBare } from './bare-http.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';
 import { BALANCE, keyOf } from './rules/bank.mjs';
 import { watchStalls } from './stalls.mjs';
@@ -49,6 +50,7 @@ serve({
     const logger = { debug() {}, info() {}, warn() {}, error: console.error };
     return (await startHttp({ node, listen: '127.0.0.1:0', logger, metrics: createMetrics(node) })).address;
   },
+  listenBare: () => listenBare(bank),
   async open({ from, until }) {
     const commands = [];
     for (let open = from; open < until; open += OPENED) {
