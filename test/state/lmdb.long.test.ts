@@ -80,7 +80,10 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
 
   it('commits several slices in one child transaction when the state has many pages', async () => {
     const store = await open(temporaryFolder());
-    await store.commit(keys(2_500, () => 'a page'.repeat(500)), '');
+    await store.commit(
+      keys(2_500, () => 'a page'.repeat(500)),
+      '',
+    );
     const writes = keys(5_000, (i) => (i % 700 < 300 ? undefined : `${i}`));
     await store.commit(writes, 'note');
     expectContents(store, new Map([...writes].filter(([, value]) => value !== undefined)));
