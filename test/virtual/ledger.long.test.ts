@@ -39,7 +39,7 @@ test('a sweep has a run for each write of a machine, and its fault is survived',
 
 test('a long migration that fails after its first seal goes on from there', async () => {
   const runs = await ledgerSweep('migration');
-  const late = runs.slice(Math.floor(0.7 * runs.length)).find(({ strike }) => strike.fault === 'failed');
+  const late = runs.slice(Math.floor(0.8 * runs.length)).find(({ strike }) => strike.fault === 'failed');
   const { violations, seen } = await runLedger(late);
   expect([violations, seen['migration resumed']]).toEqual([[], 1]);
 });
