@@ -6,7 +6,7 @@
 // npm run bench -- --state --beside etcd,cometbft,order|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
 // npm run bench -- --state --far MS [--members N] [--etcd PROGRAM]    one caller beside etcd, over links of so many milliseconds one way
 // npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
-// All take [--quick] [--json] [--rounds N] [--dir FOLDER].
+// All take [--quick] [--json] [--rounds N] [--dir FOLDER]. Rates beside others take [--warm-up SECONDS].
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -36,6 +36,7 @@ const { values: flags } = parseArgs({
     members: { type: 'string', default: '4' },
     callers: { type: 'string', default: '512' },
     rounds: { type: 'string' },
+    'warm-up': { type: 'string' },
     etcd: { type: 'string' },
     dir: { type: 'string', default: tmpdir() },
   },
@@ -70,6 +71,8 @@ if (
 for (const alone of ['floor', 'thread', 'functions'])
   if (beside?.includes(alone) && beside.length > 1) refuse(`--beside ${alone} takes no other system`);
 
+const warmUpMs =
+  flags['warm-up'] === undefined ? undefined : 1_000 * numberOf('warm-up', flags['warm-up'], 1);
 const interrupted = new AbortController();
 const say = (text, line) => console.log(flags.json ? JSON.stringify(line) : text);
 const options = {
@@ -80,8 +83,8 @@ const options = {
   rounds: numberOf('rounds', flags.rounds ?? (flags.quick ? '1' : '3'), 1),
   etcdServer: flags.etcd,
   // Other systems are compared after `firstMs` of load. Parts of the product are compared when most of their code is compiled.
-  firstMs: flags.quick ? 1_000 : 3_000,
-  warmUpMs: flags.quick ? 2_000 : 75_000,
+  firstMs: warmUpMs ?? (flags.quick ? 1_000 : 3_000),
+  warmUpMs: warmUpMs ?? (flags.quick ? 2_000 : 75_000),
   singleWarmUpMs: flags.quick ? 1_000 : 10_000,
   singleMs: flags.quick ? 1_000 : 5_000,
   runMs: flags.quick ? 3_000 : 12_000,
