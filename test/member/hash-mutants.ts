@@ -103,8 +103,8 @@ export const HASH_MUTANTS = [
   {
     name: 'hash-forgets-blocks',
     file: 'base/crypto/running-hash.js',
-    find: 'portableSha256(this.#bytes)',
-    replace: 'portableSha256(this.#bytes.subarray(DIGEST_BYTES))',
+    find: 'sha256(this.#bytes)',
+    replace: 'sha256(this.#bytes.subarray(DIGEST_BYTES))',
     wrong: 'the hash of a block does not cover the blocks before it',
     plot: 'a false early digest',
   },
