@@ -59,7 +59,7 @@ export class EventReader {
     }
   }
 
-  /** Returns the cursor of the newest event. All members are asked, because one could answer from any old seal. */
+  /** Returns the cursor of the newest event. More than f members must answer, because a liar can use any old seal. */
   async #end(): Promise<string> {
     const { members, trust, recency } = this.#parts;
     const signal = this.#signal;
@@ -70,9 +70,11 @@ export class EventReader {
       if (page !== undefined && numberIn(page.cursor) > numberIn(end)) end = page.cursor;
     };
     const what = `the newest event of "${this.#topic}"`;
+    const needed = Math.min(members.f + 1, members.count);
     await members.askAll(
       { what, attempt, signal, isMachineKnown: recency.isMachineKnown },
       () => members.f + 1,
+      needed,
     );
     return end;
   }

@@ -60,6 +60,30 @@ describe('a client', () => {
     expect(valuesOf(await next)).toEqual(['new']);
   });
 
+  test('does not take "now" from a liar alone while the others are unreachable', async () => {
+    const [, , { cursor }] = await take(user(reach()).client.events('open/three'), 3);
+    const failed = new Set<string>();
+    const stop = new AbortController();
+    let begunAt: string;
+    const flaky = async (url: string, init) => {
+      const { origin, searchParams } = new URL(url);
+      const from = searchParams.get('from');
+      if (from === 'now' && origin === stage.urls.p1) return Response.json({ events: [] });
+      if (from === 'now' && !failed.has(origin)) {
+        failed.add(origin);
+        throw new TypeError('fetch failed');
+      }
+      if (from !== null && from !== 'now') {
+        begunAt = from;
+        stop.abort();
+      }
+      return patientFetch(url, init);
+    };
+    const { client } = user({ ...reach(), fetch: flaky });
+    await client.events('open/three', { from: 'now', signal: stop.signal }).next();
+    expect(begunAt).toBe(cursor);
+  });
+
   const edited =
     (edit): Lie =>
     async ({ truth }) => {
