@@ -839,8 +839,9 @@ export class Machine {
 
   /** Runs one deadline, and returns the work of that. */
   #wake(deadline: Deadline, index: number, position: number): number {
-    const done = this.#guarded(() => (this.#executor as Executor).wake(deadline.key, this.now));
+    // It is removed first, so that `onWake` can name it again. Removing it once more after `Deferred` has no effect.
     this.#deadlines?.remove(deadline);
+    const done = this.#guarded(() => (this.#executor as Executor).wake(deadline.key, this.now));
     this.#head.work += COMMAND_WORK;
     this.#reportTimed('onWake', done, index, position);
     return done.work + done.readWork;

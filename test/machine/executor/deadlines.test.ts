@@ -115,6 +115,21 @@ describe.each([
     );
     expect(errorsOf('tickMs: 0', [[5, []]])).toMatch(/cannot name a deadline/);
   });
+
+  test('onWake can go on with its work by naming its own deadline again', () => {
+    const { order } = alone(
+      rulesOf(`{
+        initial: (tx) => tx.wakeAt(100, ['\\ufeffpages']),
+        transact() {},
+        onWake(tx, key, { now }) {
+          tx.put(['done'], (tx.get(['done']) ?? 0) + 1);
+          if (tx.get(['done']) < 3) tx.wakeAt(now, key);
+        },
+      }`),
+    );
+    rest(order, 100, ...QUORUM, ...QUORUM);
+    expect(order.members[0].entries).toEqual([[['done'], 3]]);
+  });
 });
 
 test('no command passes for housekeeping', () => {
