@@ -104,14 +104,21 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     logLevel: options.logLevel,
     machines,
     publicPorts: await publicPortsOf(options, folder),
-    onLost: (member, exit) => tellLost(terminal, member, exit, machines),
+    onLost: (member, exit) => {
+      if (!signal.aborted) tellLost(terminal, member, exit, machines);
+    },
     onRulesOutput: (member, output) => {
       // All members log the same lines, but only the one that took a command reports its refusal.
       const speaker = speakers.find(({ running }) => running);
       if (speaker !== undefined && (member === speaker || output.event === 'refused'))
         showRulesOutput(terminal, output);
     },
+  }).catch((error: unknown) => {
+    // A signal to the whole process group ends members that cannot handle it yet.
+    if (!signal.aborted) throw error;
+    return undefined;
   });
+  if (processes === undefined) return EXIT.ok;
   try {
     introduce(terminal, processes, byzantine, life);
     const honest = processes.members.filter(({ name }) => !byzantine.has(name));
