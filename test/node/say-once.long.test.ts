@@ -8,7 +8,7 @@ import { type Scenario, SMALL_LIMITS, type Strike, scenario } from '../../src/si
 
 /** Long messages have a form of their own in the log, and fill several of its files. */
 const LIMITS = { ...SMALL_LIMITS, payloadBytes: 20_000, bytesPerSender: 65_536 };
-const CALM = { seed: 7, broadcasts: 4, limits: LIMITS, messageBytes: LIMITS.payloadBytes };
+const CALM = { seed: 7, broadcasts: 6, limits: LIMITS, messageBytes: LIMITS.payloadBytes };
 
 async function live(strikes: NonNullable<NodesOptions['strikes']>, more: Partial<Scenario> = {}) {
   const run = { scenario: scenario({ ...CALM, ...more }), strikes };
