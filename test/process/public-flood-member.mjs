@@ -38,6 +38,7 @@ const { address } = await startPublic({
   // On a slow machine the first bodies would time out before the last ones have filled the memory.
   limits: { requestTimeoutMs: 240_000 },
   listen: '127.0.0.1:0',
+  topics: ['quiet'],
   values: true,
   record: 'payloads',
   proxies: ['127.0.0.1'],

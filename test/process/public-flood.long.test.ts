@@ -21,6 +21,9 @@ const TARGETS = {
   '/v1/machines/{machine}/proof': `GET ${MACHINE}/proof?key=${encodeURIComponent('["long"]')}`,
   '/v1/machines/{machine}/commands': `POST ${MACHINE}/commands`,
   '/v1/machines/{machine}/commands/list': `POST ${MACHINE}/commands/list`,
+  '/v1/machines/{machine}/dry-run': `POST ${MACHINE}/dry-run`,
+  '/v1/machines/{machine}/outcome': `POST ${MACHINE}/outcome`,
+  '/v1/machines/{machine}/events': `GET ${MACHINE}/events?topic=quiet&wait=20s`,
   '/v1/record/record.json': 'GET /v1/record/record.json',
   '/v1/record/epochs/{epoch}/{file}': 'GET /v1/record/epochs/1/cluster.json',
   '/v1/record/checkpoint': 'GET /v1/record/checkpoint',
@@ -104,6 +107,9 @@ test('a member with little memory survives floods on all public routes, and serv
   const repeated = sign({ length: 60_000 });
   const bodyOf = (line) => {
     if (line.startsWith('GET')) return '';
+    const { client, command, id, signature } = repeated;
+    if (line.endsWith('dry-run')) return JSON.stringify({ client, command });
+    if (line.endsWith('outcome')) return JSON.stringify({ client, id, signature });
     return JSON.stringify(line.endsWith('list') ? { commands: Array(50).fill(repeated) } : repeated);
   };
   await flood({
