@@ -67,6 +67,10 @@ async function expectSame(here: Operators, joined: string): Promise<void> {
   const texts = new Map(logs[0]?.map(({ senderName, seq, text }) => [text, `${senderName}#${seq}`]));
   for (const [key, message] of here.accepted) expect(texts.get(key), key).toBe(message);
   // Who joined has the end of the same.
+  await here.until('the joiner has caught up', async () => {
+    const own = await here.deliveries(joined);
+    return OLD.every((name) => ofSender(own, name).at(-1) === ofSender(logs[0] ?? [], name).at(-1));
+  });
   const tail = await here.deliveries(joined);
   for (const name of OLD) {
     const own = ofSender(tail, name);
@@ -136,6 +140,10 @@ test('a change from four to five members loses and repeats nothing while members
   expect(again).toMatch(/^epoch 2 {2}digest /);
   const atTurn = here.accepted.size;
   await here.until('load goes on', async () => here.accepted.size > atTurn + 60);
+  await here.until('every member has sent in the new epoch', async () => {
+    const senders = new Set((await here.deliveries('p4')).map(({ senderName }) => senderName));
+    return OLD.every((name) => senders.has(name));
+  });
   here.rest();
   await Promise.all(load);
   await expectSame(here, 'p4');
