@@ -7,7 +7,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { freeRow } from '../dist/cli/ports.js';
+import { freePorts } from '../dist/cli/ports.js';
 import { fetched } from './fetched.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -28,7 +28,7 @@ const RUNTIMES = {
   Bun: [program('bun', '1.5.0'), '--no-install'],
 };
 
-const port = await freeRow(28_100, 11);
+const [port] = await freePorts(11);
 const example = spawn(process.execPath, ['examples/payments/main.mjs', String(port)], {
   cwd: root,
   stdio: ['ignore', 'pipe', 'inherit'],

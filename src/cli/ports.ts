@@ -1,6 +1,8 @@
 import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
+import { codeOf } from '../base/realm.ts';
 import type { ClusterDefinition } from '../host/membership/definition/definition.ts';
 import type { Identity } from '../host/membership/identity/identity.ts';
 import { formatAddress, listenHost, parseAddress } from '../host/platform/address.ts';
@@ -14,6 +16,7 @@ const LOOPBACK = '127.0.0.1';
 const HIGHEST = 65_535;
 /** Number of ports to try. */
 const TRIED_MAX = 2_000;
+const ROWS_TRIED_MAX = 50;
 
 /** The system's error code if this process cannot listen there; undefined if it can. */
 export async function listenError(host: string, port: number): Promise<string | undefined> {
@@ -41,13 +44,36 @@ export async function freeRow(from: number, length: number, host = LOOPBACK): Pr
 }
 
 /**
- * Consecutive loopback ports that are free now. Outside the range of automatically assigned ports: otherwise another program
- * could get one before its owner listens there.
+ * Consecutive free loopback ports, which stay free until their owners listen there, and while those restart: they lie outside
+ * the range that the system assigns, and no other call in any process returns them while this process runs.
  */
 export async function freePorts(count: number): Promise<readonly number[]> {
-  const first = await freeRow(randomInt(10_000, 30_000), count);
-  if (first === undefined) throw new CommandError('ERR_ADDRESS_IN_USE', `no ${count} free ports were found`);
-  return Array.from({ length: count }, (_, i) => first + i);
+  for (let tried = 0; tried < ROWS_TRIED_MAX; tried += 1) {
+    const first = randomInt(10_000, 30_000);
+    const row = Array.from({ length: count }, (_, i) => first + i);
+    if (await reserve(row)) return row;
+  }
+  throw new CommandError('ERR_ADDRESS_IN_USE', `no ${count} free ports were found`);
+}
+
+/**
+ * Reserves all of these loopback ports, or none if one is reserved or in use. The lock is the UDP port of the same number, which
+ * the system releases when this process ends. Where UDP is not allowed, there is no lock.
+ */
+export async function reserve(ports: readonly number[]): Promise<boolean> {
+  const locks = [];
+  for (const port of ports) {
+    const lock = createSocket('udp4').unref();
+    locks.push(lock);
+    const isTaken = await once(lock.bind({ address: LOOPBACK, port, exclusive: true }), 'listening').then(
+      () => false,
+      (error: unknown) => codeOf(error) === 'EADDRINUSE',
+    );
+    if (!isTaken && (await isPortFree(port))) continue;
+    for (const held of locks) held.close();
+    return false;
+  }
+  return true;
 }
 
 async function listening(host: string, port: number): Promise<Server> {

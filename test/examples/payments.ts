@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { freeRow } from '../../src/cli/ports.ts';
+import { freePorts } from '../../src/cli/ports.ts';
 import { ROOT } from '../house/rules/tree.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 
 /** Starts the example of payments, and returns what it has printed for its user. It ends with the test. */
 export async function startPayments(args: readonly string[] = []) {
-  const port = await freeRow(28_000, 11);
+  const [port] = await freePorts(11);
   const child = spawn(process.execPath, [join(ROOT, 'examples/payments/main.mjs'), String(port), ...args], {
     cwd: temporaryFolder(),
   });

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freeRow } from '../../dist/cli/ports.js';
+import { freePorts } from '../../dist/cli/ports.js';
 import { serializeClusterDefinition } from '../../dist/host/membership/definition/definition.js';
 import { initCluster } from '../../dist/host/membership/definition/init.js';
 import { signCluster } from '../../dist/host/membership/definition/signatures.js';
@@ -183,7 +183,7 @@ export class Crew {
   static async make(dir, count, liar, { disk, limits = {}, trace = false, http = false, ordered = false }) {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     const identities = Array.from({ length: count }, (_, id) => generateIdentity(`p${id}`));
-    const ports = await freeRowOf(count);
+    const ports = await freePorts(count);
     const cards = identities.map((identity, id) => makeCard(identity, [`127.0.0.1:${ports[id]}`]));
     let definition = initCluster(cards, { name: 'nemesis', limits, ordered });
     for (const identity of identities) definition = signCluster(definition, identity);
@@ -251,15 +251,4 @@ export class Crew {
   traces() {
     return this.honest.map(({ traceFile }) => traceFile).filter((path) => existsSync(path));
   }
-}
-
-/**
- * Below the ports that the system itself gives out: there a member that is down could find its own taken, by any
- * outgoing connection.
- * @param {number} count
- */
-async function freeRowOf(count) {
-  const first = await freeRow(10_000 + Math.floor(Math.random() * 18_000), count);
-  if (first === undefined) throw new Error('no free ports between 10000 and 30000');
-  return Array.from({ length: count }, (_, index) => first + index);
 }

@@ -9,7 +9,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '../../dist/base/prng.js';
-import { freeRow } from '../../dist/cli/ports.js';
+import { freePorts } from '../../dist/cli/ports.js';
 import { approveCluster } from '../../dist/host/membership/definition/approvals.js';
 import {
   loadClusterDefinition,
@@ -144,8 +144,7 @@ try {
   say({ event: 'started', seed, dir }, `seed ${seed}: npm run epochs -- --seed ${seed} --changes ${changes}`);
   // Below the ports that the system gives out: there a member that is down could find its own taken.
   const count = 2 * (MEMBERS + changes);
-  const first = await freeRow(10_000 + Math.floor(Math.random() * 15_000), count);
-  if (first === undefined) throw new Error('no free ports');
+  const [first] = await freePorts(count);
   for (let i = 0; i < MEMBERS + changes; i += 1)
     all.push(new Member(dir, `m${i}`, first + 2 * i, `cluster-${Math.max(1, i - MEMBERS + 2)}.json`));
   let members = all.slice(0, MEMBERS);

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
-import { freeRow } from '../../dist/cli/ports.js';
+import { freePorts } from '../../dist/cli/ports.js';
 import { command, judge, Member, PROGRAM, until } from './operator.mjs';
 
 const USAGE = 'npm run mixed -- [COMMIT | BUILT_FOLDER] [--json] [--keep]';
@@ -216,8 +216,7 @@ let verdict;
 try {
   const earlier = await programOf(positionals[0] ?? RELEASE);
   // Below the ports that the system gives out: there a member that is down could find its own taken.
-  const port = await freeRow(10_000 + Math.floor(Math.random() * 15_000), 2 * (MEMBERS + 2));
-  if (port === undefined) throw new Error('no free ports');
+  const [port] = await freePorts(2 * (MEMBERS + 2));
   await found(earlier, port);
   const [first, second] = members;
   await upgrade(first, 'SIGTERM');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
-import { freeRow } from '../../src/cli/ports.ts';
+import { freePorts } from '../../src/cli/ports.ts';
 import { temporaryFolder, until } from '../cli/harness.ts';
 
 const dir = temporaryFolder();
@@ -17,8 +17,7 @@ afterEach(() => running?.stopAll());
 /** Four members as operators run them, each with the same port for HTTP over all its lives. */
 async function four(): Promise<ClusterProcesses> {
   clusters += 1;
-  const first = (await freeRow(12_000 + Math.floor(Math.random() * 15_000), 4)) ?? 0;
-  const httpPorts = [0, 1, 2, 3].map((index) => first + index);
+  const httpPorts = await freePorts(4);
   const folder = await makeClusterFolder(join(dir, `cluster-${clusters}`), { members: 4, httpPorts });
   running = await ClusterProcesses.start(folder);
   await running.ready();

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
-import { freeRow } from '../../src/cli/ports.ts';
+import { freePorts } from '../../src/cli/ports.ts';
 import { temporaryFolder, until } from '../cli/harness.ts';
 import { ROOT } from '../house/rules/tree.ts';
 
@@ -29,7 +29,7 @@ test('every example is short, and plain JavaScript', () => {
 });
 
 test('hello: all four deliver', async () => {
-  const port = await freeRow(25_000, 4);
+  const [port] = await freePorts(4);
   const { status, stdout, stderr } = spawnSync(process.execPath, [...commandOf('hello'), String(port)], {
     cwd: ROOT,
     encoding: 'utf8',
@@ -81,7 +81,7 @@ test.each([
   ['shared-ledger', [/^(paid, 20 left|acme cannot pay 80 to globex)$/m, /^\{.*\}$/m]],
   ['key-value', [/^\w+: leads$/m, /^\w+: follows \w+$/m]],
 ])('%s: four members have the same result', async (name, expected) => {
-  const port = await freeRow(26_000, 4);
+  const [port] = await freePorts(4);
   const run = spawnSync(process.execPath, [...commandOf(name), String(port)], {
     cwd: ROOT,
     encoding: 'utf8',
@@ -94,7 +94,7 @@ test.each([
 });
 
 test('web-service: a message posted to one member can be read at another', async () => {
-  const port = (await freeRow(27_000, 8)) ?? 0;
+  const [port] = await freePorts(8);
   const service = spawn(process.execPath, [...commandOf('web-service'), String(port)], { cwd: ROOT });
   let shown = '';
   service.stdout.on('data', (chunk: Buffer) => {
