@@ -9,6 +9,8 @@ import {
 import type rules from '../rules.ts';
 import type { Payment } from '../rules.ts';
 
+type Command = Parameters<Client<typeof rules>['sign']>[0];
+
 const $ = <Kind extends HTMLElement>(selector: string) => document.querySelector(selector) as Kind;
 const input = (name: string) => $<HTMLInputElement>(`input[name=${name}]`);
 
@@ -59,14 +61,22 @@ async function sendPending() {
   Object.assign($('#receipt'), { href, hidden: false });
 }
 
+/** A command is signed for one version of the rules. If a vote has just replaced that, it has no effect, and is signed again. */
+async function signAndSend(command: Command, tries = 2): Promise<void> {
+  sessionStorage.setItem(PENDING, JSON.stringify(await client.sign(command)));
+  await sendPending().catch((error) => {
+    if (error instanceof RefusedError && error.retryable && tries > 1) return signAndSend(command, tries - 1);
+    throw error;
+  });
+}
+
 /** Sends the command, unless an earlier one is still pending, and shows the result. */
-async function act(command?: Parameters<Client<typeof rules>['sign']>[0]) {
+async function act(command?: Command) {
   $<HTMLFieldSetElement>('fieldset').disabled = $('#receipt').hidden = true;
   try {
     say('Waiting for the members…');
-    if (command !== undefined && sessionStorage.getItem(PENDING) === null)
-      sessionStorage.setItem(PENDING, JSON.stringify(await client.sign(command)));
-    await sendPending();
+    if (command !== undefined && sessionStorage.getItem(PENDING) === null) await signAndSend(command);
+    else await sendPending();
   } catch (error) {
     showError(error);
   }

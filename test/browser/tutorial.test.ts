@@ -111,7 +111,7 @@ async function pay(page: Page, amount: number, to: string, answer: string): Prom
   await page.getByLabel('To').fill(to);
   await page.getByLabel('Amount').fill(String(amount));
   await page.getByRole('button', { name: 'Pay' }).click();
-  await page.getByText(answer).waitFor();
+  await expect.poll(() => page.locator('body').innerText(), { timeout: PATIENCE_MS }).toContain(answer);
 }
 
 test('the tutorial leads from an empty folder to a vote', { timeout: 900_000 }, async () => {
@@ -155,8 +155,13 @@ test('the tutorial leads from an empty folder to a vote', { timeout: 900_000 }, 
     await reader.follow(6);
   }
 
+  // However long the vote takes, the page believes that it saw the earlier rules a moment ago.
+  await anna.clock.setFixedTime(Date.now());
+  await anna.reload();
+  await anna.getByText('93 credits').waitFor();
   await reader.follow(7);
   await pay(anna, 60, 'bakery', '33 credits');
+  await anna.clock.setSystemTime(Date.now());
   const verify = `quorumcast verify receipt.json --epochs http://127.0.0.1:${http}`;
   await reader.type(`quorumcast cluster fetch --out cluster.json && ${verify}`);
   reader.edit('receipt.json', (receipt) => receipt.replace('"amount":12', '"amount":13'));
