@@ -16,7 +16,7 @@ const [END_OF_FIELD, END_OF_RECORD] = ['\x1f', '\x1e'];
 const BLOCK_LENGTH = 65_536;
 const SEGMENT_BYTES = 2_097_152;
 const UNFLUSHED_BYTES_MAX = 8_388_608;
-/** So many segments stay in memory after they were read. */
+/** The number of segments that stay in memory after they were read. */
 const CACHED_SEGMENTS = 2;
 const SEGMENT_NAME = /^(\d+)-(\d+)-(\d+)\.qch$/;
 

@@ -24,7 +24,7 @@ import { outcomesOf, type Saved } from './saved.ts';
 
 /** A member without a data directory keeps at least this many entries. */
 const VOLATILE_ENTRIES = 65_536;
-/** It keeps this much of their texts. */
+/** A member without a data directory keeps this many bytes of the entries' texts. */
 const VOLATILE_HISTORY_BYTES = 4_194_304;
 const DAMAGE_HINT =
   'check the disk, and ask another member for lost receipts. The state and new receipts are not affected, and a restart ends this report';

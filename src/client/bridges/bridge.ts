@@ -12,15 +12,15 @@ const PATIENCE_MS = 30_000;
 
 /** What a bridge tells its operator. */
 export type BridgeEvent =
-  /** A transaction has written so many rows of `quorumcast.messages`, or of the history of `machine`, up to this index. */
+  /** A transaction has written `rows` rows of `quorumcast.messages`, or of the history of `machine`, up to this index. */
   | { readonly event: 'messages'; readonly index: number; readonly rows: number; readonly machine?: string }
-  /** So many keys of a state were compared or written, and `quorumcast.state` now shows this index. */
+  /** `quorumcast.state` now shows this index. `keys` counts the keys that were compared or written. */
   | { readonly event: 'state'; readonly machine: string; readonly index: number; readonly keys: number }
-  /** All keys of a state are being compared, and so many are done. Readers still see the state before. */
+  /** All keys of a state are being compared, and `keys` counts those that are done. Readers still see the previous state. */
   | { readonly event: 'copying'; readonly machine: string; readonly keys: number }
   /** The option `skipGap` has left out these indexes: of the messages, or of the history of `machine`. */
   | { readonly event: 'skipped'; readonly from: number; readonly to: number; readonly machine?: string }
-  /** So many rows of the outbox are broadcast and marked. */
+  /** Rows of the outbox were broadcast and marked as sent. `rows` counts them. */
   | { readonly event: 'sent'; readonly rows: number }
   /** This row of the outbox can never be broadcast, and has the reason in its column `error`. */
   | { readonly event: 'refused'; readonly id: string; readonly message: string }
@@ -34,7 +34,7 @@ export type BridgeEvent =
 export interface BridgeOptions {
   /** The URL of your member's HTTP interface. Default: http://127.0.0.1:7480 */
   readonly member?: string | undefined;
-  /** Its token, if it has one. */
+  /** The member's HTTP token, if it has one. */
   readonly token?: string | undefined;
   /** If false, the call resolves when all is done that was there at its start. Default: true. */
   readonly follow?: boolean | undefined;

@@ -31,7 +31,7 @@ const WRITE = `
     on conflict do nothing returning 1)
   select (select count(*) from outcomes)::text as outcomes, (select count(*) from events)::text as events`;
 
-/** Its locks keep `truncate` waiting until the transaction ends. */
+/** The locks that this query takes keep `truncate` waiting until the transaction ends. */
 const INSPECT = `
   select ${fileOf('outcomes')} || ' ' || ${fileOf('events')} as file,
     (select max(index) from quorumcast.outcomes where machine = $1)::text as outcomes,

@@ -176,7 +176,7 @@ export class Member {
       return new QuorumcastError('ERR_GAP', `a gap: ${visible(problem.detail)}`, {
         hint: 'name a member that still has these messages',
       });
-    // Its code is that of a mistake in the request, for which the outbox would give up a row.
+    // A 408 has the code of a mistake in the request, for which the outbox would give up the row.
     if (status === 408)
       return new QuorumcastError('ERR_TIMEOUT', `the request took too long to reach ${url}`, {
         hint: 'check the network between the bridge and its member',

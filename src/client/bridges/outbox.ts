@@ -22,7 +22,10 @@ const REFUSALS: readonly string[] = ['ERR_USAGE', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_
 
 const OPEN = 'sent_at is null and error is null';
 
-/** It takes all rows that are visible, never those after some id: transactions commit in another order than they number their rows. */
+/**
+ * Claims rows from among all visible ones, not only those after some id, because transactions may commit in another
+ * order than that of their ids.
+ */
 const CLAIM = `
   with next as (
     select id, octet_length(payload) as bytes from quorumcast.outbox
@@ -42,12 +45,12 @@ interface Row {
   readonly payload: Buffer;
 }
 
-/** Whom a list was given to, and when. */
+/** The member to which a list of rows was given, and when. */
 interface Claim {
   /** The beginning of the member's public key. It changes if the member loses its disk. */
   readonly key: string | undefined;
   readonly epoch: number;
-  /** Its messages can only come after this index. */
+  /** The messages of these rows can only come after this index. */
   readonly after: number;
 }
 

@@ -73,7 +73,7 @@ export class HttpError extends Error {
   readonly failure: HttpFailure;
   /** The response, if its status or its length is the failure. */
   readonly response: Omit<FetchResponse, 'body'> | undefined;
-  /** Its body, if that is a problem as nodes write them. */
+  /** The body of the response, if it is a node's problem document. */
   readonly problem: Problem | undefined;
 
   constructor(
@@ -282,7 +282,7 @@ async function whole(response: FetchResponse, bytesMax: number, exchange: Exchan
   return joined(chunks);
 }
 
-/** It takes a list, since a server can send more chunks than a call can have arguments. */
+/** Concatenates chunks. They come as a list, since a server can send more chunks than a call can have arguments. */
 function joined(chunks: readonly Uint8Array[]): Uint8Array {
   if (chunks.length === 1) return chunks[0] as Uint8Array;
   const bytes = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));

@@ -36,7 +36,7 @@ export interface Manifest {
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const hash = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
-/** It becomes a part of paths. */
+/** A machine's name is checked strictly, because it becomes a part of paths. */
 const machine = v.pipe(v.string(), v.regex(NAME_PATTERN));
 
 const listedState = v.object({

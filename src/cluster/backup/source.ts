@@ -5,7 +5,7 @@ export interface BackupSource {
   /** The files of its record, as `/v1/record/` has them. */
   readonly record: FetchPath;
   readonly machines: readonly MachineSource[];
-  /** Its checkpoint may then be older than the one that it last gave. */
+  /** Whether the member is stopped. If so, its checkpoint may be older than the last one that it gave out. */
   readonly isStopped: boolean;
   close(): Promise<void>;
 }

@@ -11,7 +11,7 @@ const TURN_MS = 1_000;
 /** Members also wait while parts keep coming, but no longer than this, since a faulty member may send them for ever. */
 const PATIENCE_MS = 30_000;
 const RETRY_MS = 2_000;
-/** So many parts are on their way at once. */
+/** The most parts that are in flight at once. */
 const WINDOW = 8;
 
 /** When this member sends the file for one agreement. */

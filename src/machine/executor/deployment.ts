@@ -56,9 +56,9 @@ interface Stored {
 
 /** Where the newest agreement on a machine's rules stands, unless its rules are in force or on their way in. */
 export type Standing =
-  /** Its file has not been ordered yet. */
+  /** The file of the agreed rules has not been ordered yet. */
   | { readonly kind: 'awaited'; readonly agreed: AgreedRules }
-  /** Its version does not follow the one in force. */
+  /** The version of the agreed rules does not follow the one in force. */
   | { readonly kind: 'misplaced'; readonly agreed: AgreedRules }
   /** The machine is a plain object, which takes no parts. */
   | { readonly kind: 'object'; readonly agreed: AgreedRules }

@@ -334,7 +334,7 @@ export interface DryRun<Result = unknown> {
   readonly dryRun: true;
   /** The member whose word it is. */
   readonly member: string;
-  /** Its state included the order up to this index. */
+  /** The last index of the order that this member's state included. */
   readonly index: number;
   /** The version of the rules. */
   readonly version: number;

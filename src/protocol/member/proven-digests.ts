@@ -18,7 +18,7 @@ const DOUBLINGS_MAX = 5;
 const UNUSED_TIMES = 5;
 /** Pieces begin at multiples of this, so their hashes have 32 bytes. */
 const PIECE_INSTANCES = RANGE_INSTANCES_MAX - (RANGE_INSTANCES_MAX % HASH_BLOCK_INSTANCES);
-/** So many anchors cover eight million instances. Beyond that every second one is dropped, and proven again later. */
+/** This many anchors cover eight million instances. Beyond that every second one is dropped, and proven again later. */
 const ANCHORS_MAX = 4_096;
 
 /** The running hash before an instance, known to be right. */

@@ -25,7 +25,7 @@ export interface OrderedPlace extends OrderedInstance {
 
 /** What an `OrderLog` remembers across restarts. */
 export type OrderRecord =
-  /** So many messages were ordered before the next index. Undefined: that has to be learned. */
+  /** `ordered` counts the messages before the next index; undefined if that has yet to be learned from peers. */
   | { readonly kind: 'begin'; readonly ordered: number | undefined }
   /** These instances come next. `floor`: the lowest local delivery number that is not ordered then. */
   | { readonly kind: 'placed'; readonly instances: readonly OrderedInstance[]; readonly floor: number }
@@ -127,7 +127,7 @@ export class OrderLog {
     return this.#begun;
   }
 
-  /** So many messages were ordered before the first one here. Undefined: that has to be learned. */
+  /** Begins the log after `ordered` messages; undefined if their number has yet to be learned from peers. */
   begin(ordered: number | undefined): void {
     const record = { kind: 'begin', ordered } as const;
     this.#apply(record);

@@ -35,7 +35,7 @@ export const PUBLIC_DEFAULT = {
 export const RATE_MAX = 1_000_000;
 export const COMMAND_BYTES_MAX = 65_536;
 
-/** So many connections, open requests and commands in one list has an address at once. */
+/** The most connections and open requests that one address may have at once, and the most commands in one list. */
 export function atOnce({ rate }: PublicSettings): number {
   return Math.max(16, rate);
 }

@@ -17,7 +17,7 @@ export const GONE = 2 ** 28;
 
 /** When a member skips an instance that it lacks. */
 export interface SkipRules {
-  /** So many peers have to say HORIZON. */
+  /** The number of peers that have to say HORIZON. */
   readonly horizons: number;
   /**
    * What a sender without its own instance does: it takes for DONE that peers are past it, or only HORIZON, or it skips the
