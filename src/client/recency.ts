@@ -4,7 +4,7 @@ import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Memory } from './memory.ts';
 import type { Settings } from './options.ts';
-import { Shared } from './shared.ts';
+import { SharedTask } from './shared-task.ts';
 import { Miss, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 
@@ -39,7 +39,7 @@ export class Recency {
   readonly #settings: Settings;
   readonly #members: Members;
   readonly #trust: Trust;
-  readonly #fetch = new Shared((signal) => this.#askAll(signal));
+  readonly #fetch = new SharedTask((signal) => this.#askAll(signal));
   #latest: SeenSeal | undefined;
   /** How far the device's clock is known to be ahead of the agreed time; negative if the clock is behind. */
   #aheadMs = 0;

@@ -11,7 +11,7 @@ import { Branch } from './branch.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { KnownEpoch } from './memory.ts';
-import { Shared } from './shared.ts';
+import { SharedTask } from './shared-task.ts';
 import { Miss, type Source } from './source.ts';
 
 /**
@@ -38,7 +38,7 @@ export class Trust {
   readonly #digest: string;
   readonly #remembered: KnownEpoch | undefined;
   readonly #clock: () => number;
-  readonly #refresh = new Shared((signal) => this.#learn(signal));
+  readonly #refresh = new SharedTask((signal) => this.#learn(signal));
   /** The digests of the epochs that this client has followed, including those in its memory, by ascending number. */
   readonly #digests = new Map<number, string>();
   #branch: Branch | undefined;

@@ -40,7 +40,7 @@ const BEGIN = [
 const ignore = (): void => undefined;
 
 /** The database has not answered in time. */
-class Silence extends Error {}
+class DatabaseTimeout extends Error {}
 
 /** The user's client or pool. Every statement has a deadline, and every error is a QuorumcastError. */
 export class Database {
@@ -50,7 +50,7 @@ export class Database {
   /** A single client serves one caller at a time. */
   #queue: Promise<unknown> = Promise.resolve();
   /** The connections that have missed a deadline. A further statement would only wait behind that one. */
-  readonly #dead = new WeakMap<PostgresClient, Silence>();
+  readonly #dead = new WeakMap<PostgresClient, DatabaseTimeout>();
   #statementMs = STATEMENT_MS_MIN;
   #hasAnswered = false;
 
@@ -138,8 +138,8 @@ export class Database {
       this.#hasAnswered = true;
       return rows as Row[];
     } catch (error) {
-      if (error instanceof Silence) this.#dead.set(client, error);
-      if (statementMs !== undefined && (error instanceof Silence || codeOf(error) === QUERY_CANCELED))
+      if (error instanceof DatabaseTimeout) this.#dead.set(client, error);
+      if (statementMs !== undefined && (error instanceof DatabaseTimeout || codeOf(error) === QUERY_CANCELED))
         this.#statementMs = Math.min(2 * statementMs, STATEMENT_MS_MAX);
       throw this.#failure(error);
     }
@@ -154,7 +154,7 @@ export class Database {
   }
 }
 
-/** Rejects with `Silence` after this time, or when the signal fires. */
+/** Rejects with `DatabaseTimeout` after this time, or when the signal fires. */
 function within<Value>(answer: Promise<Value>, ms: number, signal?: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
     const end = (): void => {
@@ -163,7 +163,7 @@ function within<Value>(answer: Promise<Value>, ms: number, signal?: AbortSignal)
     };
     const giveUp = (): void => {
       end();
-      reject(new Silence(`no answer within ${ms / 1_000} s`));
+      reject(new DatabaseTimeout(`no answer within ${ms / 1_000} s`));
     };
     const timer = setTimeout(giveUp, ms);
     const forget = signal && onAbort(signal, giveUp);

@@ -18,13 +18,13 @@ import type { Clock } from '../clock.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
-import { type Claim, Joining } from './joining.ts';
+import { type Claim, FirstIndexLearner } from './first-index-learner.ts';
 import { FixedPatience } from './legacy/fixed-patience.ts';
 import { Linger } from './linger.ts';
 import type { OrderedInstance, OrderLog, OrderState } from './order-log.ts';
 import { type Patience, RoundDeadline } from './patience.ts';
 import { PeerReports } from './peer-reports.ts';
-import { Resuming } from './resuming.ts';
+import { ResumePointChooser } from './resume-point-chooser.ts';
 import { Suspensions } from './suspensions.ts';
 import { waitsOf } from './waits.ts';
 
@@ -144,8 +144,8 @@ export class Orderer {
   #isReading = false;
   readonly #afterReading: (() => void)[] = [];
   /** Defined until this member knows how many messages were ordered before this epoch. */
-  #joining: Joining | undefined;
-  readonly #resuming = new Resuming(() => ({
+  #joining: FirstIndexLearner | undefined;
+  readonly #resuming = new ResumePointChooser(() => ({
     decided: this.#order.decided.round,
     delivered: this.#streams.map(({ last }) => last),
   }));
@@ -194,7 +194,7 @@ export class Orderer {
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
     this.#kept = options.keep === undefined ? state : undefined;
-    if (!log.begun) this.#joining = new Joining(cluster.committee);
+    if (!log.begun) this.#joining = new FirstIndexLearner(cluster.committee);
     const from = state?.checkpoint;
     this.#order = orderOf(cluster, self, from);
     this.#placed = from ?? this.#order.checkpoint();

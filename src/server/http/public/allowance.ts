@@ -8,7 +8,7 @@ const RESERVE = 0.25;
 const PRICE_MAX = 16;
 
 /** Keeps a value for each of the names that were used last. */
-export class Recent<Value> {
+export class RecentValues<Value> {
   #newer = new Map<string, Value>();
   #older = new Map<string, Value>();
 
@@ -28,7 +28,7 @@ export class Allowance {
   readonly #msPerToken: number;
   readonly #nowMs: () => number;
   /** When each bucket is full again. */
-  readonly #fullAtMs = new Recent<number>();
+  readonly #fullAtMs = new RecentValues<number>();
 
   /** `rate`: tokens a second. */
   constructor(rate: number, nowMs: () => number) {

@@ -10,7 +10,7 @@ import { FairPool } from '../fair-pool.ts';
 import { HttpProblem } from '../problem.ts';
 import { rareWarnings } from '../rare-warnings.ts';
 import { writeProblem } from '../server.ts';
-import { Allowance, Recent, SharedAllowance } from './allowance.ts';
+import { Allowance, RecentValues, SharedAllowance } from './allowance.ts';
 import { ClientAddresses } from './client-address.ts';
 import { Connections } from './connections.ts';
 import { HeldRequest, noMemory } from './held-request.ts';
@@ -68,7 +68,7 @@ export class Gate {
   /** The end of the last work that each address has queued with `inTurn`. */
   readonly #turns = new Map<string, Promise<unknown>>();
   /** The commands that their keys have paid for. Whoever repeats somebody's command must not use up that one's rate. */
-  readonly #paid = new Recent<true>();
+  readonly #paid = new RecentValues<true>();
 
   /** @throws QuorumcastError ERR_CONFIG */
   constructor(settings: PublicSettings, limits: GateLimits, counts: PublicCounts, logger: Logger) {

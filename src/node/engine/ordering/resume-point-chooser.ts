@@ -13,7 +13,7 @@ export interface Position {
  * Chooses the checkpoint at which ordering resumes after a skip. A member that lacks instances for good cannot compute the
  * order, so it pauses until f+1 peers send the same checkpoint beyond them.
  */
-export class Resuming {
+export class ResumePointChooser {
   readonly #position: () => Position;
   /** By sender: the first instance after the skipped ones. */
   readonly #skipped = new Map<number, number>();

@@ -27,7 +27,7 @@ interface HeldCut {
  * Learns how many messages were ordered before this epoch, for a member that does not know it, and holds the cuts that are
  * decided meanwhile. A number that f+1 members claim is right, since one of them is correct.
  */
-export class Joining {
+export class FirstIndexLearner {
   readonly #committee: Committee;
   readonly #cuts: HeldCut[] = [];
   #total: Total = { messages: 0, instances: 0 };

@@ -5,7 +5,7 @@ import { aborted } from './errors.ts';
  * Runs one task on behalf of all concurrent callers of `join`. The task is aborted when no caller waits for it any
  * more.
  */
-export class Shared<Value> {
+export class SharedTask<Value> {
   readonly #work: (signal: Signal) => Promise<Value>;
   #run: { readonly result: Promise<Value>; readonly end: AbortController; waiting: number } | undefined;
 
