@@ -33,6 +33,8 @@ const HOST_CALL_FUEL = 400;
 const OWED_MAX = 8_192;
 /** Longer texts are cut when they leave the engine. No text of this length is a valid key, value or result. */
 const TEXT_MAX = QUERY_RESULT_MAX + 1;
+/** The most characters in the arguments of one call of the host. The engine holds a text once, however often it passes it. */
+const ARGUMENTS_LENGTH_MAX = 16_777_216;
 /** QuickJS balances a rope before it is this deep. */
 const ROPE_DEPTH_MAX = 100;
 /** Stands for any value of the engine that is not null, undefined, a boolean, a number, a string or a dense array. */
@@ -106,6 +108,8 @@ export class Instance {
   #host: Host | undefined;
   /** Fuel that the host has used and not yet taken from the engine's counter. */
   #owed = 0;
+  /** The characters in those arguments of the present call of the host that have been read. */
+  #argumentsLength = 0;
 
   /** An instance without rules. */
   static blank(engine: CompiledEngine, memoryMiB: number): Instance {
@@ -231,6 +235,7 @@ export class Instance {
   #answer(id: number, count: number, at: Pointer): Pointer {
     const name = HOST_FUNCTIONS[id] ?? halt('fault');
     this.#spend(HOST_CALL_FUEL);
+    this.#argumentsLength = 0;
     const answer = (this.#host as Host)(name, this.#readAll(at, count, true));
     if (answer === undefined) return 0;
     if (typeof answer === 'number') return this.#engine.newNumber(this.#context, answer);
@@ -332,7 +337,10 @@ export class Instance {
     const values = new Array<unknown>(count);
     for (let i = 0; i < count; i += 1) {
       const value = at + i * VALUE_BYTES;
-      this.#spend(this.#lengthOf(value));
+      const length = this.#lengthOf(value);
+      this.#spend(length);
+      this.#argumentsLength += length;
+      if (this.#argumentsLength > ARGUMENTS_LENGTH_MAX) halt('memory');
       const isKey = readsKeys && i === 0 && this.#word(value + 4) === TAG.object;
       values[i] = isKey ? this.#readKey(this.#word(value)) : this.#read(value);
     }

@@ -81,6 +81,21 @@ test('reads and writes are limited too', () => {
   });
 });
 
+test.each([
+  ['as the parts of a key', 'tx.get(texts)'],
+  ['as the bounds of a range', 'tx.range({ after: texts })'],
+  ['where the host would join them', 'Array.prototype.find = () => texts; tx.range()'],
+])('one text that is passed many times %s does not fill the memory of the host', (_, use) => {
+  expect(run(`const texts = Array(300).fill('x'.repeat(2e6)); try { ${use}; } catch {}`, 2e9)).toMatchObject({
+    output: 'over-limit',
+    message: expect.stringContaining('their memory'),
+  });
+  expect(
+    run("const text = 'x'.repeat(2e6); for (let i = 0; i < 10; i++) try { tx.get([text]); } catch {}", 5e7)
+      .ending,
+  ).toBe('returned');
+});
+
 test('a member that burns fuel is paused, and the others go on', () => {
   const { member, order } = alone(loaded(EVALUATING, { limits: { commandFuel: 30_000_000 } }));
   // Clearing memory costs much fuel and little time.
