@@ -748,7 +748,8 @@ export class Machine {
     const events =
       verdict.events && this.events.append({ ...call, now: this.now }, verdict.events, verdict.writes);
     const leaf = this.#leaves.write(call, input, events ? withCommitment(verdict, events) : verdict);
-    const now = this.tickMs === undefined ? 0 : this.now;
+    // After a restart during a deployment the old rules are not loaded, so their `tickMs` must not decide.
+    const now = this.tickMs === undefined && this.#deployment.phase === undefined ? 0 : this.now;
     const texts = this.isPlain
       ? undefined
       : { now, input, output: verdict.output, events: eventsText(events) };

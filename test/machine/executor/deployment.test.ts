@@ -21,6 +21,8 @@ class Driver {
   /** The entries of the outcome log. A seal is its index, version and root. */
   readonly log = [];
   readonly epoch = { ...epochOf(4), agreedRules: [] };
+  /** The time in the texts of each entry. */
+  readonly times = [];
   saves = 0;
   index = 0;
   machine: Machine;
@@ -50,6 +52,7 @@ class Driver {
   async #carryOut(steps) {
     for (const step of steps) {
       if (step.kind === 'leaf') this.log.push(toHex(entryOf(step.leaf)));
+      if (step.kind === 'leaf') this.times.push(step.texts.now);
       if (step.kind !== 'seal' && step.kind !== 'save') continue;
       const { batch, index, version } = step.seal ?? step;
       const root = toHex(await this.store.commit(batch.writes, ''));
@@ -102,6 +105,14 @@ test('a member that restarts at every commit of a deployment has the log and roo
   expect(restarted.log).toEqual(steady.log);
   const versions = steady.log.flatMap(({ version }) => version ?? []);
   expect(versions).toEqual(versions.toSorted());
+});
+
+test.each([false, true])('the entries of a migration have the agreed time, with restarts: %s', async (restarts) => {
+  const driver = new Driver({ sealWork: 1, restarts });
+  await driver.deploy(bankRules(1, 'tickMs: 1000,'));
+  for (const name of ['p0', 'p1']) await driver.send(name, driver.machine.tickMessage(5_000));
+  await driver.deploy(bankRules(1, 'tickMs: 1000, migrate: (tx, step = 0) => (step < 2 ? step + 1 : null),'));
+  expect(driver.times).toEqual([5_000, 5_000, 5_000]);
 });
 
 test.each([
