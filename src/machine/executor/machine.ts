@@ -530,12 +530,10 @@ export class Machine {
   #readable(): Executor {
     const { condition } = this;
     if (condition.kind === 'lacking') throw condition.error;
-    if (condition.kind === 'migrating')
-      throw new QuorumcastError(
-        'ERR_NOT_READY',
-        `the state machine "${this.#parts.name}" is migrating to version ${condition.version}`,
-        { hint: 'await `sync()`, and ask again', retryable: true },
-      );
+    if (condition.kind === 'migrating') throw this.#migrating(condition.version);
+    // After a restart the machine first loads the arriving rules, while its state is half migrated already.
+    const { phase } = this.#deployment;
+    if (phase === 'migrating' || phase === 'ending') throw this.#migrating(this.version + 1);
     if (this.#executor === undefined && (condition === LOADING || this.version === 0))
       throw new QuorumcastError('ERR_NOT_READY', `the state machine "${this.#parts.name}" has no rules yet`, {
         hint: 'ask again',
@@ -1130,6 +1128,14 @@ export class Machine {
       'start the program with that version in `versions`: it goes on where it stopped',
     );
     return { kind: 'lacking', version, error };
+  }
+
+  #migrating(version: number): QuorumcastError {
+    return new QuorumcastError(
+      'ERR_NOT_READY',
+      `the state machine "${this.#parts.name}" is migrating to version ${version}`,
+      { hint: 'await `sync()`, and ask again', retryable: true },
+    );
   }
 
   #failed(what: string, cause: unknown, consequence: string): QuorumcastError {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { nativeHashBytes, nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { noRules } from '../../../src/machine/executor/check-rules.ts';
+import { checkRules, noRules } from '../../../src/machine/executor/check-rules.ts';
 import { MIGRATION_STEPS_MAX } from '../../../src/machine/executor/deployment.ts';
 import { Machine } from '../../../src/machine/executor/machine.ts';
 import { BinaryMessages } from '../../../src/machine/executor/messages.ts';
@@ -10,7 +10,7 @@ import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
 import { decodeKey, MACHINE_SPACE } from '../../../src/proof/trie/key.ts';
 import { MemoryStates } from '../../../src/proof/trie/memory.ts';
 import { bankRules, digestOf, toCents } from '../../deployment/kit.ts';
-import { entryOf, epochOf, ID } from './kit.ts';
+import { entryOf, epochOf, ID, thrownBy } from './kit.ts';
 
 const messages = new BinaryMessages('state', MACHINE_PLATFORM);
 const loaded = new Map();
@@ -37,7 +37,9 @@ class Driver {
       return loaded.get(digestOf(file));
     };
     const parts = { store: this.store, platform: MACHINE_PLATFORM, self: 'p0', origin: 'test', loadRules };
-    this.machine = new Machine({ ...parts, rules: noRules('state'), sealWork: this.options.sealWork });
+    const { rules = noRules('state'), sealWork, onOpen } = this.options;
+    this.machine = new Machine({ ...parts, rules, sealWork });
+    onOpen?.(this.machine);
   }
 
   async send(from: string, payload: Uint8Array) {
@@ -158,4 +160,29 @@ test('a file of a later format than the definition says does not stop the machin
     Buffer.from(Buffer.from(bankRules()).toString().replace('quorumcast-rules 1', 'quorumcast-rules 2')),
   );
   expect(driver.machine.standing(driver.epoch).kind).toBe('load');
+});
+
+test.each([
+  ['ends', 'return null', [['step', 1]]],
+  ['is undone', 'throw 1', []],
+])('a machine that restarts while it moves over from functions is not read until the migration %s', async (_, end, entries) => {
+  const errors = [];
+  const onOpen = (machine) => {
+    if (machine.condition.kind !== 'loading' || machine.hasStoredKeys || machine.agreed) return;
+    errors.push(thrownBy(() => machine.read((view) => view.range())));
+    errors.push(thrownBy(() => machine.query('all', [])));
+  };
+  const rules = checkRules({ transact() {}, queries: { all: (view) => view.range() } });
+  const driver = new Driver({ sealWork: 1, restarts: true, rules, onOpen });
+  await driver.deploy(
+    bankRules(1, `migrate(tx, step = 0) { if (step === 2) ${end}; tx.put(['step'], step); return step + 1; },`),
+  );
+  // It has restarted after three steps, and after the removal of two records of the undo log.
+  expect(errors).toHaveLength(2 * 5);
+  for (const error of errors)
+    expect(error).toMatchObject({
+      code: 'ERR_NOT_READY',
+      message: expect.stringContaining('is migrating to version 2'),
+    });
+  expect(driver.entries).toEqual(entries);
 });
