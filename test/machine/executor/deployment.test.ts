@@ -109,13 +109,18 @@ test('a member that restarts at every commit of a deployment has the log and roo
   expect(versions).toEqual(versions.toSorted());
 });
 
-test.each([false, true])('the entries of a migration have the agreed time, with restarts: %s', async (restarts) => {
-  const driver = new Driver({ sealWork: 1, restarts });
-  await driver.deploy(bankRules(1, 'tickMs: 1000,'));
-  for (const name of ['p0', 'p1']) await driver.send(name, driver.machine.tickMessage(5_000));
-  await driver.deploy(bankRules(1, 'tickMs: 1000, migrate: (tx, step = 0) => (step < 2 ? step + 1 : null),'));
-  expect(driver.times).toEqual([5_000, 5_000, 5_000]);
-});
+test.each([false, true])(
+  'the entries of a migration have the agreed time, with restarts: %s',
+  async (restarts) => {
+    const driver = new Driver({ sealWork: 1, restarts });
+    await driver.deploy(bankRules(1, 'tickMs: 1000,'));
+    for (const name of ['p0', 'p1']) await driver.send(name, driver.machine.tickMessage(5_000));
+    await driver.deploy(
+      bankRules(1, 'tickMs: 1000, migrate: (tx, step = 0) => (step < 2 ? step + 1 : null),'),
+    );
+    expect(driver.times).toEqual([5_000, 5_000, 5_000]);
+  },
+);
 
 test.each([
   ['returns its own cursor', 'migrate: () => 1,'],
@@ -165,24 +170,30 @@ test('a file of a later format than the definition says does not stop the machin
 test.each([
   ['ends', 'return null', [['step', 1]]],
   ['is undone', 'throw 1', []],
-])('a machine that restarts while it moves over from functions is not read until the migration %s', async (_, end, entries) => {
-  const errors = [];
-  const onOpen = (machine) => {
-    if (machine.condition.kind !== 'loading' || machine.hasStoredKeys || machine.agreed) return;
-    errors.push(thrownBy(() => machine.read((view) => view.range())));
-    errors.push(thrownBy(() => machine.query('all', [])));
-  };
-  const rules = checkRules({ transact() {}, queries: { all: (view) => view.range() } });
-  const driver = new Driver({ sealWork: 1, restarts: true, rules, onOpen });
-  await driver.deploy(
-    bankRules(1, `migrate(tx, step = 0) { if (step === 2) ${end}; tx.put(['step'], step); return step + 1; },`),
-  );
-  // It has restarted after three steps, and after the removal of two records of the undo log.
-  expect(errors).toHaveLength(2 * 5);
-  for (const error of errors)
-    expect(error).toMatchObject({
-      code: 'ERR_NOT_READY',
-      message: expect.stringContaining('is migrating to version 2'),
-    });
-  expect(driver.entries).toEqual(entries);
-});
+])(
+  'a machine that restarts while it moves over from functions is not read until the migration %s',
+  async (_, end, entries) => {
+    const errors = [];
+    const onOpen = (machine) => {
+      if (machine.condition.kind !== 'loading' || machine.hasStoredKeys || machine.agreed) return;
+      errors.push(thrownBy(() => machine.read((view) => view.range())));
+      errors.push(thrownBy(() => machine.query('all', [])));
+    };
+    const rules = checkRules({ transact() {}, queries: { all: (view) => view.range() } });
+    const driver = new Driver({ sealWork: 1, restarts: true, rules, onOpen });
+    await driver.deploy(
+      bankRules(
+        1,
+        `migrate(tx, step = 0) { if (step === 2) ${end}; tx.put(['step'], step); return step + 1; },`,
+      ),
+    );
+    // It has restarted after three steps, and after the removal of two records of the undo log.
+    expect(errors).toHaveLength(2 * 5);
+    for (const error of errors)
+      expect(error).toMatchObject({
+        code: 'ERR_NOT_READY',
+        message: expect.stringContaining('is migrating to version 2'),
+      });
+    expect(driver.entries).toEqual(entries);
+  },
+);
