@@ -19,7 +19,10 @@ const INSERTS_MAX = 1_024;
 const RUN_KEYS = 16_384;
 /** The maximum number of entries in one read from the store. */
 const PAGE_MAX = 1_024;
-/** A range that skips at least this many deleted keys before its first entry records a `Gap`. */
+/**
+ * A range that skips at least this many deleted keys before its first entry records a `Gap`. Agreed rules pay no fuel
+ * for the keys in a gap, so both numbers and the way in which gaps are kept are part of engine 1.
+ */
 const GAP_KEYS_MIN = 8;
 const GAPS_MAX = 16;
 /** One read through `reader` skips at most this many deleted keys, which takes about two milliseconds. */
@@ -95,6 +98,7 @@ interface Gap {
  */
 export class PendingState {
   readonly #store: StoreReader;
+  readonly #onPass: ((length: number) => void) | undefined;
   #top = new Layer();
   /** Newest first. */
   readonly #layers = [this.#top];
@@ -103,8 +107,13 @@ export class PendingState {
   #former: Map<ByteString, string | undefined> | undefined;
   #watched: { readonly prefix: ByteString; readonly onWrite: (key: ByteString) => void } | undefined;
 
-  constructor(store: StoreReader) {
+  /**
+   * @param onPass is called whenever a range passes a key that was deleted in this state, with the length of the key and
+   *   of its value in the store. These calls do not depend on which deleted keys the store lists.
+   */
+  constructor(store: StoreReader, onPass?: (length: number) => void) {
     this.#store = store;
+    this.#onPass = onPass;
   }
 
   get(key: ByteString): string | undefined {
@@ -288,7 +297,13 @@ export class PendingState {
       if (isStored) inPage += 1;
       const layer = this.#layers.find(({ writes }) => writes.has(last));
       const below = isStored && stored[1] !== DELETED ? stored[1] : undefined;
-      yield [last, layer === undefined ? below : layer.writes.get(last)];
+      const value = layer === undefined ? below : layer.writes.get(last);
+      if (value === undefined && this.#onPass !== undefined) {
+        // Which deleted keys the store lists differs between members, so they must not even shape the gaps.
+        if (layer === undefined) continue;
+        this.#onPass(last.length + (below?.length ?? 0));
+      }
+      yield [last, value];
     }
   }
 }

@@ -30,6 +30,10 @@ const READ_LIMITS: ReadLimits = {
 };
 /** Less than with functions: the main thread applies and hashes the writes of a call in one go. */
 const WRITTEN_LENGTH_MAX = 4 * MIB;
+/** A range pays this much fuel for each key that it passes because the same call has deleted it. */
+const PASS_FUEL = 64;
+/** It pays one more for this many characters of that key and of its former value, which the host reads all the same. */
+const PASS_LENGTH_PER_FUEL = 4;
 /** Asks the prelude to call again with a copy of the key. No JSON is empty. */
 const NOT_DENSE = '';
 const ID_DIGITS = 32;
@@ -55,15 +59,26 @@ type Ending = Pick<Execution, 'ending' | 'output' | 'message' | 'stack'>;
  * @throws what the state or `watch` throws, and a RangeError if the host's own stack is exhausted
  */
 export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, watch?: () => void): Execution {
+  const { instance } = sandbox;
+  let passFuel = 0;
+  const onPass = (length: number): void => {
+    passFuel += PASS_FUEL + Math.floor(length / PASS_LENGTH_PER_FUEL);
+  };
   const session = new Session(
-    new PendingState(state),
+    new PendingState(state, onPass),
     NO_GUARD,
     READ_LIMITS,
     sandbox.allowsFractions,
     WRITTEN_LENGTH_MAX,
   );
   const host = new CallHost(session, call, sandbox.hexDigest, watch);
-  const ran = sandbox.instance.run(call.text, call.facts, call.fuel, host.answer);
+  const ran = instance.run(call.text, call.facts, call.fuel, (name, args) => {
+    const answer = host.answer(name, args);
+    // A halt in the middle of a range would count as a failure of the store, so the range pays afterwards.
+    instance.spend(passFuel);
+    passFuel = 0;
+    return answer;
+  });
   session.close(true);
   const { ending, output, message, stack } =
     ran.halt === undefined && session.excess !== undefined

@@ -234,7 +234,7 @@ export class Instance {
 
   #answer(id: number, count: number, at: Pointer): Pointer {
     const name = HOST_FUNCTIONS[id] ?? halt('fault');
-    this.#spend(HOST_CALL_FUEL);
+    this.spend(HOST_CALL_FUEL);
     this.#argumentsLength = 0;
     const answer = (this.#host as Host)(name, this.#readAll(at, count, true));
     if (answer === undefined) return 0;
@@ -243,7 +243,8 @@ export class Instance {
     return this.#engine.throw(this.#context, this.#invoke(this.#entry, [this.#string(answer.call)]));
   }
 
-  #spend(amount: number): void {
+  /** Takes fuel for work of the host during a call, and may end that call. */
+  spend(amount: number): void {
     this.#owed += amount;
     if (this.#owed > OWED_MAX) this.#pay();
   }
@@ -285,7 +286,7 @@ export class Instance {
     words[word] = isText ? at + VALUE_BYTES : value;
     words[word + 1] = isText ? TAG.string : TAG.integer;
     if (!isText) return at;
-    this.#spend(value.length);
+    this.spend(value.length);
     // The string has two references, so that the engine neither frees nor extends it, and no hash yet.
     words[word + 2] = 2;
     words[word + 3] = value.length;
@@ -305,7 +306,7 @@ export class Instance {
 
   /** Copies a text into newly allocated memory, as UTF-8 with a final zero. */
   #write(text: string): Pointer {
-    this.#spend(text.length);
+    this.spend(text.length);
     const encoded = isShort(text) ? undefined : new TextEncoder().encode(text);
     const { length } = encoded ?? text;
     const at = this.#engine.malloc(length + 1);
@@ -333,12 +334,12 @@ export class Instance {
   }
 
   #readAll(at: Pointer, count: number, readsKeys: boolean): unknown[] {
-    this.#spend(count < 0 ? halt('fault') : count);
+    this.spend(count < 0 ? halt('fault') : count);
     const values = new Array<unknown>(count);
     for (let i = 0; i < count; i += 1) {
       const value = at + i * VALUE_BYTES;
       const length = this.#lengthOf(value);
-      this.#spend(length);
+      this.spend(length);
       this.#argumentsLength += length;
       if (this.#argumentsLength > ARGUMENTS_LENGTH_MAX) halt('memory');
       const isKey = readsKeys && i === 0 && this.#word(value + 4) === TAG.object;

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { PendingState } from '../../../src/machine/executor/pending.ts';
+import { encodeKey } from '../../../src/proof/trie/key.ts';
 import { alone, Member, Order, thrownBy } from '../executor/kit.ts';
 import { callOf, EVALUATING, loaded, NO_STATE } from './kit.ts';
 import { DEEP, TOO_DEEP } from './nesting.ts';
@@ -94,6 +96,49 @@ test.each([
     run("const text = 'x'.repeat(2e6); for (let i = 0; i < 10; i++) try { tx.get([text]); } catch {}", 5e7)
       .ending,
   ).toBe('returned');
+});
+
+describe.each([false, true])('a range over deleted keys, with reverse: %s,', (reverse) => {
+  const sign = reverse ? -1 : 1;
+  const deleting = (from: number, to: number) =>
+    `for (let i = ${from}; i < ${to}; i++) tx.delete([${sign} * i]);`;
+  const first = (start = 'undefined') =>
+    `tx.range({ ${reverse ? 'before' : 'after'}: ${start}, reverse: ${reverse}, limit: 1 })`;
+  /** Each run of keys is given by its first, its end and its value. */
+  const stateOf = (...runs) => {
+    const state = new PendingState(NO_STATE);
+    for (const [from, to, value] of runs)
+      for (let i = from; i < to; i++) state.set(encodeKey([sign * i]), value);
+    return state.reader();
+  };
+  const runOn = (state, source: string) => rules.execute(callOf(source), state);
+
+  test('pays for those of its own call', () => {
+    const source = `${deleting(0, 1000)} for (let i = 0; i < 100; i++) try { ${first(`[${sign} * i]`)}; } catch {}`;
+    expect(run(source)).toMatchObject({ output: 'over-limit', message: expect.stringContaining('fuel') });
+  });
+
+  test('pays for the values that they hide', () => {
+    const fuelWith = (value: string) => runOn(stateOf([0, 10, value]), deleting(0, 10) + first()).fuel;
+    expect(fuelWith('1'.repeat(4001)) - fuelWith('1')).toBe(10 * 1000);
+  });
+
+  test('pays once for the head of a queue', () => {
+    const source = `for (let i = 0; i < 600; i++) tx.delete(${first()}[0].key)`;
+    expect(runOn(stateOf([0, 600, '1']), source).ending).toBe('returned');
+  });
+
+  test.each([3, 20])(
+    'costs the same whether or not earlier deletions are committed, beside %i of its own',
+    (own) => {
+      const starts = ['undefined', `[${sign * 2500}]`, `[${sign * 2999}]`, `[${sign * (2100 + own - 1)}]`];
+      const ranges = `[${starts.map(first)}]`;
+      const source = `${deleting(2100, 2100 + own)} ${ranges}; tx.put([${sign * 2900}], 1); ${ranges}; ${ranges}`;
+      const committed = runOn(stateOf([3000, 3005, '1']), source);
+      expect(committed.ending).toBe('returned');
+      expect(runOn(stateOf([0, 3000, undefined], [3000, 3005, '1']), source)).toEqual(committed);
+    },
+  );
 });
 
 test('a member that burns fuel is paused, and the others go on', () => {

@@ -8,6 +8,10 @@ export const PROGRAMS: Record<string, string> = {
   nothing: '',
   state:
     "tx.put(['a', 1.5, true], { b: [1, 'é€😀'], a: null }); tx.put(['n'], 7); tx.delete(['x']); [tx.get(['n']), tx.range()]",
+  'ranges over deletions': `for (let i = 0; i < 40; i++) tx.delete([i]);
+    for (const reverse of [false, true, false, true]) for (let i = 0; i < 40; i += 4) tx.range({ [reverse ? 'before' : 'after']: [i], reverse });
+    for (const count of [7, 8, 8, 7]) tx.range({ before: [count], reverse: true });
+    tx.range(); tx.range(); tx.put([20], 1); tx.range()`,
   context: '({ ...context, id: [context.id(), context.id()], log: undefined })',
   log: "context.log('a'); console.info('b', { c: 1 }, new Error('d'), 2n)",
   refusal: "throw new Refusal('poor', 'not enough')",
