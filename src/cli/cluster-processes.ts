@@ -53,6 +53,8 @@ const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url
 /** One process of one member. It ends when this process does. */
 export class MemberProcess {
   readonly folder: MemberFolder;
+  /** The arguments of `quorumcast` that run the same member by hand. */
+  readonly args: readonly string[];
   /** Resolves when it listens. Rejects with the error that it reported. */
   readonly listening: Promise<void>;
   /** Resolves when it is connected to a quorum. Rejects as `listening`. */
@@ -71,7 +73,8 @@ export class MemberProcess {
 
   constructor(folder: MemberFolder, options: ProcessOptions) {
     this.folder = folder;
-    this.#child = start(folder, options);
+    this.args = runArguments(folder, options);
+    this.#child = start(folder, this.args);
     track(this.#child);
     this.exited = new Promise((resolve) => {
       const end = (code: number | null, signal: NodeJS.Signals | null): void => {
@@ -198,17 +201,21 @@ const SHOW_ALL = [
   'http://localhost:*,http://127.0.0.1:*',
 ];
 
-function start(folder: MemberFolder, options: ProcessOptions): ChildProcess {
+function runArguments(folder: MemberFolder, options: ProcessOptions): readonly string[] {
   const lie = options.byzantine?.get(folder.name);
-  const args = ['run', '--config', folder.configFile, '--exit-with-parent', '--log-format', 'json'];
+  const args = ['run', '--config', folder.configFile];
   if (options.logLevel !== undefined) args.push('--log-level', options.logLevel);
   for (const file of options.machines ?? []) args.push('--machine', file);
   const port = options.publicPorts?.get(folder.name);
   if (port !== undefined) args.push('--public', `127.0.0.1:${port}`, ...SHOW_ALL);
   if (lie !== undefined) args.push('--byzantine', lie);
+  return args;
+}
+
+function start(folder: MemberFolder, args: readonly string[]): ChildProcess {
   const log = openSync(folder.logFile, 'a', 0o600);
   try {
-    return spawn(process.execPath, [MAIN, ...args], {
+    return spawn(process.execPath, [MAIN, ...args, '--exit-with-parent', '--log-format', 'json'], {
       cwd: folder.dir,
       env: withoutSettings(process.env),
       stdio: ['ignore', 'ignore', log, 'ipc'],

@@ -1,10 +1,10 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
 import { alive, begin, jsonLines, quorumcast, temporaryFolder, until } from '../cli/harness.ts';
 
-// One member is enough here. The test of the tutorial reloads four.
+// One member is enough, unless members are lost. The test of the tutorial reloads four.
 
 const counter = ({ from = './step.ts', more = '' } = {}) => `import { Refusal } from 'quorumcast';
 import { STEP } from '${from}';
@@ -101,4 +101,35 @@ test('dev follows every save, and says what becomes of rules, state and commands
   expect(jsonLines(again.stdout).filter(({ machine }) => machine !== undefined)).toMatchObject([
     { event: 'reloaded', version: 6, state: 'kept' },
   ]);
+});
+
+test('dev outlives members that are lost during a vote', { timeout: 300_000 }, async () => {
+  const cwd = temporaryFolder();
+  const [port] = await freePorts(12);
+  const save = (step: number) => writeFileSync(join(cwd, 'step.ts'), `export const STEP = ${step};`);
+  const start = () => {
+    const flags = `--dir data --port ${port} --http ${port + 4} --public ${port + 8}`;
+    const running = begin(['dev', 'rules.ts', ...flags.split(' ')], { cwd });
+    onTestFinished(async () => {
+      running.child.kill('SIGINT');
+      await running.result;
+    });
+    return running;
+  };
+  writeFileSync(join(cwd, 'rules.ts'), counter({ more: 'clients: true' }));
+  save(1);
+  const dev = start();
+  let seen = 0;
+  const tells = async (pattern: RegExp) => {
+    const { output, child } = dev;
+    const isTold = () => pattern.test(output.stderr.slice(seen));
+    await until(() => isTold() || child.exitCode !== null).catch(() => undefined);
+    expect(output.stderr.slice(seen)).toMatch(pattern);
+    seen = output.stderr.length;
+  };
+  await tells(/ready in/);
+  const { nodes } = JSON.parse(readFileSync(join(cwd, 'data', 'nodes.json'), 'utf8'));
+
+  process.kill(nodes[3].pid, 'SIGKILL');
+  await tells(new RegExp(`again: quorumcast run --config .* --public 127.0.0.1:${port + 11} --public-values '\\*'`));
 });

@@ -24,7 +24,7 @@ import { freeRow, isPortFree } from '../ports.ts';
 import { type RulesInput, rulesOption } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';
-import { count, formatDuration, type Terminal } from '../terminal.ts';
+import { count, formatDuration, shellWord, type Terminal } from '../terminal.ts';
 
 /** Options of `dev`. */
 export interface DevOptions {
@@ -105,7 +105,7 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     machines,
     publicPorts: await publicPortsOf(options, folder),
     onLost: (member, exit) => {
-      if (!signal.aborted) tellLost(terminal, member, exit, machines);
+      if (!signal.aborted) tellLost(terminal, member, exit);
     },
     onRulesOutput: (member, output) => {
       // All members log the same lines, but only the one that took a command reports its refusal.
@@ -384,17 +384,11 @@ async function allReady(terminal: Terminal, processes: ClusterProcesses): Promis
   }
 }
 
-function tellLost(
-  terminal: Terminal,
-  member: MemberProcess,
-  { code, signal, error }: ProcessExit,
-  machines: readonly string[],
-): void {
+function tellLost(terminal: Terminal, member: MemberProcess, { code, signal, error }: ProcessExit): void {
   if (terminal.json) terminal.emit({ event: 'exited', member: member.name, code, signal }, '');
-  const { logFile, configFile } = member.folder;
+  const { logFile } = member.folder;
   if (error === undefined)
     terminal.warn(`${member.name} ended (${signal ?? `code ${code}`}); its log: ${logFile}`);
   else terminal.error(error);
-  const flags = machines.map((file) => ` --machine ${file}`).join('');
-  if (code !== EXIT.config) terminal.talk(`  -> again: quorumcast run --config ${configFile}${flags}`);
+  if (code !== EXIT.config) terminal.talk(`  -> again: quorumcast ${member.args.map(shellWord).join(' ')}`);
 }

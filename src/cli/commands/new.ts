@@ -11,6 +11,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { packPackage } from '../pack.ts';
+import { shellWord } from '../terminal.ts';
 
 /** The fields of quorumcast's own package.json that are used here. */
 interface Manifest {
@@ -41,7 +42,7 @@ export async function run({ terminal, cwd }: Cli, [word = '']: readonly string[]
   }
   terminal.emit({ event: 'created', dir }, `${visible(dir)}  rules.ts, rules.test.ts and page/`);
   terminal.talk(
-    `next:\n  cd ${visible(quoted(word.startsWith('-') ? dir : word))}\n  npm install\n  npm test\n  npm run dev`,
+    `next:\n  cd ${visible(shellWord(word.startsWith('-') ? dir : word))}\n  npm install\n  npm test\n  npm run dev`,
   );
   return EXIT.ok;
 }
@@ -103,8 +104,4 @@ function projectManifest(dir: string, own: Manifest, vendored: string): object {
     dependencies: { quorumcast: `file:${vendored}`, ...pinned('valibot') },
     devDependencies: pinned('@types/node', 'typescript', 'vite', 'vitest'),
   };
-}
-
-function quoted(path: string): string {
-  return /^[\w./~:-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
