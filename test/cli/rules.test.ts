@@ -169,6 +169,11 @@ describe('at a node', () => {
     const { stdout } = await typed('rules propose cents.rules --key p0.key --wait');
     expect(stdout).toContain('state runs version 2');
     expect((await typed('state query balance ann')).stdout).toBe('200\n');
+    expect(await typed('state outcome order-17')).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/ERR_NOT_FOUND.*\n.*add --client KEY/),
+    });
+    expect((await typed('state outcome order-17 --machine other')).stderr).not.toContain('--client');
   });
 
   test('rules whose file nobody has are reported, and proposing the file helps', async () => {

@@ -1,4 +1,5 @@
 import type { Cli } from '../cli.ts';
+import { CommandError } from '../command-error.ts';
 import type { ExitCode } from '../exit.ts';
 import { MachineClient, type MachineOptions } from '../state/client.ts';
 import { printVerdict, type Verdict } from '../state/verdict.ts';
@@ -12,5 +13,20 @@ export async function run(
   const { client } = options;
   const machine = await MachineClient.of(cli, options);
   const query = client === undefined ? { id } : { id, client };
-  return printVerdict(cli.terminal, await machine.ask<Verdict>('outcome', query));
+  const verdict = await machine.ask<Verdict>('outcome', query).catch((error: unknown) => {
+    throw client === undefined ? withClientHint(error) : error;
+  });
+  return printVerdict(cli.terminal, verdict);
+}
+
+/** Without `--client` the node looks only among its own idempotency keys. An unknown machine has the same code. */
+function withClientHint(error: unknown): unknown {
+  if (!(error instanceof CommandError)) return error;
+  const { code, message, hint, definite, retryable } = error;
+  if (code !== 'ERR_NOT_FOUND' || !message.includes('no outcome')) return error;
+  return new CommandError(code, message, {
+    hint: `for the command of a client add --client KEY; otherwise ${hint}`,
+    definite,
+    retryable,
+  });
 }
