@@ -132,4 +132,12 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
 
   process.kill(nodes[3].pid, 'SIGKILL');
   await tells(new RegExp(`again: quorumcast run --config .* --public 127.0.0.1:${port + 11} --public-values '\\*'`));
+  save(2);
+  await tells(/the new rules wait: p3 is away/);
+  // The proposer ends, and the others say what the vote waits for.
+  process.kill(nodes[0].pid, 'SIGKILL');
+  await tells(/p0 ended/);
+  save(3);
+  await tells(/this save follows the rules before it, which wait: .*p3 (is|are) away/);
+  expect(dev.output.stderr).not.toContain('ERR_');
 });

@@ -127,7 +127,7 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     speakers = honest;
-    if (!signal.aborted) await unlessAborted(reloader.deploy(honest, rules), signal);
+    if (!signal.aborted) await unlessAborted(reloader.deploy(honest, rules, signal), signal);
     if (!signal.aborted) {
       const running = await tellMachines(terminal, honest);
       if (running > 0) tellState(terminal, life, options);

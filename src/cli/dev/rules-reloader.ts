@@ -1,14 +1,13 @@
-import { codeOf } from '../../base/realm.ts';
 import type { Cli } from '../cli.ts';
 import type { MemberProcess } from '../cluster-processes.ts';
 import { describeError } from '../command-error.ts';
 import { EXIT } from '../exit.ts';
-import { NodeClient } from '../http-client.ts';
 import { awaitRules } from '../rules/await-rules.ts';
 import { type RulesInput, readAllRules } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { SourceWatch } from './source-watch.ts';
 import { voteFor } from './vote.ts';
+import { askEach, VoteWait } from './vote-wait.ts';
 
 /** How long a migration is followed. */
 const DEPLOY_MS = 120_000;
@@ -39,26 +38,23 @@ export class RulesReloader {
   }
 
   /** Puts those of the rules into force that are not, and returns whether there were any. `members`: the correct ones. */
-  async deploy(members: readonly MemberProcess[], rules: readonly RulesInput[]): Promise<boolean> {
+  async deploy(members: readonly MemberProcess[], rules: readonly RulesInput[], signal: AbortSignal): Promise<boolean> {
     const { terminal } = this.#cli;
-    const [first, ...others] = await answering(members);
-    if (first === undefined || rules.length === 0) return false;
-    const node = new NodeClient(first.http);
-    const machines = await listMachines(node);
+    if (rules.length === 0) return false;
+    const [machines = []] = await askEach(members, listMachines);
     const changed = rules.filter(({ machine, digest }) =>
       machines.every(({ name, rules: inForce }) => name !== machine || inForce?.digest !== digest),
     );
     if (changed.length === 0) return false;
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
-    for (const agreed of await voteFor(this.#cli, [first, ...others], changed)) {
+    const wait = new VoteWait(terminal, members, this.#watch, signal);
+    for (const agreed of await voteFor(this.#cli, members, changed, wait)) {
       const untilMs = performance.now() + DEPLOY_MS;
       const { machine, version, digest } = agreed;
       const hasMigrate = changed.some((one) => one.machine === machine && one.hasMigrate);
       if (hasMigrate && version > 1) terminal.talk(`${machine} migrates to version ${version}`);
       // A member refuses to vote on the next version before it runs this one.
-      const progress = await Promise.all(
-        [first, ...others].map(({ http }) => awaitRules(undefined, new NodeClient(http), agreed, untilMs)),
-      );
+      const progress = await askEach(members, (node) => awaitRules(undefined, node, agreed, untilMs));
       const trouble = progress.find(({ code }) => code !== EXIT.ok);
       if (trouble !== undefined) {
         terminal.emit(
@@ -86,17 +82,16 @@ export class RulesReloader {
       if (signal.aborted) return;
       try {
         const rules = await this.#rebuild();
-        if (rules !== undefined && !signal.aborted && !(await this.deploy(members, rules)))
+        if (rules !== undefined && !signal.aborted && !(await this.deploy(members, rules, signal)))
           terminal.emit({ event: 'unchanged' }, 'the saved rules are those in force');
       } catch (error) {
-        if (!signal.aborted) terminal.error(error);
+        if (!signal.aborted) this.#tellFailure(error);
       }
     }
   }
 
   /** Prints a mistake instead of throwing it. */
   async #rebuild(): Promise<readonly RulesInput[] | undefined> {
-    const { terminal } = this.#cli;
     const before = this.#failure;
     this.#failure = undefined;
     try {
@@ -105,13 +100,15 @@ export class RulesReloader {
       this.#failure = describeError(error).message;
       // While an import is missing its whole folder is watched, in which editors also write files of their own.
       if (this.#failure === before) return undefined;
-      terminal.error(error);
-      terminal.emit(
-        { event: 'not-reloaded', reason: this.#failure },
-        'not reloaded: the earlier rules go on, with their state',
-      );
+      this.#tellFailure(error);
       return undefined;
     }
+  }
+
+  #tellFailure(error: unknown): void {
+    const { terminal } = this.#cli;
+    const { message: reason } = terminal.error(error);
+    terminal.emit({ event: 'not-reloaded', reason }, 'not reloaded: the earlier rules go on, with their state');
   }
 }
 
@@ -120,17 +117,3 @@ const STATE_TEXT = {
   kept: 'the state is kept',
   migrated: '`migrate` has converted the state',
 } as const;
-
-/** A member whose process has ended may have been started again by hand. */
-async function answering(members: readonly MemberProcess[]): Promise<MemberProcess[]> {
-  const found: MemberProcess[] = [];
-  for (const member of members) {
-    try {
-      await new NodeClient(member.http).json('/v1/epochs');
-      found.push(member);
-    } catch (error) {
-      if (codeOf(error) !== 'ERR_UNREACHABLE') throw error;
-    }
-  }
-  return found;
-}

@@ -18,12 +18,17 @@ export class SourceWatch {
     if (!this.#stamps.has(path)) this.#stamps.set(path, stampOf(path));
   };
 
+  /** A text that changes with every save. */
+  get stamp(): string {
+    return [...this.#stamps.keys()].map(stampOf).join();
+  }
+
   /** Resolves when a path has changed and the editor has finished writing, or when the signal fires. */
   async changed(signal: AbortSignal): Promise<void> {
     const built = [...this.#stamps.values()].join();
     for (let last = built; !signal.aborted; ) {
       await pause(POLL_MS, signal);
-      const now = [...this.#stamps.keys()].map(stampOf).join();
+      const now = this.stamp;
       if (now !== built && now === last) return;
       last = now;
     }

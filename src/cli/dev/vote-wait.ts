@@ -1,0 +1,92 @@
+import { codeOf } from '../../base/realm.ts';
+import { visible } from '../../base/visible.ts';
+import { pause } from '../../client/requests/pause.ts';
+import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
+import { POLL_MS } from '../ballots.ts';
+import type { MemberProcess } from '../cluster-processes.ts';
+import { CommandError } from '../command-error.ts';
+import { interrupted, NodeClient } from '../http-client.ts';
+import type { Terminal } from '../terminal.ts';
+import type { SourceWatch } from './source-watch.ts';
+
+/** After this time `dev` says what a vote waits for, and then again at the longer interval. */
+const PATIENCE_MS = 5_000;
+const REMINDER_MS = 60_000;
+/** What nodes say about a vote that nothing holds up. */
+const PROGRESS = /^(?:switching to epoch \d+$|it has enough votes)/;
+
+/** Undefined if the member is away. */
+export async function unlessAway<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_UNREACHABLE') throw error;
+    return undefined;
+  }
+}
+
+/**
+ * Returns the answers of the members that are not away. One whose process has ended may have been started again by hand.
+ * @throws CommandError ERR_NOT_READY if all are away
+ */
+export async function askEach<Answer>(
+  members: readonly MemberProcess[],
+  ask: (node: NodeClient, member: MemberProcess) => Promise<Answer>,
+): Promise<Answer[]> {
+  const all = await Promise.all(members.map((member) => unlessAway(ask(new NodeClient(member.http), member))));
+  const answers = all.filter((answer) => answer !== undefined);
+  if (answers.length > 0) return answers;
+  throw new CommandError('ERR_NOT_READY', 'no member answers', { hint: 'start `quorumcast dev` again' });
+}
+
+/** Polls the members during one reload, and says what it waits for if that takes long. */
+export class VoteWait {
+  readonly #terminal: Terminal;
+  readonly #members: readonly MemberProcess[];
+  readonly #sources: SourceWatch;
+  readonly #signal: AbortSignal;
+  #sinceMs = performance.now();
+  #answering = 0;
+  /** How things stood when reasons were last printed. */
+  #told: { readonly stamp: string; readonly answering: number } | undefined;
+
+  constructor(terminal: Terminal, members: readonly MemberProcess[], sources: SourceWatch, signal: AbortSignal) {
+    this.#terminal = terminal;
+    this.#members = members;
+    this.#sources = sources;
+    this.#signal = signal;
+  }
+
+  /** The proposals at each member that answers. @throws CommandError */
+  async views(): Promise<readonly ProposalsView[]> {
+    const signal = this.#signal;
+    const views = await askEach(this.#members, (node) => node.json<ProposalsView>('/v1/proposals', { signal }));
+    this.#answering = views.length;
+    return views;
+  }
+
+  /** Waits for the next poll. `reasons`: those of each member. @throws CommandError ERR_ABORTED */
+  async pause(reasons: readonly (readonly string[])[]): Promise<void> {
+    this.#tell(reasons);
+    await pause(POLL_MS, this.#signal);
+    if (this.#signal.aborted) throw interrupted();
+  }
+
+  #tell(reasons: readonly (readonly string[])[]): void {
+    const waitedMs = performance.now() - this.#sinceMs;
+    const told = this.#told;
+    if (told === undefined && waitedMs < PATIENCE_MS) return;
+    const now = { stamp: this.#sources.stamp, answering: this.#answering };
+    const isSaved = told !== undefined && told.stamp !== now.stamp;
+    const isOverdue = waitedMs >= REMINDER_MS;
+    const isNews = told?.answering !== now.answering && waitedMs >= PATIENCE_MS;
+    if (!isSaved && !isOverdue && !isNews) return;
+    const obstacles = reasons.find((list) => list.some((reason) => !PROGRESS.test(reason)));
+    const shown = obstacles ?? (isOverdue ? reasons.find((list) => list.length > 0) : undefined);
+    if (shown === undefined) return;
+    const what = isSaved ? 'this save follows the rules before it, which wait' : 'the new rules wait';
+    this.#terminal.talk(`${what}: ${visible(shown.join('; '))}`);
+    this.#told = now;
+    this.#sinceMs = performance.now();
+  }
+}
