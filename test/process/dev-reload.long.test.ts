@@ -118,7 +118,7 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
   };
   writeFileSync(join(cwd, 'rules.ts'), counter({ more: 'clients: true' }));
   save(1);
-  const dev = start();
+  let dev = start();
   let seen = 0;
   const tells = async (pattern: RegExp) => {
     const { output, child } = dev;
@@ -140,4 +140,14 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
   save(3);
   await tells(/this save follows the rules before it, which wait: .*p3 (is|are) away/);
   expect(dev.output.stderr).not.toContain('ERR_');
+
+  // The next start finishes that vote, and only then holds its own.
+  dev.child.kill('SIGINT');
+  expect((await dev.result).code).toBe(0);
+  save(4);
+  [dev, seen] = [start(), 0];
+  await tells(/ready in/);
+  expect(dev.output.stdout).toContain('counter runs version 3 of its rules');
+  expect(dev.output.stderr.match(/the members vote/g)).toHaveLength(1);
+  expect((await quorumcast(['state', 'submit', '"add"', '--http', `${port + 4}`])).stdout).toBe('4\n');
 });

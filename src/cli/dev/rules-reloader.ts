@@ -1,3 +1,4 @@
+import { codeOf } from '../../base/realm.ts';
 import type { Cli } from '../cli.ts';
 import type { MemberProcess } from '../cluster-processes.ts';
 import { describeError } from '../command-error.ts';
@@ -6,11 +7,14 @@ import { awaitRules } from '../rules/await-rules.ts';
 import { type RulesInput, readAllRules } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
 import { SourceWatch } from './source-watch.ts';
-import { voteFor } from './vote.ts';
+import { awaitEarlierVotes, voteFor } from './vote.ts';
 import { askEach, VoteWait } from './vote-wait.ts';
 
-/** How long a migration is followed. */
+/** How long a migration is followed, and an earlier vote. */
 const DEPLOY_MS = 120_000;
+/** The errors of a vote that another one has overtaken, or whose proposer has ended. It is then tried again. */
+const OVERTAKEN: readonly string[] = ['ERR_CLUSTER_MISMATCH', 'ERR_CLOSED', 'ERR_UNREACHABLE'];
+const TRIES_MAX = 3;
 
 /**
  * Keeps the rules of a development cluster equal to their sources. New rules take the same way as in production: a vote,
@@ -39,16 +43,27 @@ export class RulesReloader {
 
   /** Puts those of the rules into force that are not, and returns whether there were any. `members`: the correct ones. */
   async deploy(members: readonly MemberProcess[], rules: readonly RulesInput[], signal: AbortSignal): Promise<boolean> {
-    const { terminal } = this.#cli;
     if (rules.length === 0) return false;
+    for (let tries = 1; ; tries += 1) {
+      try {
+        return await this.#deployOnce(members, rules, signal);
+      } catch (error) {
+        if (tries === TRIES_MAX || !OVERTAKEN.includes(codeOf(error))) throw error;
+      }
+    }
+  }
+
+  async #deployOnce(members: readonly MemberProcess[], rules: readonly RulesInput[], signal: AbortSignal): Promise<boolean> {
+    const { terminal } = this.#cli;
+    const newWait = (): VoteWait => new VoteWait(terminal, members, this.#watch, signal);
+    await awaitEarlierVotes(members, rules, newWait(), performance.now() + DEPLOY_MS);
     const [machines = []] = await askEach(members, listMachines);
     const changed = rules.filter(({ machine, digest }) =>
       machines.every(({ name, rules: inForce }) => name !== machine || inForce?.digest !== digest),
     );
     if (changed.length === 0) return false;
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
-    const wait = new VoteWait(terminal, members, this.#watch, signal);
-    for (const agreed of await voteFor(this.#cli, members, changed, wait)) {
+    for (const agreed of await voteFor(this.#cli, members, changed, newWait())) {
       const untilMs = performance.now() + DEPLOY_MS;
       const { machine, version, digest } = agreed;
       const hasMigrate = changed.some((one) => one.machine === machine && one.hasMigrate);

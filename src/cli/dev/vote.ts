@@ -1,4 +1,5 @@
 import { toHex } from '../../base/bytes.ts';
+import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { nextCluster } from '../../host/membership/definition/next.ts';
@@ -7,8 +8,53 @@ import { Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import type { MemberProcess } from '../cluster-processes.ts';
 import { CommandError } from '../command-error.ts';
+import { isRulesFailure } from '../rules/await-rules.ts';
 import type { RulesInput } from '../rules/input.ts';
+import { type ListedMachine, listMachines } from '../state/client.ts';
 import { askEach, unlessAway, type VoteWait } from './vote-wait.ts';
+
+/**
+ * Waits until no earlier vote is about to change these machines, or the time is over. Votes are durable, so one that a
+ * former run has left unfinished goes on when the members start, and takes the next version.
+ * @throws CommandError
+ */
+export async function awaitEarlierVotes(
+  members: readonly MemberProcess[],
+  rules: readonly RulesInput[],
+  wait: VoteWait,
+  untilMs: number,
+): Promise<void> {
+  const isPending = (one: ListedMachine): boolean =>
+    rules.some(({ machine }) => machine === one.name) && awaitsVersion(one);
+  while (performance.now() < untilMs) {
+    const views = await wait.views();
+    const carried = carriedIn(views);
+    if (carried.length > 0 || views.some(({ epoch }) => epoch !== views[0]?.epoch)) {
+      await wait.pause(carried.map(({ reasons }) => reasons));
+      continue;
+    }
+    const pending = (await askEach(members, listMachines)).flat().filter(isPending);
+    if (pending.length === 0) return;
+    await wait.pause(pending.map(({ reasons }) => reasons));
+  }
+}
+
+/** The proposals that need no further vote. Just after their start, members know only their own votes. */
+function carriedIn(views: readonly ProposalsView[]): ProposalsView['proposals'] {
+  const all = views.flatMap(({ proposals }) => proposals);
+  return all.filter(({ digest, state, newKeys }) => {
+    const votes = new Set(all.flatMap((one) => (one.digest === digest ? one.votes : [])));
+    // A new member may never come to sign.
+    return state !== 'open' || (newKeys.length === 0 && views.some(({ votesNeeded }) => votes.size >= votesNeeded));
+  });
+}
+
+function awaitsVersion({ state, waitsFor }: ListedMachine): boolean {
+  return (
+    state === 'starting' ||
+    waitsFor.some((wait) => wait.code === 'migration' || (wait.code === 'rules' && !isRulesFailure(wait)))
+  );
+}
 
 /**
  * Lets the members of `dev`, whose keys it has, vote for the next version of these rules. Resolves when all that answer have
@@ -38,6 +84,10 @@ export async function voteFor(
   if (votes < needed) throw tooFew(needed, votes);
   for (;;) {
     const views = await wait.views();
+    if (views.some(({ epoch, digest }) => epoch === next.epoch && digest !== ballot.digest))
+      throw new CommandError('ERR_CLUSTER_MISMATCH', `another proposal has won epoch ${next.epoch}`, {
+        hint: 'save the rules again',
+      });
     if (views.every(({ epoch }) => epoch >= next.epoch)) return newRulesIn(next);
     await wait.pause(
       views.map(({ proposals }) => proposals.find(({ digest }) => digest === ballot.digest)?.reasons ?? []),
