@@ -22,6 +22,7 @@ export class ClusterWatch {
   readonly #terminal: Terminal;
   readonly #members: readonly MemberProcess[];
   readonly #signal: AbortSignal;
+  readonly #isLoading: () => boolean;
   #hasBegun = false;
   /** By sender: the last message that was shown. */
   readonly #shown = new Map<string, number>();
@@ -34,8 +35,9 @@ export class ClusterWatch {
   /** Events that were shown already. */
   readonly #said = new Set<string>();
 
-  /** `members`: the correct ones. */
-  constructor(terminal: Terminal, members: readonly MemberProcess[], signal: AbortSignal) {
+  /** `members`: the correct ones. `isLoading`: whether they are starting, or changing their rules. */
+  constructor(terminal: Terminal, members: readonly MemberProcess[], signal: AbortSignal, isLoading = () => false) {
+    this.#isLoading = isLoading;
     this.#terminal = terminal;
     this.#members = members;
     this.#signal = signal;
@@ -124,11 +126,15 @@ export class ClusterWatch {
     this.#terminal.emit({ event: event.kind, member: member.name, detail: event.detail }, styled);
   }
 
-  /** Every member pauses for every new version, even one without `migrate`. A reload says once how that has ended. */
+  /**
+   * Every member pauses for every new version, even one without `migrate`, and on a busy host it lags while it loads the
+   * rules. A reload says once how that has ended.
+   */
   #isOfMigration({ name }: MemberProcess, { kind, detail }: MemberEvent): boolean {
     if (kind !== 'machine:state') return false;
     const machine = `${name} ${detail.name}`;
-    if (!detail.reason.startsWith('it migrates'))
+    const isExpectedLag = detail.to === 'lagging' && this.#isLoading();
+    if (!isExpectedLag && !detail.reason.startsWith('it migrates'))
       return this.#migrating.delete(machine) && detail.to === 'running';
     this.#migrating.add(machine);
     return true;

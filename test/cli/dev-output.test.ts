@@ -1,8 +1,12 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { Writable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { ClusterWatch } from '../../src/cli/cluster-watch.ts';
 import { SourceWatch } from '../../src/cli/dev/source-watch.ts';
 import { VoteWait } from '../../src/cli/dev/vote-wait.ts';
 import { Terminal } from '../../src/cli/terminal.ts';
+import { until } from '../kit/until.ts';
 
 function screen() {
   const lines: string[] = [];
@@ -28,4 +32,37 @@ test('a slow vote is reported only if something holds it up, or after a minute',
   now.mockReturnValue(70_000);
   await wait.pause([[], ['switching to epoch 2']]);
   expect(lines).toEqual(['the new rules wait: p0 is away', 'the new rules wait: switching to epoch 2']);
+});
+
+test('a machine that lags is reported, unless it loads rules', async () => {
+  const { lines, terminal } = screen();
+  let events;
+  const server = createServer((request, response) => {
+    if (request.url.startsWith('/v1/events')) events = response;
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const stop = new AbortController();
+  const member = { name: 'p0', running: true, http: `http://127.0.0.1:${server.address().port}` };
+  let isLoading = true;
+  const watching = new ClusterWatch(terminal, [member], stop.signal, () => isLoading).run();
+  onTestFinished(async () => {
+    stop.abort();
+    await watching;
+    server.closeAllConnections();
+    server.close();
+  });
+  await until(() => events !== undefined);
+  const change = (from: string, to: string, reason: string) =>
+    events.write(`event: machine:state\ndata: ${JSON.stringify({ name: 'bank', from, to, reason })}\n\n`);
+  change('running', 'lagging', 'it has 2 ordered messages to apply');
+  change('lagging', 'running', 'it is current');
+  change('running', 'waiting', 'the disk is full');
+  await until(() => lines.length > 0);
+  isLoading = false;
+  change('waiting', 'lagging', 'it has 900 ordered messages to apply');
+  await until(() => lines.length > 1);
+  expect(lines).toEqual([
+    'the state machine bank of p0 is waiting: the disk is full',
+    'the state machine bank of p0 is lagging: it has 900 ordered messages to apply',
+  ]);
 });

@@ -123,7 +123,7 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     introduce(terminal, processes, byzantine, life);
     const honest = processes.members.filter(({ name }) => !byzantine.has(name));
     // Starts before the cluster is ready, to show its first deliveries, too.
-    const watching = new ClusterWatch(terminal, honest, signal).run();
+    const watching = new ClusterWatch(terminal, honest, signal, () => !reloader.isIdle).run();
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     speakers = honest;

@@ -29,10 +29,16 @@ export class RulesReloader {
   #watch = new SourceWatch();
   /** The message of the last build, if it has failed. */
   #failure: string | undefined;
+  #isIdle = false;
 
   constructor(cli: Cli, files: readonly string[]) {
     this.#cli = cli;
     this.#files = files;
+  }
+
+  /** Whether it waits for a save. Otherwise the members may be loading rules. */
+  get isIdle(): boolean {
+    return this.#isIdle;
   }
 
   /** @throws CommandError, QuorumcastError for a mistake in the rules */
@@ -92,9 +98,11 @@ export class RulesReloader {
   /** Reloads after every save, until the signal fires. */
   async follow(members: readonly MemberProcess[], signal: AbortSignal): Promise<void> {
     const { terminal } = this.#cli;
+    this.#isIdle = true;
     while (this.#files.length > 0) {
       await this.#watch.changed(signal);
       if (signal.aborted) return;
+      this.#isIdle = false;
       try {
         const rules = await this.#rebuild();
         if (rules !== undefined && !signal.aborted && !(await this.deploy(members, rules, signal)))
@@ -102,6 +110,7 @@ export class RulesReloader {
       } catch (error) {
         if (!signal.aborted) this.#tellFailure(error);
       }
+      this.#isIdle = true;
     }
   }
 
