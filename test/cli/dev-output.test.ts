@@ -6,7 +6,7 @@ import { ClusterWatch } from '../../src/cli/cluster-watch.ts';
 import { SourceWatch } from '../../src/cli/dev/source-watch.ts';
 import { VoteWait } from '../../src/cli/dev/vote-wait.ts';
 import { Terminal } from '../../src/cli/terminal.ts';
-import { until } from '../kit/until.ts';
+import { quorumcast, until } from './harness.ts';
 
 function screen() {
   const lines: string[] = [];
@@ -65,4 +65,10 @@ test('a machine that lags is reported, unless it loads rules', async () => {
     'the state machine bank of p0 is waiting: the disk is full',
     'the state machine bank of p0 is lagging: it has 900 ordered messages to apply',
   ]);
+});
+
+test('the help says where emitted events are, and that the bounds of a list are whole keys', async () => {
+  const help = async (...words: string[]) => (await quorumcast([...words, '--help'])).stdout.replaceAll(/\s+/g, ' ');
+  expect(await help('dev')).toContain('`state events` follows what they emit');
+  expect((await help('state', 'list')).match(/the whole key with its prefix/g)).toHaveLength(2);
 });

@@ -85,8 +85,8 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
       `Prints entries in the order of their keys. The state may change during a long list. ${WORDS}`,
     )
     .argument('[prefix...]', 'only keys that begin with these parts')
-    .option('--after <key>', 'only keys after this one, as a JSON list')
-    .option('--before <key>', 'only keys before this one, as a JSON list')
+    .option('--after <key>', 'only keys after this one: the whole key with its prefix, as a JSON list')
+    .option('--before <key>', 'only keys before this one: the whole key with its prefix, as a JSON list')
     .option('--reverse', 'begin with the greatest key')
     .option('-n, --limit <count>', 'at most so many; default: all', integer(1, Number.MAX_SAFE_INTEGER))
     .addHelpText('after', jsonHelp('{"key","value"}'));

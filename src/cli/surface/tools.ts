@@ -103,8 +103,9 @@ function dev(program: Command, lazily: LoadCommand): void {
     .command('dev')
     .summary('run a whole cluster on this machine')
     .description(
-      'Runs a cluster of processes on loopback, until Ctrl-C, and prints deliveries, events, refusals and what rules ' +
-        'log. When you save agreed rules, the members vote for them, and keep their state.',
+      'Runs a cluster of processes on loopback, until Ctrl-C, and prints deliveries, problems of members, refusals and ' +
+        'what rules log. `state events` follows what they emit. When you save agreed rules, the members vote for them, ' +
+        'and keep their state.',
     )
     .argument('[rules...]', 'the same as --rules')
     .option('-m, --members <n>', 'how many members; default 4, or those of --dir', integer(1, 32))
@@ -139,7 +140,7 @@ function dev(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"ready","dir","digest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, {"event":"log","machine","index","text"}, {"event":"refused","machine","index","from","command","code","message"}, {"event":"reloaded","machine","version","digest","state"}, {"event":"not-reloaded","reason"}, {"event":"unchanged"}, and events as {"event":"evidence","member","detail"}',
+        '{"event":"ready","dir","digest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, {"event":"log","machine","index","text"}, {"event":"refused","machine","index","from","command","code","message"}, {"event":"reloaded","machine","version","digest","state"}, {"event":"not-reloaded","reason"}, {"event":"unchanged"}, and what members report, as {"event":"evidence","member","detail"}',
       ),
     )
     .action(lazily(() => import('../commands/dev.ts')));
