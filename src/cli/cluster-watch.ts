@@ -36,7 +36,12 @@ export class ClusterWatch {
   readonly #said = new Set<string>();
 
   /** `members`: the correct ones. `isLoading`: whether they are starting, or changing their rules. */
-  constructor(terminal: Terminal, members: readonly MemberProcess[], signal: AbortSignal, isLoading = () => false) {
+  constructor(
+    terminal: Terminal,
+    members: readonly MemberProcess[],
+    signal: AbortSignal,
+    isLoading = () => false,
+  ) {
     this.#isLoading = isLoading;
     this.#terminal = terminal;
     this.#members = members;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type ServerResponse } from 'node:http';
 import { Writable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterWatch } from '../../src/cli/cluster-watch.ts';
@@ -16,7 +16,10 @@ function screen() {
       done();
     },
   });
-  return { lines, terminal: new Terminal({ stdout, stderr: stdout, json: false, quiet: false, color: false }) };
+  return {
+    lines,
+    terminal: new Terminal({ stdout, stderr: stdout, json: false, quiet: false, color: false }),
+  };
 }
 
 test('a slow vote is reported only if something holds it up, or after a minute', async () => {
@@ -36,7 +39,7 @@ test('a slow vote is reported only if something holds it up, or after a minute',
 
 test('a machine that lags is reported, unless it loads rules', async () => {
   const { lines, terminal } = screen();
-  let events;
+  let events: ServerResponse | undefined;
   const server = createServer((request, response) => {
     if (request.url.startsWith('/v1/events')) events = response;
   }).listen(0, '127.0.0.1');
@@ -68,7 +71,8 @@ test('a machine that lags is reported, unless it loads rules', async () => {
 });
 
 test('the help says where emitted events are, and that the bounds of a list are whole keys', async () => {
-  const help = async (...words: string[]) => (await quorumcast([...words, '--help'])).stdout.replaceAll(/\s+/g, ' ');
+  const help = async (...words: string[]) =>
+    (await quorumcast([...words, '--help'])).stdout.replaceAll(/\s+/g, ' ');
   expect(await help('dev')).toContain('`state events` follows what they emit');
   expect((await help('state', 'list')).match(/the whole key with its prefix/g)).toHaveLength(2);
 });

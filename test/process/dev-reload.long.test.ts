@@ -131,7 +131,9 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
   const { nodes } = JSON.parse(readFileSync(join(cwd, 'data', 'nodes.json'), 'utf8'));
 
   process.kill(nodes[3].pid, 'SIGKILL');
-  await tells(new RegExp(`again: quorumcast run --config .* --public 127.0.0.1:${port + 11} --public-values '\\*'`));
+  await tells(
+    new RegExp(`again: quorumcast run --config .* --public 127.0.0.1:${port + 11} --public-values '\\*'`),
+  );
   save(2);
   await tells(/the new rules wait: p3 is away/);
   // The proposer ends, and the others say what the vote waits for.

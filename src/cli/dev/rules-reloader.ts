@@ -48,7 +48,11 @@ export class RulesReloader {
   }
 
   /** Puts those of the rules into force that are not, and returns whether there were any. `members`: the correct ones. */
-  async deploy(members: readonly MemberProcess[], rules: readonly RulesInput[], signal: AbortSignal): Promise<boolean> {
+  async deploy(
+    members: readonly MemberProcess[],
+    rules: readonly RulesInput[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
     if (rules.length === 0) return false;
     for (let tries = 1; ; tries += 1) {
       try {
@@ -59,7 +63,11 @@ export class RulesReloader {
     }
   }
 
-  async #deployOnce(members: readonly MemberProcess[], rules: readonly RulesInput[], signal: AbortSignal): Promise<boolean> {
+  async #deployOnce(
+    members: readonly MemberProcess[],
+    rules: readonly RulesInput[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { terminal } = this.#cli;
     const newWait = (): VoteWait => new VoteWait(terminal, members, this.#watch, signal);
     await awaitEarlierVotes(members, rules, newWait(), performance.now() + DEPLOY_MS);
@@ -132,7 +140,10 @@ export class RulesReloader {
   #tellFailure(error: unknown): void {
     const { terminal } = this.#cli;
     const { message: reason } = terminal.error(error);
-    terminal.emit({ event: 'not-reloaded', reason }, 'not reloaded: the earlier rules go on, with their state');
+    terminal.emit(
+      { event: 'not-reloaded', reason },
+      'not reloaded: the earlier rules go on, with their state',
+    );
   }
 }
 

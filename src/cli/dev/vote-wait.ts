@@ -33,7 +33,9 @@ export async function askEach<Answer>(
   members: readonly MemberProcess[],
   ask: (node: NodeClient, member: MemberProcess) => Promise<Answer>,
 ): Promise<Answer[]> {
-  const all = await Promise.all(members.map((member) => unlessAway(ask(new NodeClient(member.http), member))));
+  const all = await Promise.all(
+    members.map((member) => unlessAway(ask(new NodeClient(member.http), member))),
+  );
   const answers = all.filter((answer) => answer !== undefined);
   if (answers.length > 0) return answers;
   throw new CommandError('ERR_NOT_READY', 'no member answers', { hint: 'start `quorumcast dev` again' });
@@ -50,7 +52,12 @@ export class VoteWait {
   /** How things stood when reasons were last printed. */
   #told: { readonly stamp: string; readonly answering: number } | undefined;
 
-  constructor(terminal: Terminal, members: readonly MemberProcess[], sources: SourceWatch, signal: AbortSignal) {
+  constructor(
+    terminal: Terminal,
+    members: readonly MemberProcess[],
+    sources: SourceWatch,
+    signal: AbortSignal,
+  ) {
     this.#terminal = terminal;
     this.#members = members;
     this.#sources = sources;
@@ -60,7 +67,9 @@ export class VoteWait {
   /** The proposals at each member that answers. @throws CommandError */
   async views(): Promise<readonly ProposalsView[]> {
     const signal = this.#signal;
-    const views = await askEach(this.#members, (node) => node.json<ProposalsView>('/v1/proposals', { signal }));
+    const views = await askEach(this.#members, (node) =>
+      node.json<ProposalsView>('/v1/proposals', { signal }),
+    );
     this.#answering = views.length;
     return views;
   }

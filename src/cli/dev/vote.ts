@@ -45,7 +45,9 @@ function carriedIn(views: readonly ProposalsView[]): ProposalsView['proposals'] 
   return all.filter(({ digest, state, newKeys }) => {
     const votes = new Set(all.flatMap((one) => (one.digest === digest ? one.votes : [])));
     // A new member may never come to sign.
-    return state !== 'open' || (newKeys.length === 0 && views.some(({ votesNeeded }) => votes.size >= votesNeeded));
+    return (
+      state !== 'open' || (newKeys.length === 0 && views.some(({ votesNeeded }) => votes.size >= votesNeeded))
+    );
   });
 }
 
@@ -67,7 +69,9 @@ export async function voteFor(
   rules: readonly RulesInput[],
   wait: VoteWait,
 ): Promise<readonly AgreedRules[]> {
-  const voters = await askEach(members, (_, { folder, http }) => Voter.of(cli, { key: folder.keyFile, http }));
+  const voters = await askEach(members, (_, { folder, http }) =>
+    Voter.of(cli, { key: folder.keyFile, http }),
+  );
   const [proposer] = voters as [Voter, ...Voter[]];
   const { present, recordKeys } = proposer;
   const needed = present.committee.quorums.approve;
@@ -96,7 +100,11 @@ export async function voteFor(
 }
 
 function tooFew(needed: number, possible: number): CommandError {
-  return new CommandError('ERR_NOT_READY', `new rules take ${needed} votes, and only ${possible} can be cast`, {
-    hint: 'start `quorumcast dev` again',
-  });
+  return new CommandError(
+    'ERR_NOT_READY',
+    `new rules take ${needed} votes, and only ${possible} can be cast`,
+    {
+      hint: 'start `quorumcast dev` again',
+    },
+  );
 }
