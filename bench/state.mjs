@@ -6,7 +6,7 @@
 // npm run bench -- --state --beside etcd,cometbft,order|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
 // npm run bench -- --state --far MS [--members N] [--etcd PROGRAM]    one caller beside etcd, over links of so many milliseconds one way
 // npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
-// All take [--quick] [--json] [--rounds N] [--dir FOLDER]. Rates beside others take [--warm-up SECONDS].
+// All take [--quick] [--json] [--rounds N] [--dir FOLDER]. With --beside they take [--warm-up SECONDS].
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -85,7 +85,7 @@ const options = {
   // Other systems are compared after `firstMs` of load. Parts of the product are compared when most of their code is compiled.
   firstMs: warmUpMs ?? (flags.quick ? 1_000 : 3_000),
   warmUpMs: warmUpMs ?? (flags.quick ? 2_000 : 75_000),
-  singleWarmUpMs: flags.quick ? 1_000 : 10_000,
+  singleWarmUpMs: warmUpMs ?? (flags.quick ? 1_000 : 10_000),
   singleMs: flags.quick ? 1_000 : 5_000,
   runMs: flags.quick ? 3_000 : 12_000,
   linkMs: numberOf('far', flags.far ?? '1', 1),

@@ -49,8 +49,12 @@ function trialsFor(accounts, isSmall, options) {
   const trials = [transfers('ours', () => new Bank(signal), isSmall && OtherBank === undefined)];
   if (OtherBank !== undefined) trials.push(transfers('the other commit', () => new OtherBank(signal)));
   if (beside.includes('order') && isSmall)
-    trials.push(async (start) =>
-      loadOf('the order alone', await start(new Bank(signal), undefined, members)),
+    trials.push(
+      async (start) => {
+        const bank = await start(new Bank(signal), accounts, members, { rules: 'empty' });
+        return loadOf('empty commands', bank, () => bank.settle());
+      },
+      async (start) => loadOf('the order alone', await start(new Bank(signal), undefined, members)),
     );
   if (beside.includes('etcd'))
     trials.push(async (start) => loadOf('etcd', await start(new Etcd(), accounts, etcdServer)));
@@ -87,6 +91,7 @@ export async function compareWithOthers(given) {
     row('http', 'ours, HTTP', 'etcd', 'perSecond', '≥ 0.8');
     row('http-bare', 'ours, bare node:http', 'etcd', 'perSecond');
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond');
+    row('empty', 'empty commands', 'etcd', 'perSecond');
     row('order', 'the order alone', 'etcd', 'perSecond');
     for (const [name, figure] of Object.entries(COSTS)) {
       row(`thread-${name}`, 'ours, with the hash thread', 'ours', figure);

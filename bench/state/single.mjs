@@ -47,6 +47,11 @@ export async function compareWithFloor(options) {
   const results = await inRounds(options, accounts, [
     async (start) => ({ 'the floor': await oneCaller(await start(new Floor(), members)) }),
     order('a message, in memory', false),
+    async (start) => ({
+      'a command, in memory': await oneCaller(
+        await start(new Bank(signal), accounts, members, { isDurable: false }),
+      ),
+    }),
     order('a message, durable', true),
     async (start) => {
       const bank = await start(new Bank(signal), accounts, members);
@@ -60,6 +65,7 @@ export async function compareWithFloor(options) {
   ]);
   return [
     ...ratioRow(results, 'single-memory', 'a message, in memory', 'the floor', 'p50'),
+    ...ratioRow(results, 'single-command-memory', 'a command, in memory', 'the floor', 'p50'),
     ...ratioRow(results, 'single-durable', 'a message, durable', 'the floor', 'p50'),
     ...ratioRow(results, 'single', 'a command', 'the floor', 'p50', '≤ 2.5'),
     ['idle-member', 'an idle member, per cent of a core', idlePercents, ''],
