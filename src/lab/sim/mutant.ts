@@ -25,7 +25,6 @@ const CORE: readonly string[] = [
   'lab/virtual-ports',
   'protocols.js',
   'simulator.js',
-  'testing.js',
 ];
 /** Whole nodes need these too. */
 const SHELL: readonly string[] = ['host', 'cluster', 'lab/virtual'];
