@@ -10,6 +10,15 @@ const isTimed = (file: string): boolean => file.endsWith('.timed.long.test.ts');
 /** These folders only compute, in virtual time, so `.ci/run` runs them at a low priority beside the others. */
 const isSimulation = (file: string): boolean =>
   /^(agreement|attacker|bracha87|explorer|order|simulator|subset|virtual)\//.test(file);
+/** `.ci/run` has no time for these searches for planted bugs and these campaigns. `npm run test:long` runs them. */
+const LONG_TIER_ONLY = [
+  'agreement/mutants.long.test.ts',
+  'attacker/mutants.long.test.ts',
+  'simulator/mutants.long.test.ts',
+  'virtual/ledger-mutants.long.test.ts',
+  'process/flood.timed.long.test.ts',
+  'process/late.long.test.ts',
+];
 const textOf = (file: string): string => readFileSync(new URL(file, TESTS), 'utf8');
 const hasRandomLoops = (file: string): boolean => textOf(file).includes("/kit/runs.ts'");
 /** Whether a file changes or watches its process. Reading facts such as the platform does not count. */
@@ -33,7 +42,7 @@ function filesOf(tier: string): string[] {
   if (tier === 'short') return all.filter((file) => !isLong(file));
   if (tier === 'long') return all.filter((file) => isLong(file) || hasRandomLoops(file));
   // `.ci/run` gives the random loops of the short files their size in `npm test`, and so runs no file twice.
-  if (tier === 'ci') return all.filter(isLong);
+  if (tier === 'ci') return all.filter((file) => isLong(file) && !LONG_TIER_ONLY.includes(file));
   return all;
 }
 
