@@ -12,7 +12,6 @@ const isSimulation = (file: string): boolean =>
   /^(agreement|attacker|bracha87|explorer|order|simulator|subset|virtual)\//.test(file);
 /** `.ci/run` has no time for these searches for planted bugs and these campaigns. `npm run test:long` runs them. */
 const LONG_TIER_ONLY = [
-  'agreement/mutants.long.test.ts',
   'attacker/mutants.long.test.ts',
   'simulator/mutants.long.test.ts',
   'virtual/ledger-mutants.long.test.ts',
