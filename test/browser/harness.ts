@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { afterAll, beforeAll, expect } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { findBrowser } from './find-browser.ts';
 
 /** Nothing but pages on this machine: no updates, no accounts. */
@@ -23,7 +23,7 @@ export interface Tab {
   readonly strangers: readonly string[];
 }
 
-/** One browser for the tests of a file. Each tab ends with the browser. */
+/** One browser for the tests of a file. A tab ends with its test, because an open page goes on polling and drawing. */
 export function useBrowser(): (url: string, options?: BrowserContextOptions) => Promise<Tab> {
   let browser: Browser | undefined;
   beforeAll(async () => {
@@ -35,6 +35,7 @@ export function useBrowser(): (url: string, options?: BrowserContextOptions) => 
   return async (url, options = {}) => {
     if (browser === undefined) throw new Error('the browser is started before the tests');
     const context = await browser.newContext({ viewport: { width: 1_280, height: 800 }, ...options });
+    onTestFinished(() => context.close());
     const page = await context.newPage();
     const complaints: string[] = [];
     const strangers: string[] = [];
