@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../src/cli/program.ts';
 import { SETTINGS } from '../../src/server/config/settings.ts';
+import { stand } from '../http/harness.ts';
 import { jsonLines, quorumcast, temporaryFolder } from './harness.ts';
 
 test.each(['run', 'doctor'])('%s has the flag of every setting', (name) => {
@@ -21,4 +22,12 @@ test('doctor --machine checks the rules', async () => {
     { level: 'ok', message: expect.stringContaining('"seats"') },
     { level: 'warn', hint: expect.stringContaining('`queries`') },
   ]);
+});
+
+test("doctor --http examines the running node, in a folder that has no member's files", async () => {
+  const { port } = new URL((await stand()).url);
+  const { stdout } = await quorumcast(['doctor', '--http', port, '--json'], { cwd: temporaryFolder() });
+  const findings = jsonLines(stdout);
+  expect(findings).toContainEqual(expect.objectContaining({ check: 'node', level: 'ok' }));
+  expect(findings.at(-1)).toMatchObject({ works: true, failures: 0, complete: false });
 });

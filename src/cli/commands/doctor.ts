@@ -56,6 +56,15 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   const loaded = await settings(cli, options, report);
   if (loaded === undefined) return report.conclude();
   const { config } = loaded;
+  if (await namesOnlyANode(loaded, options)) {
+    const found = await report.attempt('node', async () => ({ live: await runningNode(loaded) }));
+    if (found === undefined) return report.conclude();
+    if (found.live !== undefined) {
+      examineLive(found.live, undefined, report);
+      report.incomplete('--config FILE checks its files too');
+      return report.conclude();
+    }
+  }
   const cluster = await report.attempt('cluster', () => loadClusterDefinition(config.cluster));
   if (cluster !== undefined) report.add(examineCluster(cluster));
   const member = await report.attempt('key', async () => {
@@ -87,10 +96,10 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   if (cluster !== undefined && dataDir !== false) report.add(await examineDisk(cluster, config, dataDir));
   if (cluster?.record !== undefined && dataDir !== false) report.add(await examineRecord(cluster, dataDir));
 
-  const found = await report.attempt('node', async () => ({ live: await runningNode(loaded, self?.name) }));
+  const found = await report.attempt('node', async () => ({ live: self && (await runningNode(loaded)) }));
   if (found === undefined) return report.conclude();
   const { live } = found;
-  if (live !== undefined) {
+  if (live !== undefined && live.status.name === self?.name) {
     examineLive(live, cluster, report);
     if (live.status.storage.durable && dataDir !== false && !(await exists(dataDir)))
       report.add(missingDataDir(dataDir));
@@ -118,6 +127,13 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   return report.conclude();
 }
 
+/** Whether `--http` is all that tells which member is meant, as in the folder of a project that `dev` runs. */
+async function namesOnlyANode({ config, file }: LoadedConfig, options: DoctorOptions): Promise<boolean> {
+  const { 'http.listen': http, cluster } = flagsOf(options);
+  if (http === undefined || cluster !== undefined || file !== undefined) return false;
+  return config.identity === undefined && !(await exists(config.cluster));
+}
+
 interface Members {
   /** Including this one if it runs. */
   readonly up: number;
@@ -134,8 +150,8 @@ class Report {
   readonly #counts = { ok: 0, warn: 0, fail: 0 };
   #members: Members | undefined;
   #begins = false;
-  /** Whether everything could be examined. */
-  #complete = true;
+  /** How to check what could not be examined. Undefined if everything could. */
+  #unchecked: string | undefined;
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
@@ -164,8 +180,8 @@ class Report {
   }
 
   /** Something could not be examined. */
-  incomplete(): void {
-    this.#complete = false;
+  incomplete(remedy: string): void {
+    this.#unchecked = remedy;
   }
 
   async attempt<T>(check: string, action: () => T | Promise<T>): Promise<T | undefined> {
@@ -192,7 +208,7 @@ class Report {
       this.#members === undefined
         ? ''
         : `; ${count(up, 'member')} up, ${needed} needed, margin ${margin}${stopped}`;
-    const well = this.#complete ? 'all well' : 'no problems found; more can be checked while the node runs';
+    const well = this.#unchecked === undefined ? 'all well' : `no problems found; ${this.#unchecked}`;
     const others = this.#begins
       ? 'its epoch has not begun yet'
       : `${count(down, 'other')} ${down === 1 ? 'is' : 'are'} not up yet`;
@@ -208,7 +224,7 @@ class Report {
         event: 'verdict',
         works,
         waits,
-        complete: this.#complete,
+        complete: this.#unchecked === undefined,
         warnings,
         failures,
         ...(this.#members === undefined ? { up: null, needed: null, margin: null } : { up, needed, margin }),
@@ -241,17 +257,13 @@ interface LiveNode {
   readonly epochs: EpochsView | undefined;
 }
 
-/** This member's own node, if it runs and answers. @throws CommandError ERR_FORBIDDEN if it wants another token */
-async function runningNode(
-  { config }: LoadedConfig,
-  name: string | undefined,
-): Promise<LiveNode | undefined> {
+/** The node at the HTTP address of the settings, if one answers. @throws CommandError ERR_FORBIDDEN if it wants another token */
+async function runningNode({ config }: LoadedConfig): Promise<LiveNode | undefined> {
   const { listen, tokenFile } = config.http;
-  if (listen === false || name === undefined) return undefined;
+  if (listen === false) return undefined;
   try {
     const client = await NodeClient.at(listen, tokenFile);
     const status = await client.json<NodeStatus>('/v1/status', { timeoutMs: 2_000 });
-    if (status.name !== name) return undefined;
     const { peers } = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
     const epochs = await client.json<EpochsView>('/v1/epochs').catch((error: unknown) => {
       if (error instanceof CommandError) return undefined;
@@ -326,7 +338,7 @@ async function examinePeers(member: StartingMember, timeoutMs: number, report: R
   const findings = await Promise.all(others.map((peer) => examinePeer(member, peer, timeoutMs)));
   for (const { finding, sure } of findings) {
     report.add(finding);
-    if (!sure) report.incomplete();
+    if (!sure) report.incomplete('more can be checked while the node runs');
   }
   const { echo, deliver } = cluster.committee.quorums;
   const up = findings.filter(({ finding }) => finding.level === 'ok').length;
