@@ -141,7 +141,7 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
   await tells(/p0 ended/);
   save(3);
   await tells(/this save follows the rules before it, which wait: .*p3 (is|are) away/);
-  expect(dev.output.stderr).not.toContain('ERR_');
+  expect(dev.output.stderr).not.toMatch(/ERR_|--give-up/);
 
   // The next start finishes that vote, and only then holds its own.
   dev.child.kill('SIGINT');
@@ -152,4 +152,25 @@ test('dev outlives members that are lost during a vote', { timeout: 300_000 }, a
   expect(dev.output.stdout).toContain('counter runs version 3 of its rules');
   expect(dev.output.stderr.match(/the members vote/g)).toHaveLength(1);
   expect((await quorumcast(['state', 'submit', '"add"', '--http', `${port + 4}`])).stdout).toBe('4\n');
+});
+
+test('dev goes on with the rules in force if it cannot hold the vote of its start', async () => {
+  const cwd = temporaryFolder();
+  const [port] = await freePorts(8);
+  const dev = (step: number, flags: string) => {
+    writeFileSync(join(cwd, 'step.ts'), `export const STEP = ${step};`);
+    const args = `dev rules.ts --dir data --port ${port} --http ${port + 4} ${flags}`;
+    return begin(args.split(' '), { cwd });
+  };
+  writeFileSync(join(cwd, 'rules.ts'), counter());
+  expect((await dev(1, '--exec true').result).code).toBe(0);
+
+  // Liars do not vote, which leaves two votes of the three that are needed.
+  const { child, output, result } = dev(2, '--byzantine p2=equivocate,p3=equivocate');
+  onTestFinished(() => void child.kill('SIGINT'));
+  await until(() => output.stderr.includes('ready in') || child.exitCode !== null);
+  expect(output.stderr).toMatch(/new rules take 3 votes.*ready in/s);
+  expect(output.stdout).toContain('not reloaded so far: votes that were cast may still carry');
+  child.kill('SIGINT');
+  expect((await result).code).toBe(0);
 });

@@ -51,7 +51,7 @@ test('dev starts a cluster, and Ctrl-C leaves no process and no file', async () 
   await until('the ready line', () => running.output.stderr.includes('quorumcast send hello'));
   const { stderr } = running.output;
   expect(stderr).toMatch(
-    /^quorumcast dev {2}4 members {2}digest \S+\n {2}f=1, quorums: echo 2 .*, deliver 3\n/,
+    /^quorumcast dev {2}4 members {2}digest \S+\n {2}f=1: any 1 member may fail or lie\n/,
   );
   expect(Math.max(...stderr.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   const dir = /data (\S+) \(removed at the end\)/.exec(stderr)?.[1] ?? '';

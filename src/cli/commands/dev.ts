@@ -7,7 +7,6 @@ import { openBrowser } from '../browser.ts';
 import type { Cli } from '../cli.ts';
 import { type ClusterFolder, makeClusterFolder, openClusterFolder } from '../cluster-folder.ts';
 import { ClusterProcesses, type MemberProcess, type ProcessExit } from '../cluster-processes.ts';
-import { quorumText } from '../cluster-text.ts';
 import { ClusterWatch } from '../cluster-watch.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { runCompanion } from '../dev/companion.ts';
@@ -127,7 +126,7 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     speakers = honest;
-    if (!signal.aborted) await unlessAborted(reloader.deploy(honest, rules, signal), signal);
+    if (!signal.aborted) await unlessAborted(reloader.deployFirst(honest, rules, signal), signal);
     if (!signal.aborted) {
       const running = await tellMachines(terminal, honest);
       if (running > 0) tellState(terminal, life, options);
@@ -284,9 +283,7 @@ function introduce(
 ): void {
   const { n, f } = definition.committee;
   terminal.talk(`quorumcast dev  ${count(n, 'member')}  digest ${definition.shortDigest}`);
-  terminal.talk(
-    `  ${quorumText({ n: definition.committee.n, f: definition.committee.f, form: definition.form })}`,
-  );
+  terminal.talk(`  f=${f}: ${f === 0 ? 'no member' : `any ${count(f, 'member')}`} may fail or lie`);
   terminal.talk(`  data ${dir}${temporary ? ' (removed at the end)' : ''}`);
   for (const { name, http, address, public: forClients } of members) {
     const lie = byzantine.get(name);

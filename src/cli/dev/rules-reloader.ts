@@ -16,11 +16,15 @@ const DEPLOY_MS = 120_000;
 const OVERTAKEN: readonly string[] = ['ERR_CLUSTER_MISMATCH', 'ERR_CLOSED', 'ERR_UNREACHABLE'];
 const TRIES_MAX = 3;
 
+const BUILD_FAILED = 'not reloaded: the earlier rules go on, with their state';
+const VOTE_FAILED =
+  'not reloaded so far: votes that were cast may still carry; `quorumcast state` shows the rules in force';
+
 /**
  * Keeps the rules of a development cluster equal to their sources. New rules take the same way as in production: a vote,
  * the next version, and `migrate` over the state that is there.
  *
- * `dev` calls `build` before it starts the members, `deploy` once they are ready, and then `follow`. One reload runs at a
+ * `dev` calls `build` before it starts the members, `deployFirst` once they are ready, and then `follow`. One reload runs at a
  * time, and a save during it causes another. Rules that do not build or migrate change nothing.
  */
 export class RulesReloader {
@@ -47,8 +51,21 @@ export class RulesReloader {
     return readAllRules(this.#cli, this.#files, this.#watch.add);
   }
 
-  /** Puts those of the rules into force that are not, and returns whether there were any. `members`: the correct ones. */
-  async deploy(
+  /** Deploys the rules of the start. A failure is printed, and the next save tries again. `members`: the correct ones. */
+  async deployFirst(
+    members: readonly MemberProcess[],
+    rules: readonly RulesInput[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      await this.#deploy(members, rules, signal);
+    } catch (error) {
+      if (!signal.aborted) this.#tellFailure(error, VOTE_FAILED);
+    }
+  }
+
+  /** Puts those of the rules into force that are not, and returns whether there were any. */
+  async #deploy(
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
@@ -113,10 +130,10 @@ export class RulesReloader {
       this.#isIdle = false;
       try {
         const rules = await this.#rebuild();
-        if (rules !== undefined && !signal.aborted && !(await this.deploy(members, rules, signal)))
+        if (rules !== undefined && !signal.aborted && !(await this.#deploy(members, rules, signal)))
           terminal.emit({ event: 'unchanged' }, 'the saved rules are those in force');
       } catch (error) {
-        if (!signal.aborted) this.#tellFailure(error);
+        if (!signal.aborted) this.#tellFailure(error, VOTE_FAILED);
       }
       this.#isIdle = true;
     }
@@ -132,18 +149,15 @@ export class RulesReloader {
       this.#failure = describeError(error).message;
       // While an import is missing its whole folder is watched, in which editors also write files of their own.
       if (this.#failure === before) return undefined;
-      this.#tellFailure(error);
+      this.#tellFailure(error, BUILD_FAILED);
       return undefined;
     }
   }
 
-  #tellFailure(error: unknown): void {
+  #tellFailure(error: unknown, text: string): void {
     const { terminal } = this.#cli;
     const { message: reason } = terminal.error(error);
-    terminal.emit(
-      { event: 'not-reloaded', reason },
-      'not reloaded: the earlier rules go on, with their state',
-    );
+    terminal.emit({ event: 'not-reloaded', reason }, text);
   }
 }
 

@@ -14,6 +14,8 @@ const PATIENCE_MS = 5_000;
 const REMINDER_MS = 60_000;
 /** What nodes say about a vote that nothing holds up. */
 const PROGRESS = /^(?:switching to epoch \d+$|it has enough votes)/;
+/** The advice to give up a member. It is meant for operators who write a proposal, and `dev` has no such flag. */
+const GIVE_UP_ADVICE = /(?:, or|; if that takes long,) propose \w+ again with --give-up .*$/;
 
 /** Undefined if the member is away. */
 export async function unlessAway<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
@@ -94,7 +96,8 @@ export class VoteWait {
     const shown = obstacles ?? (isOverdue ? reasons.find((list) => list.length > 0) : undefined);
     if (shown === undefined) return;
     const what = isSaved ? 'this save follows the rules before it, which wait' : 'the new rules wait';
-    this.#terminal.talk(`${what}: ${visible(shown.join('; '))}`);
+    const text = shown.map((reason) => reason.replace(GIVE_UP_ADVICE, '')).join('; ');
+    this.#terminal.talk(`${what}: ${visible(text)}`);
     this.#told = now;
     this.#sinceMs = performance.now();
   }
