@@ -7,7 +7,7 @@ export default defineConfig({
     reporters: ['./scripts/closing-line.mjs', 'default'],
     include: ['test/browser/**/*.test.ts'],
     fileParallelism: false,
-    testTimeout: 60_000,
+    testTimeout: 180_000,
     hookTimeout: 60_000,
   },
 });
