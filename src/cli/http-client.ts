@@ -89,16 +89,20 @@ export class NodeClient {
     }
   }
 
+  /** The error for an answer that no node gives. */
+  notANode(cause?: unknown): CommandError {
+    return new CommandError('ERR_UNREACHABLE', `what answers at ${this.url} is no quorumcast node`, {
+      hint: 'another program has that port, or the path is wrong: name the node with --http URL',
+      cause,
+    });
+  }
+
   #fail(error: unknown): never {
     if (!(error instanceof HttpError)) throw error;
     const { failure, problem, response } = error;
     if (failure === 'aborted') throw interrupted();
     if (failure !== 'status' && failure !== 'garbled') throw this.#unreachable(error);
-    if (problem === undefined)
-      throw new CommandError('ERR_UNREACHABLE', `what answers at ${this.url} is no quorumcast node`, {
-        hint: 'another program has that port, or the path is wrong: name the node with --http URL',
-        cause: error,
-      });
+    if (problem === undefined) throw this.notANode(error);
     // The node may quote a topic or a key, whose line ends would look like further lines of the error.
     throw new CommandError(problem.code as QuorumcastErrorCode, visible(problem.detail), {
       ...problem,

@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
 import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import {
@@ -56,14 +57,12 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   const loaded = await settings(cli, options, report);
   if (loaded === undefined) return report.conclude();
   const { config } = loaded;
-  if (await namesOnlyANode(loaded, options)) {
-    const found = await report.attempt('node', async () => ({ live: await runningNode(loaded) }));
-    if (found === undefined) return report.conclude();
-    if (found.live !== undefined) {
-      examineLive(found.live, undefined, report);
-      report.incomplete('--config FILE checks its files too');
-      return report.conclude();
-    }
+  if (await namesOnlyANode(loaded)) {
+    // An unreadable token file has been reported with the settings.
+    const live = report.hasFailures ? undefined : await report.attempt('node', () => askNode(loaded));
+    if (live !== undefined) examineLive(live, undefined, report);
+    report.incomplete('--config FILE checks its files too');
+    return report.conclude();
   }
   const cluster = await report.attempt('cluster', () => loadClusterDefinition(config.cluster));
   if (cluster !== undefined) report.add(examineCluster(cluster));
@@ -96,10 +95,10 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   if (cluster !== undefined && dataDir !== false) report.add(await examineDisk(cluster, config, dataDir));
   if (cluster?.record !== undefined && dataDir !== false) report.add(await examineRecord(cluster, dataDir));
 
-  const found = await report.attempt('node', async () => ({ live: self && (await runningNode(loaded)) }));
+  const found = await report.attempt('node', async () => ({ live: await runningNode(loaded, self?.name) }));
   if (found === undefined) return report.conclude();
   const { live } = found;
-  if (live !== undefined && live.status.name === self?.name) {
+  if (live !== undefined) {
     examineLive(live, cluster, report);
     if (live.status.storage.durable && dataDir !== false && !(await exists(dataDir)))
       report.add(missingDataDir(dataDir));
@@ -127,11 +126,11 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   return report.conclude();
 }
 
-/** Whether `--http` is all that tells which member is meant, as in the folder of a project that `dev` runs. */
-async function namesOnlyANode({ config, file }: LoadedConfig, options: DoctorOptions): Promise<boolean> {
-  const { 'http.listen': http, cluster } = flagsOf(options);
-  if (http === undefined || cluster !== undefined || file !== undefined) return false;
-  return config.identity === undefined && !(await exists(config.cluster));
+/** Whether an HTTP address is all that tells which member is meant, as in the folder of a project that `dev` runs. */
+async function namesOnlyANode({ config, file, settings: entries }: LoadedConfig): Promise<boolean> {
+  const given = entries.flatMap(({ setting, origin }) => (origin === 'default' ? [] : [setting.key]));
+  if (file !== undefined || config.http.listen === false || !given.includes('http.listen')) return false;
+  return given.every((key) => /^(?:http|log)\./.test(key)) && !(await exists(config.cluster));
 }
 
 interface Members {
@@ -155,6 +154,10 @@ class Report {
 
   constructor(terminal: Terminal) {
     this.#terminal = terminal;
+  }
+
+  get hasFailures(): boolean {
+    return this.#counts.fail > 0;
   }
 
   add(finding: DoctorFinding): void {
@@ -257,19 +260,38 @@ interface LiveNode {
   readonly epochs: EpochsView | undefined;
 }
 
-/** The node at the HTTP address of the settings, if one answers. @throws CommandError ERR_FORBIDDEN if it wants another token */
-async function runningNode({ config }: LoadedConfig): Promise<LiveNode | undefined> {
+/** Tells the answers of a node from the JSON of another program. */
+const nodeAnswers = v.object({
+  status: v.object({
+    name: v.string(),
+    state: v.string(),
+    margin: v.number(),
+    peers: v.object({ up: v.number() }),
+  }),
+  view: v.object({ peers: v.array(v.object({ name: v.string() })) }),
+});
+
+/** Asks the node at the HTTP address of the settings, if there is such an address. @throws CommandError */
+async function askNode({ config }: LoadedConfig): Promise<LiveNode | undefined> {
   const { listen, tokenFile } = config.http;
   if (listen === false) return undefined;
+  const client = await NodeClient.at(listen, tokenFile);
+  const status = await client.json<NodeStatus>('/v1/status', { timeoutMs: 2_000 });
+  const view = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
+  if (!v.safeParse(nodeAnswers, { status, view }).success) throw client.notANode();
+  const epochs = await client.json<EpochsView>('/v1/epochs').catch((error: unknown) => {
+    if (error instanceof CommandError) return undefined;
+    throw error;
+  });
+  return { url: client.url, status, peers: view.peers, epochs };
+}
+
+/** This member's own node, if it runs and answers. @throws CommandError ERR_FORBIDDEN if it wants another token */
+async function runningNode(loaded: LoadedConfig, name: string | undefined): Promise<LiveNode | undefined> {
+  if (name === undefined) return undefined;
   try {
-    const client = await NodeClient.at(listen, tokenFile);
-    const status = await client.json<NodeStatus>('/v1/status', { timeoutMs: 2_000 });
-    const { peers } = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
-    const epochs = await client.json<EpochsView>('/v1/epochs').catch((error: unknown) => {
-      if (error instanceof CommandError) return undefined;
-      throw error;
-    });
-    return { url: client.url, status, peers, epochs };
+    const live = await askNode(loaded);
+    return live?.status.name === name ? live : undefined;
   } catch (error) {
     if (error instanceof CommandError && error.code !== 'ERR_FORBIDDEN') return undefined;
     throw error;
