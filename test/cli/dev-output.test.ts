@@ -37,6 +37,26 @@ test('a slow vote is reported only if something holds it up, or after a minute',
   expect(lines).toEqual(['the new rules wait: p0 is away', 'the new rules wait: switching to epoch 2']);
 });
 
+test('the advice to give up a member is left out', async () => {
+  const { lines, terminal } = screen();
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  onTestFinished(() => now.mockRestore());
+  const wait = new VoteWait(terminal, [], new SourceWatch(), new AbortController().signal);
+  now.mockReturnValue(6_000);
+  const vote = 'vote to give it up, quorumcast cluster propose --give-up p3';
+  await wait.pause([
+    [
+      'p3 is away: bring it back, or propose this again with --give-up p3',
+      `if p3 will not come back: ${vote}`,
+      'p0 has to put it into the order; if that takes long, propose it again with --give-up p0',
+      `p3 did not follow the change. Instead ${vote}`,
+    ],
+  ]);
+  expect(lines).toEqual([
+    'the new rules wait: p3 is away: bring it back; p0 has to put it into the order; p3 did not follow the change',
+  ]);
+});
+
 test('a machine that lags is reported, unless it loads rules', async () => {
   const { lines, terminal } = screen();
   let events: ServerResponse | undefined;

@@ -166,11 +166,17 @@ test('dev goes on with the rules in force if it cannot hold the vote of its star
   expect((await dev(1, '--exec true').result).code).toBe(0);
 
   // Liars do not vote, which leaves two votes of the three that are needed.
-  const { child, output, result } = dev(2, '--byzantine p2=equivocate,p3=equivocate');
+  const liars = '--byzantine p2=equivocate,p3=equivocate';
+  const { child, output, result } = dev(2, liars);
   onTestFinished(() => void child.kill('SIGINT'));
   await until(() => output.stderr.includes('ready in') || child.exitCode !== null);
   expect(output.stderr).toMatch(/new rules take 3 votes.*ready in/s);
-  expect(output.stdout).toContain('not reloaded so far: votes that were cast may still carry');
+  expect(output.stdout).toContain('unless a vote is still open');
   child.kill('SIGINT');
   expect((await result).code).toBe(0);
+
+  expect(await dev(2, `${liars} --exec true`).result).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('--exec was not started'),
+  });
 });

@@ -126,8 +126,14 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     speakers = honest;
-    if (!signal.aborted) await unlessAborted(reloader.deployFirst(honest, rules, signal), signal);
+    const areInForce =
+      !signal.aborted && (await unlessAborted(reloader.deployFirst(honest, rules, signal), signal));
     if (!signal.aborted) {
+      // The command may be a test, which must not pass on other rules than those in the files.
+      if (areInForce !== true && options.exec !== undefined) {
+        terminal.warn('the command of --exec was not started, because these rules are not in force');
+        return EXIT.failed;
+      }
       const running = await tellMachines(terminal, honest);
       if (running > 0) tellState(terminal, life, options);
       tellReady(terminal, processes, life, running > 0);

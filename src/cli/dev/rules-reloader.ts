@@ -17,8 +17,9 @@ const OVERTAKEN: readonly string[] = ['ERR_CLUSTER_MISMATCH', 'ERR_CLOSED', 'ERR
 const TRIES_MAX = 3;
 
 const BUILD_FAILED = 'not reloaded: the earlier rules go on, with their state';
-const VOTE_FAILED =
-  'not reloaded so far: votes that were cast may still carry; `quorumcast state` shows the rules in force';
+const VOTE_FAILED = 'not reloaded: the earlier rules go on, unless a vote is still open and carries';
+
+type Deployment = 'unchanged' | 'reloaded' | 'failed';
 
 /**
  * Keeps the rules of a development cluster equal to their sources. New rules take the same way as in production: a vote,
@@ -51,26 +52,30 @@ export class RulesReloader {
     return readAllRules(this.#cli, this.#files, this.#watch.add);
   }
 
-  /** Deploys the rules of the start. A failure is printed, and the next save tries again. `members`: the correct ones. */
+  /**
+   * Deploys the rules of the start, and returns whether they are in force. A failure is printed, and the next save tries
+   * again. `members`: the correct ones.
+   */
   async deployFirst(
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     try {
-      await this.#deploy(members, rules, signal);
+      return (await this.#deploy(members, rules, signal)) !== 'failed';
     } catch (error) {
       if (!signal.aborted) this.#tellFailure(error, VOTE_FAILED);
+      return false;
     }
   }
 
-  /** Puts those of the rules into force that are not, and returns whether there were any. */
+  /** Puts those of the rules into force that are not. */
   async #deploy(
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
-  ): Promise<boolean> {
-    if (rules.length === 0) return false;
+  ): Promise<Deployment> {
+    if (rules.length === 0) return 'unchanged';
     for (let tries = 1; ; tries += 1) {
       try {
         return await this.#deployOnce(members, rules, signal);
@@ -84,7 +89,7 @@ export class RulesReloader {
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
-  ): Promise<boolean> {
+  ): Promise<Deployment> {
     const { terminal } = this.#cli;
     const newWait = (): VoteWait => new VoteWait(terminal, members, this.#watch, signal);
     await awaitEarlierVotes(members, rules, newWait(), performance.now() + DEPLOY_MS);
@@ -92,7 +97,8 @@ export class RulesReloader {
     const changed = rules.filter(({ machine, digest }) =>
       machines.every(({ name, rules: inForce }) => name !== machine || inForce?.digest !== digest),
     );
-    if (changed.length === 0) return false;
+    if (changed.length === 0) return 'unchanged';
+    let deployment: Deployment = 'reloaded';
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
     for (const agreed of await voteFor(this.#cli, members, changed, newWait())) {
       const untilMs = performance.now() + DEPLOY_MS;
@@ -107,6 +113,7 @@ export class RulesReloader {
           { event: 'not-reloaded', machine, reason: trouble.text },
           terminal.style('red', trouble.text),
         );
+        deployment = 'failed';
         continue;
       }
       const state = version === 1 ? 'new' : hasMigrate ? 'migrated' : 'kept';
@@ -117,7 +124,7 @@ export class RulesReloader {
       if (state === 'migrated')
         terminal.warn('`migrate` runs again with every change of the rules: remove it before your next save');
     }
-    return true;
+    return deployment;
   }
 
   /** Reloads after every save, until the signal fires. */
@@ -130,7 +137,11 @@ export class RulesReloader {
       this.#isIdle = false;
       try {
         const rules = await this.#rebuild();
-        if (rules !== undefined && !signal.aborted && !(await this.#deploy(members, rules, signal)))
+        if (
+          rules !== undefined &&
+          !signal.aborted &&
+          (await this.#deploy(members, rules, signal)) === 'unchanged'
+        )
           terminal.emit({ event: 'unchanged' }, 'the saved rules are those in force');
       } catch (error) {
         if (!signal.aborted) this.#tellFailure(error, VOTE_FAILED);

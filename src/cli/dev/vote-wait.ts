@@ -15,7 +15,8 @@ const REMINDER_MS = 60_000;
 /** What nodes say about a vote that nothing holds up. */
 const PROGRESS = /^(?:switching to epoch \d+$|it has enough votes)/;
 /** The advice to give up a member. It is meant for operators who write a proposal, and `dev` has no such flag. */
-const GIVE_UP_ADVICE = /(?:, or|; if that takes long,) propose \w+ again with --give-up .*$/;
+const GIVE_UP_ADVICE =
+  /(?:(?:, or|; if that takes long,) propose \w+ again with|\. Instead|^if .* will not come back:).* --give-up .*$/;
 
 /** Undefined if the member is away. */
 export async function unlessAway<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
@@ -96,7 +97,10 @@ export class VoteWait {
     const shown = obstacles ?? (isOverdue ? reasons.find((list) => list.length > 0) : undefined);
     if (shown === undefined) return;
     const what = isSaved ? 'this save follows the rules before it, which wait' : 'the new rules wait';
-    const text = shown.map((reason) => reason.replace(GIVE_UP_ADVICE, '')).join('; ');
+    const text = shown
+      .map((reason) => reason.replace(GIVE_UP_ADVICE, ''))
+      .filter((reason) => reason !== '')
+      .join('; ');
     this.#terminal.talk(`${what}: ${visible(text)}`);
     this.#told = now;
     this.#sinceMs = performance.now();

@@ -104,7 +104,7 @@ function tooFew(needed: number, possible: number): CommandError {
     'ERR_NOT_READY',
     `new rules take ${needed} votes, and only ${possible} can be cast`,
     {
-      hint: 'start `quorumcast dev` again',
+      hint: 'the members of --byzantine do not vote; if others have ended, start `quorumcast dev` again',
     },
   );
 }
