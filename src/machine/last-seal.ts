@@ -38,7 +38,9 @@ export async function noteLastSeal(replica: SealHolder): Promise<void> {
   const offer = signedOffer(replica);
   if (sealStore === undefined || offer === undefined) return;
   const root = rootOf(offer);
-  const pieces = piecesLacking(sealStore.store, root, (path) => sealStore.transfer.piece(root, path));
+  const lacking = new LackingPieces(sealStore.store, root, (path) => sealStore.transfer.piece(root, path));
+  lacking.advance();
+  const { pieces } = lacking;
   if (pieces === undefined) return;
   const snapshot = await snapshotOf(replica, offer, undefined);
   const fields = { quorumcast: 'seal', version: 1, store: toHex(sealStore.store.root), snapshot, pieces };
@@ -55,24 +57,49 @@ export function readLastSeal(
   return readSealFile<Pick<LastSeal, 'snapshot'>>(files, sha256, fileOf(machine), store);
 }
 
-/** The pieces of the state with this root that the store no longer has, in base64; undefined if they are too long, or gone. */
-export function piecesLacking(
-  { trie }: StateReader,
-  root: Uint8Array,
-  pieceAt: (path: Path) => ByteString | undefined,
-): [Path, string][] | undefined {
-  const pieces: [Path, string][] = [];
-  const left: Pick<Located, 'path' | 'hash'>[] = [{ path: '', hash: toByteString(root) }];
-  for (let subtree = left.pop(), length = 0; subtree !== undefined; subtree = left.pop()) {
-    if (trie.subtree(subtree.path).hash === subtree.hash) continue;
-    const bytes = pieceAt(subtree.path) ?? '';
-    const piece = checkPiece(trie.hash, bytes, subtree);
-    length += bytes.length;
-    if (piece === undefined || length > PIECES_BYTES_MAX) return undefined;
-    pieces.push([subtree.path, toBase64(fromByteString(bytes))]);
-    if ('children' in piece) left.push(...piece.children);
+/**
+ * Collects the pieces of the state with this root that the store no longer has. Call `advance` until it returns true, and
+ * then read `pieces`. The root of the store must be the same at each call.
+ */
+export class LackingPieces {
+  readonly #store: StateReader;
+  readonly #pieceAt: (path: Path) => ByteString | undefined;
+  #left: Pick<Located, 'path' | 'hash'>[];
+  #pieces: [Path, string][] | undefined = [];
+  #length = 0;
+
+  constructor(store: StateReader, root: Uint8Array, pieceAt: (path: Path) => ByteString | undefined) {
+    this.#store = store;
+    this.#pieceAt = pieceAt;
+    this.#left = [{ path: '', hash: toByteString(root) }];
   }
-  return pieces;
+
+  /** In base64. Undefined if they are too long, or gone. */
+  get pieces(): readonly [Path, string][] | undefined {
+    return this.#pieces;
+  }
+
+  /** Reads pieces until it has read so many bytes, and returns whether it is done. */
+  advance(bytesMax = Number.POSITIVE_INFINITY): boolean {
+    const { trie } = this.#store;
+    const until = this.#length + bytesMax;
+    while (this.#length < until) {
+      const subtree = this.#left.pop();
+      if (subtree === undefined) break;
+      if (trie.subtree(subtree.path).hash === subtree.hash) continue;
+      const bytes = this.#pieceAt(subtree.path) ?? '';
+      const piece = checkPiece(trie.hash, bytes, subtree);
+      this.#length += bytes.length;
+      if (piece === undefined || this.#length > PIECES_BYTES_MAX) {
+        this.#pieces = undefined;
+        this.#left = [];
+        break;
+      }
+      this.#pieces?.push([subtree.path, toBase64(fromByteString(bytes))]);
+      if ('children' in piece) this.#left.push(...piece.children);
+    }
+    return this.#left.length === 0;
+  }
 }
 
 /** Writes a file that has the root of the store, and the pieces that lead from there to a seal. @throws QuorumcastError */

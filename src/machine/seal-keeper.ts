@@ -1,10 +1,9 @@
 import { toBase64 } from '../base/base64.ts';
 import { toHex } from '../base/bytes.ts';
 import type { Node } from '../node/node.ts';
-import type { Path } from '../proof/trie/nodes.ts';
 import type { MachineMessages } from './executor/outgoing.ts';
 import type { EpochMembers } from './executor/steps.ts';
-import { piecesLacking, readSealFile, writeSealFile } from './last-seal.ts';
+import { LackingPieces, readSealFile, writeSealFile } from './last-seal.ts';
 import type { OrderAccess } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { ProvenOffer, SealOffer } from './peer-messages.ts';
@@ -13,6 +12,8 @@ import { rootOf, type SealStore } from './seal-store.ts';
 
 /** The least time between two writes of the file. */
 const SAVE_MS = 1_000;
+/** The bytes of pieces that one tick reads for the file. Reading all at once can block the event loop for a second. */
+const TICK_BYTES_MAX = 32_768;
 
 export interface SealKeeperOptions {
   readonly node: Node;
@@ -46,6 +47,10 @@ export class SealKeeper {
   /** The seal and the root of the store at the last write of the file. */
   #saved: { readonly kept: ProvenOffer; readonly store: string } | undefined;
   #savedMs = Number.NEGATIVE_INFINITY;
+  /** The pieces for the next write, while ticks collect them. */
+  #collecting:
+    | { readonly kept: ProvenOffer; readonly store: string; readonly lacking: LackingPieces }
+    | undefined;
   #saving: Promise<void> | undefined;
 
   private constructor(options: SealKeeperOptions) {
@@ -123,7 +128,7 @@ export class SealKeeper {
   tick(nowMs: number): void {
     this.#keepNoted();
     this.#keepSigned();
-    if (nowMs - this.#savedMs >= SAVE_MS) this.#save();
+    if (nowMs - this.#savedMs >= SAVE_MS) this.#save(TICK_BYTES_MAX);
   }
 
   /** Saves the file. Call it after the last commit. Never rejects. */
@@ -174,7 +179,8 @@ export class SealKeeper {
     this.#options.sealStore.transfer.keep(rootOf(proven.offer));
   }
 
-  #save(): void {
+  /** Collects so many bytes of pieces, and writes the file once it has all. A new seal or a commit makes it start again. */
+  #save(bytesMax?: number): void {
     const { node, machine, sealStore } = this.#options;
     const { storage, platform, clock } = node.ports;
     const { kept } = this;
@@ -182,13 +188,20 @@ export class SealKeeper {
     const { files } = storage;
     const store = toHex(sealStore.store.root);
     if (this.#saved?.kept === kept && this.#saved.store === store) return;
-    this.#saved = { kept, store };
-    this.#savedMs = clock.nowMs();
-    const write = async (): Promise<void> => {
+    if (this.#collecting?.kept !== kept || this.#collecting.store !== store) {
       const root = rootOf(kept.offer);
-      const pieces = piecesLacking(sealStore.store, root, (path: Path) =>
+      const lacking = new LackingPieces(sealStore.store, root, (path) =>
         sealStore.transfer.piece(root, path),
       );
+      this.#collecting = { kept, store, lacking };
+    }
+    const { lacking } = this.#collecting;
+    const write = async (): Promise<void> => {
+      if (!lacking.advance(bytesMax)) return;
+      this.#collecting = undefined;
+      this.#saved = { kept, store };
+      this.#savedMs = clock.nowMs();
+      const { pieces } = lacking;
       const fields = { quorumcast: 'offer', version: 1, store, proven: kept, pieces };
       if (pieces !== undefined) await writeSealFile(files, platform.sha256, fileOf(machine), fields);
     };
@@ -196,6 +209,8 @@ export class SealKeeper {
       .catch(() => {
         // A failing disk is already reported by the commits of the state. This write is retried later.
         this.#saved = undefined;
+        this.#collecting = undefined;
+        this.#savedMs = clock.nowMs();
       })
       .then(() => {
         this.#saving = undefined;

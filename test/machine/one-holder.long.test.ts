@@ -75,6 +75,41 @@ test('one holder gives its last signed seal after a crash, and the messages sinc
   expect(scene.status(2)).toMatchObject({ state: 'running', repairs: 0, seal: scene.status(0).seal });
 });
 
+test('the pieces of a seal that the store has left far behind are saved in small steps', async () => {
+  const rules = {
+    transact(tx, value: string) {
+      for (let key = 0; key < 3_000; key += 1) tx.put([key], value.repeat(100));
+    },
+  };
+  const scene = await Scene.open();
+  await scene.replicate([0, 1], rules);
+  await scene.submit(0, 'a');
+  await scene.pass(3_000);
+  await scene.settle(scene.machines[1].close());
+
+  const node = scene.node(0);
+  const { transfer } = node.machines.get('state').sources.sealStore;
+  const piece = transfer.piece.bind(transfer);
+  const bytesByTime = new Map<number, number>();
+  transfer.piece = (root, path) => {
+    const bytes = piece(root, path);
+    const nowMs = node.ports.clock.nowMs();
+    bytesByTime.set(nowMs, (bytesByTime.get(nowMs) ?? 0) + bytes.length);
+    return bytes;
+  };
+  await scene.submit(0, 'b');
+  await scene.until(() => bytesByTime.size > 0);
+  await scene.pass(3_000);
+  const steps = [...bytesByTime.values()];
+  expect(steps.reduce((sum, bytes) => sum + bytes)).toBeGreaterThan(300_000);
+  expect(Math.max(...steps)).toBeLessThan(170_000);
+  const { store, pieces } = JSON.parse(await node.ports.storage.files.read('state.offer.json'));
+  expect([store, pieces.length > 1]).toEqual([
+    Buffer.from(node.machines.get('state').sources.sealStore.store.root).toString('hex'),
+    true,
+  ]);
+});
+
 test('a proof counts only whole and unchanged, and a liar with a true one cannot keep the turn', async () => {
   const scene = await oneHolder();
   const proof = await proofOf(scene, scene.node(3), 'p0');
