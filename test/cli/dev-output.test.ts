@@ -22,12 +22,18 @@ function screen() {
   };
 }
 
-test('a slow vote is reported only if something holds it up, or after a minute', async () => {
+/** A vote that has waited for six seconds. */
+function slowVote() {
   const { lines, terminal } = screen();
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const wait = new VoteWait(terminal, [], new SourceWatch(), new AbortController().signal);
   now.mockReturnValue(6_000);
+  return { lines, now, wait };
+}
+
+test('a slow vote is reported only if something holds it up, or after a minute', async () => {
+  const { lines, now, wait } = slowVote();
   await wait.pause([['switching to epoch 2'], ['it has enough votes: the nodes are signing it']]);
   expect(lines).toEqual([]);
   await wait.pause([['switching to epoch 2'], ['p0 is away']]);
@@ -38,11 +44,7 @@ test('a slow vote is reported only if something holds it up, or after a minute',
 });
 
 test('the advice to give up a member is left out', async () => {
-  const { lines, terminal } = screen();
-  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
-  onTestFinished(() => now.mockRestore());
-  const wait = new VoteWait(terminal, [], new SourceWatch(), new AbortController().signal);
-  now.mockReturnValue(6_000);
+  const { lines, wait } = slowVote();
   const vote = 'vote to give it up, quorumcast cluster propose --give-up p3';
   await wait.pause([
     [
