@@ -167,6 +167,10 @@ test('the tutorial leads from an empty folder to a vote', { timeout: 900_000 }, 
   reader.edit('receipt.json', (receipt) => receipt.replace('"amount":12', '"amount":13'));
   expect(await reader.type(verify, 1)).toContain('refused');
 
+  // A page that has not heard of the vote signs for the earlier rules, and needs the refusal that is withheld below.
+  await other.reload();
+  await other.getByText('95 credits').waitFor();
+
   // The page is reloaded after its payment has taken effect, and before it has heard so.
   await other.route('**/commands*', (route) => void route.fetch().catch(() => undefined));
   await pay(other, 1, 'anna', 'Waiting');
