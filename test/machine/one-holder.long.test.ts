@@ -75,20 +75,24 @@ test('one holder gives its last signed seal after a crash, and the messages sinc
   expect(scene.status(2)).toMatchObject({ state: 'running', repairs: 0, seal: scene.status(0).seal });
 });
 
-test('the pieces of a seal that the store has left far behind are saved in small steps', async () => {
-  const rules = {
-    transact(tx, value: string) {
-      for (let key = 0; key < 3_000; key += 1) tx.put([key], value.repeat(100));
-    },
-  };
+const filling = {
+  transact(tx, [from, until, letter]: [number, number, string]) {
+    for (let key = from; key < until; key += 1) tx.put([key], letter.repeat(100));
+  },
+};
+
+/** p0 is the only holder of a seal of so many keys, and has begun to collect its pieces. Keys from 8,192 on have not changed. */
+async function collecting(keys: number) {
   const scene = await Scene.open();
-  await scene.replicate([0, 1], rules);
-  await scene.submit(0, 'a');
+  scene.stop([0]);
+  await scene.start([0], keeping(ALL));
+  await scene.replicate([0, 1], filling);
+  await scene.submit(0, [0, keys, 'a']);
   await scene.pass(3_000);
   await scene.settle(scene.machines[1].close());
 
   const node = scene.node(0);
-  const { transfer } = node.machines.get('state').sources.sealStore;
+  const { transfer, store } = node.machines.get('state').sources.sealStore;
   const piece = transfer.piece.bind(transfer);
   const bytesByTime = new Map<number, number>();
   transfer.piece = (root, path) => {
@@ -97,17 +101,29 @@ test('the pieces of a seal that the store has left far behind are saved in small
     bytesByTime.set(nowMs, (bytesByTime.get(nowMs) ?? 0) + bytes.length);
     return bytes;
   };
-  await scene.submit(0, 'b');
+  await scene.submit(0, [0, Math.min(keys, 8_192), 'b']);
   await scene.until(() => bytesByTime.size > 0);
+  const file = async () => JSON.parse(await node.ports.storage.files.read('state.offer.json'));
+  return { scene, bytesByTime, file, root: () => Buffer.from(store.root).toString('hex') };
+}
+
+test('the pieces of a seal that the store has left far behind are saved in small steps', async () => {
+  const { scene, bytesByTime, file, root } = await collecting(3_000);
   await scene.pass(3_000);
   const steps = [...bytesByTime.values()];
   expect(steps.reduce((sum, bytes) => sum + bytes)).toBeGreaterThan(300_000);
   expect(Math.max(...steps)).toBeLessThan(170_000);
-  const { store, pieces } = JSON.parse(await node.ports.storage.files.read('state.offer.json'));
-  expect([store, pieces.length > 1]).toEqual([
-    Buffer.from(node.machines.get('state').sources.sealStore.store.root).toString('hex'),
-    true,
-  ]);
+  const { store, pieces } = await file();
+  expect([store, pieces.length > 1]).toEqual([root(), true]);
+});
+
+test('a commit in the middle of collecting leaves no piece out', async () => {
+  const { scene, file, root } = await collecting(8_200);
+  await scene.submit(0, [8_192, 8_200, 'c']);
+  expect((await file()).store).not.toBe(root());
+  await scene.settle(scene.machines[0].close());
+  const values = (await file()).pieces.flatMap(([, piece]) => atob(piece).match(/a{100}/g) ?? []);
+  expect(values).toHaveLength(8_200);
 });
 
 test('a proof counts only whole and unchanged, and a liar with a true one cannot keep the turn', async () => {
