@@ -180,3 +180,20 @@ test('dev goes on with the rules in force if it cannot hold the vote of its star
     stderr: expect.stringContaining('--exec was not started'),
   });
 });
+
+test('dev does not start --exec if the `migrate` of its start fails', async () => {
+  const cwd = temporaryFolder();
+  const [port] = await freePorts(2);
+  const dev = (more: string) => {
+    writeFileSync(join(cwd, 'rules.ts'), counter({ more }));
+    const args = `dev rules.ts --members 1 --dir data --port ${port} --http ${port + 1} --exec true`;
+    return begin(args.split(' '), { cwd }).result;
+  };
+  writeFileSync(join(cwd, 'step.ts'), 'export const STEP = 1;');
+  expect((await dev('')).code).toBe(0);
+  expect(await dev("migrate() { throw new Error('no way'); }")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('no way'),
+    stderr: expect.stringContaining('--exec was not started'),
+  });
+});

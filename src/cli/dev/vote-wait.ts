@@ -17,6 +17,11 @@ const PROGRESS = /^(?:switching to epoch \d+$|it has enough votes)/;
 /** The advice to give up a member. It is meant for operators who write a proposal, and `dev` has no such flag. */
 const GIVE_UP_ADVICE =
   /(?:(?:, or|; if that takes long,) propose \w+ again with|\. Instead|^if .* will not come back:).* --give-up .*$/;
+/** A member that did not answer last time gets this long for a sign of life, so that a hung one does not hold up every poll. */
+const PROBE_MS = 2_000;
+
+/** The members that did not answer last time. */
+const silent = new WeakSet<MemberProcess>();
 
 /** Undefined if the member is away. */
 export async function unlessAway<Answer>(request: Promise<Answer>): Promise<Answer | undefined> {
@@ -36,9 +41,15 @@ export async function askEach<Answer>(
   members: readonly MemberProcess[],
   ask: (node: NodeClient, member: MemberProcess) => Promise<Answer>,
 ): Promise<Answer[]> {
-  const all = await Promise.all(
-    members.map((member) => unlessAway(ask(new NodeClient(member.http), member))),
-  );
+  const askOne = async (member: MemberProcess): Promise<Answer> => {
+    const node = new NodeClient(member.http);
+    if (silent.has(member)) await node.json('/v1/status', { timeoutMs: PROBE_MS });
+    return ask(node, member);
+  };
+  const all = await Promise.all(members.map((member) => unlessAway(askOne(member))));
+  for (const [i, member] of members.entries())
+    if (all[i] === undefined) silent.add(member);
+    else silent.delete(member);
   const answers = all.filter((answer) => answer !== undefined);
   if (answers.length > 0) return answers;
   throw new CommandError('ERR_NOT_READY', 'no member answers', { hint: 'start `quorumcast dev` again' });

@@ -3,11 +3,12 @@ import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { nextCluster } from '../../host/membership/definition/next.ts';
-import type { AgreedRules } from '../../proof/agreed-rules.ts';
-import { Voter } from '../ballots.ts';
+import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
+import { presentAt, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import type { MemberProcess } from '../cluster-processes.ts';
 import { CommandError } from '../command-error.ts';
+import type { NodeClient } from '../http-client.ts';
 import { isRulesFailure } from '../rules/await-rules.ts';
 import type { RulesInput } from '../rules/input.ts';
 import { type ListedMachine, listMachines } from '../state/client.ts';
@@ -24,8 +25,14 @@ export async function awaitEarlierVotes(
   wait: VoteWait,
   untilMs: number,
 ): Promise<void> {
-  const isPending = (one: ListedMachine): boolean =>
-    rules.some(({ machine }) => machine === one.name) && awaitsVersion(one);
+  const pendingAt = async (node: NodeClient): Promise<ListedMachine[]> => {
+    const { present } = await presentAt(node);
+    return (await listMachines(node)).filter(
+      (one) =>
+        rules.some(({ machine }) => machine === one.name) &&
+        awaitsVersion(one, agreedRulesOf(present, one.name)?.version ?? 0),
+    );
+  };
   while (performance.now() < untilMs) {
     const views = await wait.views();
     const carried = carriedIn(views);
@@ -33,7 +40,7 @@ export async function awaitEarlierVotes(
       await wait.pause(carried.map(({ reasons }) => reasons));
       continue;
     }
-    const pending = (await askEach(members, listMachines)).flat().filter(isPending);
+    const pending = (await askEach(members, pendingAt)).flat();
     if (pending.length === 0) return;
     await wait.pause(pending.map(({ reasons }) => reasons));
   }
@@ -51,11 +58,12 @@ function carriedIn(views: readonly ProposalsView[]): ProposalsView['proposals'] 
   });
 }
 
-function awaitsVersion({ state, waitsFor }: ListedMachine): boolean {
-  return (
-    state === 'starting' ||
-    waitsFor.some((wait) => wait.code === 'migration' || (wait.code === 'rules' && !isRulesFailure(wait)))
-  );
+/** While a machine loads the file of the agreed version, it runs the one before and names no wait. */
+function awaitsVersion({ state, version, waitsFor }: ListedMachine, agreedVersion: number): boolean {
+  if (state === 'starting') return true;
+  if (waitsFor.some(isRulesFailure)) return false;
+  const isLoading = (state === 'running' || state === 'lagging') && version < agreedVersion;
+  return isLoading || waitsFor.some(({ code }) => code === 'migration' || code === 'rules');
 }
 
 /**
