@@ -167,7 +167,7 @@ test('the tutorial leads from an empty folder to a vote', { timeout: 900_000 }, 
   reader.edit('receipt.json', (receipt) => receipt.replace('"amount":12', '"amount":13'));
   expect(await reader.type(verify, 1)).toContain('refused');
 
-  // A page that has not heard of the vote signs for the earlier rules, and needs the refusal that is withheld below.
+  // The reload tells this page of the vote. Otherwise it could sign for the earlier rules, and the route below would hide the refusal.
   await other.reload();
   await other.getByText('95 credits').waitFor();
 

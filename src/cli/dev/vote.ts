@@ -58,7 +58,10 @@ function carriedIn(views: readonly ProposalsView[]): ProposalsView['proposals'] 
   });
 }
 
-/** While a machine loads the file of the agreed version, it runs the one before and names no wait. */
+/**
+ * Whether the machine is about to change its version. While it loads the agreed rules its status names no wait, so only
+ * the version shows that.
+ */
 function awaitsVersion({ state, version, waitsFor }: ListedMachine, agreedVersion: number): boolean {
   if (state === 'starting') return true;
   if (waitsFor.some(isRulesFailure)) return false;
