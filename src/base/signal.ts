@@ -6,6 +6,32 @@ export interface Signal {
   removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
+/** A place in a ring of listeners. One that is in no ring points to itself. */
+class Link {
+  readonly listener: (() => void) | undefined;
+  previous: Link = this;
+  next: Link = this;
+
+  constructor(listener?: () => void) {
+    this.listener = listener;
+  }
+
+  insertBefore(next: Link): void {
+    this.previous = next.previous;
+    this.next = next;
+    next.previous.next = this;
+    next.previous = this;
+  }
+
+  /** Idempotent. */
+  remove(): void {
+    this.previous.next = this.next;
+    this.next.previous = this.previous;
+    this.previous = this;
+    this.next = this;
+  }
+}
+
 /**
  * An abort signal with its controller. An HTTP request needs two, and making those of the platform takes longer than a command.
  * It takes any number of listeners.
@@ -13,14 +39,29 @@ export interface Signal {
 export class Trigger implements Signal {
   aborted = false;
   reason: unknown;
-  readonly #listeners = new Set<() => void>();
+  /**
+   * A `Set` would be simpler. But V8 links each table of a set to the one that replaces it, so in a long-lived set the old tables
+   * keep removed listeners, and their whole requests, until the next full garbage collection.
+   */
+  readonly #ring = new Link();
+
+  get hasListeners(): boolean {
+    return this.#ring.next !== this.#ring;
+  }
+
+  /** Adds a listener, and returns the function that removes it. Unlike the two methods below, this searches nothing. */
+  listen(listener: () => void): () => void {
+    const link = new Link(listener);
+    if (!this.aborted) link.insertBefore(this.#ring);
+    return () => link.remove();
+  }
 
   addEventListener(_kind: 'abort', listener: () => void): void {
-    if (!this.aborted) this.#listeners.add(listener);
+    if (this.#linkOf(listener) === undefined) this.listen(listener);
   }
 
   removeEventListener(_kind: 'abort', listener: () => void): void {
-    this.#listeners.delete(listener);
+    this.#linkOf(listener)?.remove();
   }
 
   /** Only the first call counts. */
@@ -28,15 +69,23 @@ export class Trigger implements Signal {
     if (this.aborted) return;
     this.aborted = true;
     this.reason = reason;
-    for (const listener of this.#listeners) {
-      this.#listeners.delete(listener);
-      listener();
+    while (this.hasListeners) {
+      const first = this.#ring.next;
+      first.remove();
+      first.listener?.();
     }
+  }
+
+  #linkOf(listener: () => void): Link | undefined {
+    for (let link = this.#ring.next; link !== this.#ring; link = link.next)
+      if (link.listener === listener) return link;
+    return undefined;
   }
 }
 
+/** The one listener at a signal of the platform, and the trigger that it fires. */
 interface Watched {
-  readonly callbacks: Set<() => void>;
+  readonly trigger: Trigger;
   readonly listener: () => void;
 }
 
@@ -47,28 +96,25 @@ const watched = new WeakMap<Signal, Watched>();
  * platform, which warns about eleven. Does nothing for a signal that has fired already.
  */
 export function onAbort(signal: Signal, callback: () => void): () => void {
-  if (signal instanceof Trigger) {
-    signal.addEventListener('abort', callback);
-    return () => signal.removeEventListener('abort', callback);
-  }
+  if (signal instanceof Trigger) return signal.listen(callback);
   const known = watched.get(signal) ?? watch(signal);
-  known.callbacks.add(callback);
+  const forget = known.trigger.listen(callback);
   return () => {
-    if (!known.callbacks.delete(callback) || known.callbacks.size > 0) return;
+    forget();
+    if (known.trigger.hasListeners || watched.get(signal) !== known) return;
     signal.removeEventListener('abort', known.listener);
     watched.delete(signal);
   };
 }
 
 function watch(signal: Signal): Watched {
-  const callbacks = new Set<() => void>();
+  const trigger = new Trigger();
   const listener = (): void => {
     watched.delete(signal);
-    // Callbacks may remove each other.
-    for (const callback of [...callbacks]) if (callbacks.delete(callback)) callback();
+    trigger.fire(signal.reason);
   };
   signal.addEventListener('abort', listener, { once: true });
-  const made = { callbacks, listener };
+  const made = { trigger, listener };
   watched.set(signal, made);
   return made;
 }

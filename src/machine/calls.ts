@@ -349,6 +349,8 @@ export class PendingCalls {
     if (call.isSettled) return false;
     call.isSettled = true;
     call.forgetSignal?.();
+    // The call may outlive its caller, whom the signal would keep in memory.
+    call.forgetSignal = undefined;
     this.#count -= 1;
     if (call.command === undefined) this.#syncs -= 1;
     this.#unconfirmed.delete(call);

@@ -1,4 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { getEventListeners } from 'node:events';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { onAbort } from '../../src/base/signal.ts';
 
@@ -39,4 +41,10 @@ test('a listener can be added after all others were removed', () => {
   });
   controller.abort();
   expect(called).toBe(1);
+});
+
+test('a removed listener is freed without a full garbage collection', () => {
+  const script = fileURLToPath(new URL('listener-churn.mjs', import.meta.url));
+  const promoted = execFileSync(process.execPath, ['--expose-gc', script], { encoding: 'utf8' });
+  expect(Number.parseFloat(promoted)).toBeLessThan(0.05);
 });

@@ -38,11 +38,15 @@ class ResponseMemory {
   source = 0;
   sinceMs = monotonicMs();
   waiting: WaitingResponse | undefined;
-  released = false;
-  readonly cut: (stuck: Stuck) => void;
+  /** Undefined once the response is released, so that nothing here keeps its request in memory. */
+  cut: ((stuck: Stuck) => void) | undefined;
 
   constructor(cut: (stuck: Stuck) => void) {
     this.cut = cut;
+  }
+
+  get released(): boolean {
+    return this.cut === undefined;
   }
 
   get bytes(): number {
@@ -120,9 +124,10 @@ export class ResponseBudget {
 
   #release(share: ResponseMemory): void {
     this.#set(share, 0, 0);
-    share.released = true;
+    share.cut = undefined;
     this.#shares.delete(share);
-    share.waiting?.resolve();
+    if (share.waiting === undefined) return;
+    share.waiting.resolve();
     share.waiting = undefined;
     this.#queue = this.#queue.filter((other) => other !== share);
   }
@@ -161,9 +166,9 @@ export class ResponseBudget {
       this.#timer = setTimeout(() => this.#schedule(), this.#patienceMs - ms).unref();
       return;
     }
-    const { bytes } = stuck;
+    const { bytes, cut } = stuck;
     this.#release(stuck);
-    stuck.cut({ bytes, ms });
+    cut?.({ bytes, ms });
   }
 
   #longestStuck(): ResponseMemory | undefined {
