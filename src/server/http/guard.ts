@@ -1,6 +1,7 @@
 import { hash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
+import { headerValues } from './headers.ts';
 import { HttpProblem } from './problem.ts';
 
 /** Options that decide which clients may use this server. */
@@ -22,8 +23,10 @@ const ABSOLUTE = /^https?:\/\/([^/?#]*)(.*)$/i;
  * @throws HttpProblem
  */
 export function guard(incoming: IncomingMessage, options: GuardOptions): void {
-  takeAbsoluteTarget(incoming);
-  const host = isWithoutHost(incoming) ? '' : requireHost(incoming, options);
+  const targetHost = takeAbsoluteTarget(incoming);
+  const given = targetHost === undefined ? headerValues(incoming, 'host') : [targetHost];
+  // HTTP/1.0 has no Host header. Health checks use it, but browsers do not, so no page can have sent this.
+  const host = incoming.httpVersion === '1.0' && given.length === 0 ? '' : requireHost(given, options);
   requireOwnOrigin(incoming, host);
   requirePlainTarget(incoming);
 }
@@ -34,23 +37,17 @@ export function requireTarget(incoming: IncomingMessage): void {
   requirePlainTarget(incoming);
 }
 
-/** An absolute target takes precedence over the Host header. */
-function takeAbsoluteTarget(incoming: IncomingMessage): void {
+/** An absolute target takes precedence over the Host header. Returns its host. */
+function takeAbsoluteTarget(incoming: IncomingMessage): string | undefined {
   const match = ABSOLUTE.exec(incoming.url ?? '');
-  if (match === null) return;
+  if (match === null) return undefined;
   const [, host = '', rest = ''] = match;
   incoming.url = rest.startsWith('/') ? rest : `/${rest}`;
   incoming.headers.host = host;
-  incoming.headersDistinct['host'] = [host];
+  return host;
 }
 
-/** HTTP/1.0 has no Host header. Health checks use it, but browsers do not, so no page can have sent this. */
-function isWithoutHost({ httpVersion, headersDistinct }: IncomingMessage): boolean {
-  return httpVersion === '1.0' && headersDistinct['host'] === undefined;
-}
-
-function requireHost(incoming: IncomingMessage, { hosts, anyAddress }: GuardOptions): string {
-  const given = incoming.headersDistinct['host'] ?? [];
+function requireHost(given: readonly string[], { hosts, anyAddress }: GuardOptions): string {
   const [host = ''] = given;
   const match = /^(\[[0-9a-f:.]{2,45}\]|[a-z0-9._-]{1,253})(?::[0-9]{1,5})?$/i.exec(host);
   if (given.length !== 1 || match === null) {

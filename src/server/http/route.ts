@@ -8,6 +8,7 @@ import type { NodeMetrics } from '../metrics/metrics.ts';
 import type { BodyBudget } from './body-budget.ts';
 import type { EventHub } from './event-hub.ts';
 import type { Field, Fields, Values } from './fields.ts';
+import { headerValues } from './headers.ts';
 import type { HttpLimits } from './limits.ts';
 import { HttpProblem, PROBLEM_TYPE } from './problem.ts';
 import type { ResponseBudget, ResponseShare } from './response-budget.ts';
@@ -154,9 +155,9 @@ function refuseUnknown(search: URLSearchParams, query: Fields): void {
 }
 
 function headerOf(incoming: IncomingMessage, name: string): string | undefined {
-  const [value, ...more] = incoming.headersDistinct[name.toLowerCase()] ?? [];
-  if (more.length > 0) throw new HttpProblem(400, `"${name}" is given more than once`);
-  return value;
+  const values = headerValues(incoming, name.toLowerCase());
+  if (values.length > 1) throw new HttpProblem(400, `"${name}" is given more than once`);
+  return values[0];
 }
 
 /** Returns the function that parses these parameters. Most requests omit most of them, so each default is parsed only once. */

@@ -22,6 +22,7 @@ import { BodyBudget } from './body-budget.ts';
 import { EventHub } from './event-hub.ts';
 import { FairPool, takePlace } from './fair-pool.ts';
 import { type GuardOptions, guard, TokenCheck } from './guard.ts';
+import { HardenedResponse, SECURITY_HEADERS } from './hardened-response.ts';
 import { HTTP_LIMITS_DEFAULT, type HttpLimits } from './limits.ts';
 import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
 import { rareWarnings } from './rare-warnings.ts';
@@ -171,7 +172,6 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
   const turns = new SocketTurns(limits.pipelined);
   const stuck = new StuckReaders(limits.idleTimeoutMs);
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
-    harden(outgoing);
     try {
       if (!admission.admit(incoming, outgoing)) return;
       // Node drops further headers silently, and the last one may be a proxy's X-Forwarded-For.
@@ -201,6 +201,7 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
       keepAliveTimeout: limits.keepAliveTimeoutMs,
       connectionsCheckingInterval: limits.checkIntervalMs,
       requireHostHeader: false,
+      ServerResponse: HardenedResponse,
     },
     onArrival,
   );
@@ -316,21 +317,6 @@ export async function shut(server: Server, closing: AbortController, timeoutMs: 
   const timer = setTimeout(() => server.closeAllConnections(), timeoutMs);
   await ended;
   clearTimeout(timer);
-}
-
-/** Headers of every response: forbid caching, framing, scripts and content sniffing. */
-const SECURITY_HEADERS: Readonly<Record<string, string>> = {
-  'Cache-Control': 'no-store',
-  'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
-  'Cross-Origin-Resource-Policy': 'same-origin',
-  'Referrer-Policy': 'no-referrer',
-  'X-Content-Type-Options': 'nosniff',
-  'X-Frame-Options': 'DENY',
-};
-
-/** Adds the headers that every response has. */
-export function harden(outgoing: ServerResponse): void {
-  for (const name in SECURITY_HEADERS) outgoing.setHeader(name, SECURITY_HEADERS[name] ?? '');
 }
 
 /** Sends an error response, unless a response has begun. */

@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { isError } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { writeJson } from './hardened-response.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
 import type { JsonOf, SchemaName } from './schemas.ts';
@@ -92,7 +93,7 @@ export function respondText({ share, outgoing }: HttpConnection, json: string): 
     return sliced(body, { headers: { 'Content-Type': JSON_TYPE }, left: share.left });
   }
   // A `Response` puts even a short body through a stream, which costs more than a command.
-  outgoing.writeHead(200, { 'Content-Type': JSON_TYPE, 'Content-Length': bytes }).end(body);
+  writeJson(outgoing, body, bytes);
   share.left(outgoing.writableLength);
   return RESPONSE_ALREADY_SENT;
 }

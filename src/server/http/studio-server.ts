@@ -4,9 +4,10 @@ import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
 import { problemResponse } from './app.ts';
 import { guard, notFound } from './guard.ts';
+import { HardenedResponse } from './hardened-response.ts';
 import { pageFile } from './pages.ts';
 import { problemOf } from './problem.ts';
-import { harden, writeProblem } from './server.ts';
+import { writeProblem } from './server.ts';
 
 /** A studio for a browser on this machine. */
 export interface StudioServer {
@@ -30,8 +31,7 @@ export async function startStudio(traces: readonly (() => Promise<string>)[]): P
   app.onError((error) => problemResponse(problemOf(error)));
   const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false });
   const names = { hosts: new Set(['localhost', '127.0.0.1']), anyAddress: false };
-  const server = createServer((incoming, outgoing) => {
-    harden(outgoing);
+  const server = createServer({ ServerResponse: HardenedResponse }, (incoming, outgoing) => {
     try {
       // Traces contain messages of applications: other web pages must not read them.
       guard(incoming, names);
