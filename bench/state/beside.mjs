@@ -48,14 +48,14 @@ function trialsFor(accounts, isSmall, options) {
     ];
   const trials = [transfers('ours', () => new Bank(signal), isSmall && OtherBank === undefined)];
   if (OtherBank !== undefined) trials.push(transfers('the other commit', () => new OtherBank(signal)));
-  if (beside.includes('order') && isSmall)
-    trials.push(
-      async (start) => {
-        const bank = await start(new Bank(signal), accounts, members, { rules: 'empty' });
-        return loadOf('empty commands', bank, () => bank.settle());
-      },
-      async (start) => loadOf('the order alone', await start(new Bank(signal), undefined, members)),
-    );
+  const withRules = (name, rules) => async (start) => {
+    const bank = await start(new Bank(signal), accounts, members, { rules });
+    return loadOf(name, bank, () => bank.settle());
+  };
+  const orderAlone = async (start) =>
+    loadOf('the order alone', await start(new Bank(signal), undefined, members));
+  if (beside.includes('order') && isSmall) trials.push(withRules('empty commands', 'empty'), orderAlone);
+  if (beside.includes('order') && !isSmall) trials.push(withRules('commands that only read', 'reading'));
   if (beside.includes('etcd'))
     trials.push(async (start) => loadOf('etcd', await start(new Etcd(), accounts, etcdServer)));
   if (beside.includes('cometbft') && isSmall) trials.push((_, dir) => loadCometbft(dir, options));
@@ -91,6 +91,7 @@ export async function compareWithOthers(given) {
     row('http', 'ours, HTTP', 'etcd', 'perSecond', '≥ 0.8');
     row('http-bare', 'ours, bare node:http', 'etcd', 'perSecond');
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond');
+    row('reading', 'commands that only read', 'etcd', 'perSecond');
     row('empty', 'empty commands', 'etcd', 'perSecond');
     row('order', 'the order alone', 'etcd', 'perSecond');
     for (const [name, figure] of Object.entries(COSTS)) {
