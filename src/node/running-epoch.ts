@@ -270,7 +270,6 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       order: readers.order?.store.log,
       keep: record && ((state) => record.keep(state)),
       isBraking: () => context.machines.isBraking,
-      isDeliveryAwaited: () => readers.deliveries.isAwaited,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
       onDurable: () => epochs?.onProgress(),
       onFile: (peer, body) => epochs?.onFile(peer, body),

@@ -25,8 +25,7 @@ const fail = (error) => {
 /**
  * The engines of real members in virtual milliseconds. A test may replace `delayMs`, and `tamper`, which sees each mark of
  * the last member before it is sent. `before`: by member, how many messages it knows were ordered before the epoch.
- * `adversary`: one of the laboratory, which the last member follows. `syncMs`: how long a disk takes, if members have one.
- * `hasTimers`: without them no leader lingers, and no turn waits briefly.
+ * `adversary`: one of the laboratory, which the last member follows.
  */
 export class TimedCluster {
   nowMs = 0;
@@ -39,25 +38,12 @@ export class TimedCluster {
   answered = nothing;
   /** For each ordered command of `command`: when it was sent, and how long its sender waited for its index. */
   latencies = [];
-  /** Counts the syncs of all disks. */
-  syncs = 0;
   #events = [];
   #due = [];
   #adversary;
-  #syncMs;
-  #hasTimers;
 
-  constructor({
-    n = 4,
-    orderVersion = ORDER_VERSION,
-    before = (_id) => 0,
-    adversary = undefined,
-    syncMs = undefined,
-    hasTimers = true,
-  } = {}) {
+  constructor({ n = 4, orderVersion = ORDER_VERSION, before = (_id) => 0, adversary = undefined } = {}) {
     this.#adversary = adversary;
-    this.#syncMs = syncMs;
-    this.#hasTimers = hasTimers;
     const committee = new Committee(n, faultyMax(n));
     const limits = { ...LIMITS_DEFAULT, ordered: true };
     const cluster = { committee, limits, epoch: 1, orderVersion, member: (id) => ({ name: `p${id}` }) };
@@ -75,11 +61,7 @@ export class TimedCluster {
   after(ms, act) {
     const atMs = this.nowMs + ms;
     const later = this.#events.findLastIndex((event) => event.atMs <= atMs) + 1;
-    const event = { atMs, act };
-    this.#events.splice(later, 0, event);
-    return () => {
-      event.act = nothing;
-    };
+    this.#events.splice(later, 0, { atMs, act });
   }
 
   every(ms, act, firstMs = ms) {
@@ -126,15 +108,9 @@ export class TimedCluster {
       nowMs: () => this.nowMs,
       wallMs: () => this.nowMs,
       soon: (run) => this.#due.push(run),
-      after: this.#hasTimers ? (ms, run) => this.after(ms, run) : undefined,
+      after: (ms, run) => this.after(ms, run),
     };
     const store = openMemoryStore({ committee, self, backlog: { messages: Infinity, bytes: Infinity } });
-    if (this.#syncMs !== undefined)
-      store.sync = () => {
-        this.syncs += 1;
-        // biome-ignore lint/suspicious/noThenProperty: a real promise would not settle while `run` moves the time
-        return { then: (done) => this.after(this.#syncMs, done) };
-      };
     const hasher = new PayloadHasher(nativeSha256, new Uint8Array(32));
     const about = { committee, self, form: 'early', limits, hasher };
     const member = new Member(about);
@@ -194,7 +170,6 @@ export class TimedCluster {
         hasher,
         order: orderer,
         readiesCanWait: deliversWithoutReady(committee, about.form),
-        isDeliveryAwaited: () => false,
         stored: storedOf(about),
         peerLogs: new PeerLogs(store, clock),
         bounds: { committee, limits, epoch: 1 },

@@ -1,8 +1,7 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { Committee } from '../../src/base/committee/committee.ts';
 import { faultyMax } from '../../src/base/committee/quorum.ts';
-import { Prng } from '../../src/base/prng.ts';
-import { deliversWithoutReady, waitOf } from '../../src/node/engine/can-wait.ts';
+import { canWait, deliversWithoutReady } from '../../src/node/engine/can-wait.ts';
 import { TimedCluster } from './timed-cluster.ts';
 
 const SIZES = [4, 5, 6, 7, 8, 9, 10, 11, 12];
@@ -22,35 +21,24 @@ test('READYs wait only where the ECHOs of correct members alone deliver', () => 
   expect([sizesOf('early'), sizesOf('classic')]).toEqual([[4, 5, 6, 9], []]);
 });
 
-describe('how long a turn can wait', () => {
+test('only the delivery of a mark can wait, and its own READY', () => {
   const about = { sender: 1, instance: 5 };
   const mark = { kind: 'deliver', ...about, count: 0 };
-  const message = { ...mark, count: 1 };
   const vote = (kind, instance = 5) => [
     { kind: 'said', ...about, instance, statement: kind },
     { kind: 'send', to: 2, message: { kind: 'instance', ...about, instance, body: { kind } } },
   ];
-  const usual = {
-    readiesCanWait: true,
-    isFollowingMark: (_sender, instance) => instance === 5,
-    isDeliveryAwaited: () => false,
-  };
-
-  test.each([
-    ['a delivered mark', 'until-tick', [mark], { readiesCanWait: false }],
-    ['a delivered mark with its READY', 'until-tick', [...vote('ready'), mark], {}],
-    ['a READY that peers need', 'never', [...vote('ready'), mark], { readiesCanWait: false }],
-    ['the READY of an open instance', 'never', [...vote('ready', 6), mark], {}],
-    ['the ECHO of a following mark', 'briefly', [{ kind: 'keep' }, ...vote('echo'), mark], {}],
-    ['another ECHO', 'never', [...vote('echo'), ...vote('echo', 6)], {}],
-    ['an INITIAL', 'never', vote('initial'), {}],
-    ['a message that nobody waits for', 'briefly', [...vote('ready'), message], {}],
-    ['a message that a reader waits for', 'never', [message], { isDeliveryAwaited: () => true }],
-    ['an END', 'never', [{ ...mark, ended: new Uint8Array(32) }], {}],
-    ['a status', 'never', [{ kind: 'send', to: 2, message: { kind: 'status' } }, mark], {}],
-  ])('%s: %s', (_, wait, effects, differences) => {
-    expect(waitOf(effects, { ...usual, ...differences })).toBe(wait);
-  });
+  expect([canWait([mark], false), canWait([...vote('ready'), mark], true)]).toEqual([true, true]);
+  const pressing = [
+    vote('ready'),
+    [...vote('ready', 6), mark],
+    [...vote('echo'), mark],
+    [{ ...mark, count: 1 }],
+    [{ ...mark, ended: new Uint8Array(32) }],
+    [{ kind: 'send', to: 2, message: { kind: 'status' } }, mark],
+  ];
+  expect(pressing.filter((effects) => canWait(effects, true))).toEqual([]);
+  expect(canWait([...vote('ready'), mark], false)).toBe(false);
 });
 
 test('the READYs of the last marks of a round leave with the next tick, also if that has nothing to say', () => {
@@ -88,49 +76,4 @@ test.each([4, 5, 6, 7, 9])('nor does it among %i while f of them are silent', (n
   cluster.run(100);
   expect(cluster.latencies).toHaveLength(40);
   expect(Math.max(...cluster.latencies)).toBeLessThanOrEqual(25);
-});
-
-describe('members with disks', () => {
-  /** The costs of some commands on uneven links, with and without brief waits. `prepare` gets each cluster first. */
-  function costsOf(n, prepare = (_cluster) => undefined) {
-    const [waiting, eager] = [true, false].map((hasTimers) => {
-      const [cluster, prng] = [new TimedCluster({ n, syncMs: 0.25, hasTimers }), new Prng(n)];
-      cluster.delayMs = () => 1 + prng.below(4) / 4;
-      prepare(cluster);
-      cluster.load(6, 200);
-      cluster.syncs = 0;
-      const medianMs = cluster.load(12, 200);
-      return { medianMs, longestMs: Math.max(...cluster.latencies), syncs: cluster.syncs };
-    });
-    return { waiting, eager };
-  }
-
-  test.each(SIZES)('%i of them save syncs by brief waits, and lose no time', (n) => {
-    const { waiting, eager } = costsOf(n);
-    expect(waiting.syncs).toBeLessThan(0.9 * eager.syncs);
-    expect(waiting.medianMs).toBeLessThan(1.1 * eager.medianMs);
-  });
-
-  test('one that marks only its own rounds costs a command a brief wait, and no tick', () => {
-    const { waiting, eager } = costsOf(4, (cluster) => {
-      cluster.tamper = (mark, say) => mark.round % 4 === cluster.last.id && say(mark);
-    });
-    expect(waiting.longestMs).toBeLessThanOrEqual(eager.longestMs + 4);
-  });
-
-  test('none waits while a member is away', () => {
-    const { waiting, eager } = costsOf(4, (cluster) => {
-      const { delayMs, last } = cluster;
-      cluster.delayMs = (from, to) => ([from, to].includes(last.id) ? Infinity : delayMs());
-      for (const { driver } of cluster.members.slice(0, -1)) driver.linkDown(last.id);
-    });
-    expect(waiting).toEqual(eager);
-  });
-
-  test('none waits on long links', () => {
-    const { waiting, eager } = costsOf(4, (cluster) => {
-      cluster.delayMs = (from) => 9 + from;
-    });
-    expect(waiting).toEqual(eager);
-  });
 });

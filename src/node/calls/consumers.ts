@@ -96,11 +96,6 @@ export class Consumers {
     };
   }
 
-  /** Whether a reader or a call waits for a message. */
-  get isAwaited(): boolean {
-    return this.#wake.isAwaited || this.#awaited.size > 0;
-  }
-
   /** An instance was delivered durably: resolves calls that wait for its messages. */
   onDelivered(effect: Extract<MemberEffect, { readonly kind: 'deliver' }>): void {
     this.#wake.notify();

@@ -63,11 +63,6 @@ export class Condition {
   #resolve: (() => void) | undefined;
   #promise: Promise<void> | undefined;
 
-  /** Whether `wait` was called since the last `notify`. */
-  get isAwaited(): boolean {
-    return this.#promise !== undefined;
-  }
-
   /** Resolves at the next `notify`. */
   wait(): Promise<void> {
     this.#promise ??= new Promise((resolve) => {

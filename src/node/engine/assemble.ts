@@ -79,7 +79,7 @@ export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOpti
 export interface EngineOptions
   extends Pick<
     DriverOptions,
-    'keyRecords' | 'isBraking' | 'isDeliveryAwaited' | 'onDurable' | 'onFile' | 'onHistory' | 'onChannel'
+    'keyRecords' | 'isBraking' | 'onDurable' | 'onFile' | 'onHistory' | 'onChannel'
   > {
   readonly cluster: EpochDefinition;
   readonly self: NodeId;
@@ -207,7 +207,6 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       observer,
       keyRecords,
       isBraking: options.isBraking,
-      isDeliveryAwaited: options.isDeliveryAwaited,
       ...(onDurable && { onDurable }),
       ...(onFile && { onFile }),
       ...(onHistory && { onHistory }),

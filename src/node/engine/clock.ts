@@ -6,6 +6,6 @@ export interface Clock {
   wallMs(): number;
   /** Runs it soon, after all input that has arrived by now. */
   soon(run: () => void): void;
-  /** Runs it after `ms` of `nowMs`, unless the returned function is called. Simulations in which messages take no time have no such timer. */
-  readonly after?: ((ms: number, run: () => void, keepsAlive?: boolean) => () => void) | undefined;
+  /** Runs it after `ms` of `nowMs`. Simulations in which messages take no time have no such timer. */
+  readonly after?: ((ms: number, run: () => void, keepsAlive?: boolean) => unknown) | undefined;
 }

@@ -12,7 +12,7 @@ import type { PeerLimit } from '../calls/node.ts';
 import type { Store } from '../log/store.ts';
 import type { AgreementRunner } from './agreement-runner.ts';
 import type { BacklogLimiter } from './backlog/backlog-limiter.ts';
-import { type Wait, type Waiting, waitOf } from './can-wait.ts';
+import { canWait } from './can-wait.ts';
 import { type CatchUpLinks, CatchUpServer } from './catch-up-server.ts';
 import type { Clock } from './clock.ts';
 import { type InboundFrame, InboundQueue } from './inbound-queue.ts';
@@ -28,9 +28,6 @@ const VOTES_PER_INSTANCE = 3;
 
 /** Precision of delivery times. */
 const CLOCK_MS = 1_000;
-
-/** The longest time that a turn waits `briefly`. */
-const BRIEF_WAIT_MS = 3;
 
 /** While so much is written and not durable, no turn begins: a slow disk makes peers and callers wait, and takes no memory. */
 export const WRITTEN_BYTES_MAX = 8_388_608;
@@ -66,8 +63,6 @@ class Group {
   binds = false;
   /** Whether somebody may wait for any of them. Otherwise they share the sync of a later turn, or of the next tick. */
   isAwaited = false;
-  /** Cancels the timer that ends a brief wait. */
-  cancelTimer: (() => void) | undefined;
   /** Their approximate memory. */
   bytes = 0;
 }
@@ -109,7 +104,7 @@ class Turn {
  * Everything else in a turn, such as messages and deliveries, is released only when all records up to its end are durable.
  *
  * While one group of turns is being synced, long input and calls are computed and written in further turns, which share
- * the following sync. A turn that holds up nobody does not even begin one (see `waitOf`).
+ * the following sync. A turn that only delivers marks does not even begin one.
  *
  * `frame`, `submit`, `linkUp`, `linkDown` and `tick` each lead to a turn, which `#turn` runs. `hasten` and `stop` come
  * last. Turns are released in the order in which they were computed.
@@ -146,9 +141,6 @@ export class Driver {
   #clockMs = Number.NEGATIVE_INFINITY;
   /** Whether there is work for the next turn. */
   #due = false;
-  readonly #waiting: Waiting;
-  /** Whether the last sync took time. Otherwise a brief wait would save nothing. */
-  #hasDisk = false;
   #flushScheduled = false;
   #stopped = false;
   /** Whether it stopped because of an error, which was reported. */
@@ -158,11 +150,6 @@ export class Driver {
   constructor(options: DriverOptions, started: readonly MemberEffect[]) {
     this.#options = options;
     this.#clock = options.clock;
-    this.#waiting = {
-      readiesCanWait: options.readiesCanWait ?? false,
-      isFollowingMark: (sender, instance) => options.order?.isFollowingMark(sender, instance) === true,
-      isDeliveryAwaited: options.isDeliveryAwaited ?? (() => true),
-    };
     const { store, hasher, observer } = options;
     this.#late = new LateInitials({
       store,
@@ -302,7 +289,6 @@ export class Driver {
    */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#written.cancelTimer?.();
     this.#inbound.clear();
     this.#outgoing.clear();
     this.#pulls.clear();
@@ -351,10 +337,7 @@ export class Driver {
     this.counters.turns += 1;
     const effects = this.#collect();
     const group = this.#written;
-    const wait = group.isAwaited ? 'never' : this.#waitOf(effects);
-    if (wait === 'never') group.isAwaited = true;
-    if (wait === 'briefly')
-      group.cancelTimer ??= this.#clock.after?.(BRIEF_WAIT_MS, () => this.hasten(), false);
+    group.isAwaited ||= !this.#canWait(effects);
     if (this.#append(effects)) {
       this.counters.syncedTurns += 1;
       group.binds = true;
@@ -366,26 +349,21 @@ export class Driver {
     if (this.#due || this.#inbound.isReady(this.#clock.nowMs())) this.#schedule();
   }
 
-  #waitOf(effects: readonly MemberEffect[]): Wait {
-    const { order, agreements } = this.#options;
-    if (order?.hasDecided !== false || agreements?.hasEffects === true) return 'never';
-    const wait = waitOf(effects, this.#waiting);
-    if (wait !== 'briefly') return wait;
-    return this.#hasDisk && this.#clock.after !== undefined && order.isRunningFast ? wait : 'never';
+  #canWait(effects: readonly MemberEffect[]): boolean {
+    const { order, agreements, readiesCanWait = false } = this.#options;
+    return order?.hasDecided === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
   }
 
   /** What was written since the last sync is made durable, and then leaves, unless it can wait. */
   #commit(): void {
     const group = this.#written;
     if (group.binds && !group.isAwaited) return;
-    group.cancelTimer?.();
     this.#written = new Group();
     if (!group.binds) {
       this.#release(group);
       return;
     }
     const synced = this.#options.store.sync();
-    this.#hasDisk = synced !== undefined;
     if (synced === undefined) {
       this.#release(group);
       return;
@@ -786,10 +764,8 @@ export interface DriverOptions {
   readonly agreements?: AgreementRunner;
   /** Undefined if the cluster has no total order. */
   readonly order?: Orderer | undefined;
-  /** Whether the READYs of delivered instances may wait for a later turn. Default: false. */
+  /** Whether the READYs of delivered marks may wait for a later turn. Default: false. */
   readonly readiesCanWait?: boolean;
-  /** Whether a program waits for deliveries, and not only for the order. Default: always. */
-  readonly isDeliveryAwaited?: (() => boolean) | undefined;
   /** Without it the member vouches for any payload within its window. */
   readonly backlogs?: BacklogLimiter | undefined;
   /** Turns are durable, and their effects are released. The state of the member may have changed. */

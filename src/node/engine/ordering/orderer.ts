@@ -28,9 +28,6 @@ import { ResumePointChooser } from './resume-point-chooser.ts';
 import { Suspensions } from './suspensions.ts';
 import { waitsOf } from './waits.ts';
 
-/** Where a broadcast takes longer, the links decide how long a round takes, and not the syncs. */
-const FAST_BROADCAST_MS_MAX = 15;
-
 type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
 
 /** At most this many instances of a blocked stream wait in memory. Later ones are read again from the log. */
@@ -141,8 +138,6 @@ export class Orderer {
   readonly #ownBacklog: OwnBacklog | undefined;
   /** Undefined before version 5. */
   readonly #linger: Linger | undefined;
-  /** By peer: the instance of its last mark in a round that it does not lead. */
-  readonly #followingMarks = new Map<NodeId, number>();
   /** The tick of this member's last mark. */
   #markedTick = 0;
   readonly #suspensions: Suspensions;
@@ -333,27 +328,10 @@ export class Orderer {
       if (mark === undefined) this.#sent = instance;
       this.#ownBacklog?.bytes.add(instance, payload.length);
     } else if (mark === undefined) this.#linger?.heard(sender);
-    else if (sender !== this.#order.leader(mark.round)) this.#followingMarks.set(sender, instance);
     const cuts = this.#order.hear(sender, instance, mark, mark === undefined);
     this.#decided(cuts);
     // Streams may have waited for this.
     if (cuts.length > 0) this.#feed();
-  }
-
-  /** Whether this is a peer's last mark in a round that it does not lead. Such a mark counts before it is delivered. */
-  isFollowingMark(sender: NodeId, instance: number): boolean {
-    return this.#followingMarks.get(sender) === instance;
-  }
-
-  /**
-   * Whether the next mark or cut is likely to come within milliseconds, and without the ECHOs of following marks: links are short,
-   * all members seem to take part, and the last round has a cut.
-   */
-  get isRunningFast(): boolean {
-    if ((this.#patience.fastestMs ?? Number.POSITIVE_INFINITY) > FAST_BROADCAST_MS_MAX) return false;
-    const { round, decided, resting } = this.#order;
-    const isWhole = this.#up.size === this.#options.cluster.committee.n - 1 && resting.length === 0;
-    return isWhole && round <= decided.round + 1 && !this.#over && !this.#resuming.isPaused;
   }
 
   /** Agreements wrote to the log in this turn. */
