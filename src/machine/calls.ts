@@ -349,7 +349,7 @@ export class PendingCalls {
     if (call.isSettled) return false;
     call.isSettled = true;
     call.forgetSignal?.();
-    // The call may outlive its caller, whom the signal would keep in memory.
+    // A settled call can stay in memory, and must not hold on to its caller's signal and request.
     call.forgetSignal = undefined;
     this.#count -= 1;
     if (call.command === undefined) this.#syncs -= 1;

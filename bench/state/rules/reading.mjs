@@ -1,4 +1,4 @@
-// The rules of the bank, except that a transfer only reads its accounts. A seal then has nothing to hash or to store.
+// The rules of the bank, except that a transfer only reads its accounts. A seal then has no account to hash or to store.
 import bank, { keyOf } from './bank.mjs';
 
 export default {

@@ -27,6 +27,7 @@ export class HardenedResponse<
 /** Answers with status 200 and JSON of this length. Node writes a list of headers directly, whereas `setHeader` builds a table. */
 export function writeJson(outgoing: ServerResponse, body: string, bytes: number): void {
   const headers = ['Content-Type', 'application/json', 'Content-Length', bytes];
+  // A header that the handler has set takes precedence, so only a response without any can skip `HardenedResponse.writeHead`.
   if (outgoing.getHeaderNames().length > 0) outgoing.writeHead(200, headers);
   else ServerResponse.prototype.writeHead.call(outgoing, 200, [...SECURITY_LIST, ...headers]);
   outgoing.end(body);
