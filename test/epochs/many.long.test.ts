@@ -166,8 +166,10 @@ test.each([4, 5, 7].slice(0, runs(2)))(
       await stage.settle(steady.current.trim());
       for (const name of ['p1', 'p2']) void stage.node(name)?.current.trim();
     }
-    stage.onStep = () => undefined;
-    for (const name of ['p1', 'p2']) if (!stage.server(name).isRunning) stage.start(name);
+    // A member whose disk has just failed ends some steps later.
+    stage.onStep = () => {
+      for (const name of ['p1', 'p2']) if (!stage.server(name).isRunning) stage.start(name);
+    };
     await stage.ready();
     await stage.pass(10_100);
     for (const name of ['p0', 'p1', 'p2']) {
