@@ -7,6 +7,8 @@ const PROBE_MS = 500;
 /** How long to wait for further answers, which could still outvote the peers that differ. */
 const GRACE_MS = 2_000;
 const ANSWER_MS = 2_000;
+/** A channel can lose a message, so `locate` sends a probe up to this often while too few peers have answered. */
+const ATTEMPTS_MAX = 3;
 
 /** The part of this member's outcome log that is final. */
 export interface ComparedLog {
@@ -142,28 +144,31 @@ export class LogComparison {
     return own === undefined ? undefined : own === root;
   }
 
-  /** Finds the first leaf at which more than f peers differ, among those that they and this member can still compare. */
+  /**
+   * Finds the first leaf at which more than f peers differ, among those that they and this member can still compare.
+   * Logs only grow, so a peer that differs at one size differs at all greater ones, even if it has not reached them.
+   */
   async locate({ size, members }: Dissent, f: number): Promise<number> {
+    /** By peer: the least size at which it has shown another root. */
+    const differsFrom = new Map<string, number>();
+    const isDisputed = (at: number): boolean =>
+      [...differsFrom.values()].filter((from) => from <= at).length > f;
     let [equal, differs] = [0, size];
     while (differs - equal > 1) {
       const step = Math.ceil((differs - equal) / (PROBED_MAX + 1));
       const sizes: number[] = [];
       for (let at = equal + step; at < differs; at += step) sizes.push(at);
-      const answers = await this.#probe(members, sizes);
-      for (const at of sizes) {
-        const own = await this.#rootAt(at);
-        const others = answers.filter((roots) => roots.some(([of, root]) => of === at && root !== own));
-        if (own !== undefined && others.length > f) {
-          differs = at;
-          break;
-        }
-        equal = at;
-      }
+      for (const [peer, roots] of await this.#probe(members, sizes, f))
+        for (const [at, root] of roots)
+          if (at < (differsFrom.get(peer) ?? size) && (await this.#isEqual(at, root)) === false)
+            differsFrom.set(peer, at);
+      differs = sizes.find(isDisputed) ?? differs;
+      equal = sizes.findLast((at) => at < differs) ?? equal;
     }
     return differs - 1;
   }
 
-  async #probe(members: readonly string[], sizes: readonly number[]): Promise<Roots[]> {
+  async #probe(members: readonly string[], sizes: readonly number[], f: number): Promise<Map<string, Roots>> {
     const id = this.#peers.newId();
     const answers = new Map<string, Roots>();
     const complete = new Promise<void>((resolve) => {
@@ -171,9 +176,12 @@ export class LogComparison {
         if (members.includes(from) && answers.set(from, roots).size === members.length) resolve();
       });
     });
-    for (const peer of members) this.#peers.send(peer, { kind: 'probe', id, base: this.#log.base, sizes });
-    await within(this.#clock, complete, ANSWER_MS, undefined);
+    for (let attempt = 0; attempt < ATTEMPTS_MAX && answers.size <= f; attempt += 1) {
+      for (const peer of members)
+        if (!answers.has(peer)) this.#peers.send(peer, { kind: 'probe', id, base: this.#log.base, sizes });
+      await within(this.#clock, complete, ANSWER_MS, undefined);
+    }
     this.#locating.delete(id);
-    return [...answers.values()];
+    return answers;
   }
 }
