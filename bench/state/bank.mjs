@@ -60,7 +60,8 @@ export class Bank {
       await this.members[0].ask('open', { from, until: Math.min(accounts, from + OPENING) });
       if (from % 1e6 === 0 && from > 0) console.error(`${from.toLocaleString('en')} accounts are open`);
     }
-    await this.all('sync');
+    // Otherwise the first transfers would pay for the commits that open the accounts.
+    await this.settle();
   }
 
   all(name, argument, members = this.members) {

@@ -63,7 +63,6 @@ serve({
     await bank.sync();
     await bank.prove(keyOf(0));
   },
-  sync: async () => void (await bank.sync()),
   /** Transfers for so long, or until `rest`. Without accounts it broadcasts a short message each time. */
   load({ accounts, callers, ms }) {
     untilMs = performance.now() + ms;
