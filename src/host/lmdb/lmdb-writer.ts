@@ -22,7 +22,7 @@ const UNCLOSED_STARTS_MAX = 2;
  * A long commit gives at most this many writes to each of its child transactions. lmdb inserts every page that it changes into a
  * sorted list, which takes the square of their number, but merges the list of a child in one pass.
  */
-const CHILD_WRITES = 4_096;
+const CHILD_WRITES = 1_024;
 /** A slice of a long commit changes about this many pages. Each slice hashes the branches above its keys once more. */
 const SLICE_PAGES = 256;
 
