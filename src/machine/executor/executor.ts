@@ -33,8 +33,8 @@ export interface Circumstances {
   readonly call: Call;
   /** Undefined if the rules have no agreed time. */
   readonly now: number | undefined;
-  /** `context.id` hashes this text with a counter. */
-  readonly idPrefix: string;
+  /** Returns the text that `context.id` hashes with a counter. Few commands need it. */
+  readonly idPrefix: () => string;
 }
 
 /**

@@ -184,11 +184,11 @@ export class FunctionExecutor implements Executor {
     }
   }
 
-  #ids(prefix: string): () => string {
+  #ids(prefix: () => string): () => string {
     let count = 0;
     return () => {
       count += 1;
-      return this.#parts.platform.hexDigest(`${prefix}${count}`).slice(0, ID_DIGITS);
+      return this.#parts.platform.hexDigest(`${prefix()}${count}`).slice(0, ID_DIGITS);
     };
   }
 }

@@ -41,7 +41,7 @@ export class SandboxExecutor implements Executor {
     // Rules that authorize by `from` must never mistake a client for the member that relayed its command.
     const facts: CommandFacts =
       signed === undefined ? [from, index, now] : [signed.client, index, now, signed.client, from];
-    const execution = this.#execute(json, this.settings.limits.commandFuel, idPrefix, facts);
+    const execution = this.#execute(json, this.settings.limits.commandFuel, idPrefix(), facts);
     const done = this.#settle(execution);
     if (execution.ending !== 'invalid') return done;
     return { refusal: () => done.thrown as Refusal, mayBeLocal: false, readWork: done.readWork };

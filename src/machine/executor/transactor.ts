@@ -49,7 +49,7 @@ export class Transactor {
     const done = this.executor.command(listed, {
       call,
       now: tickMs === undefined ? undefined : now,
-      idPrefix: `quorumcast/id/1\0${this.#origin}\0${name}\0${call.index}.${call.position}.`,
+      idPrefix: () => `quorumcast/id/1\0${this.#origin}\0${name}\0${call.index}.${call.position}.`,
     });
     if ('refusal' in done) {
       const { refusal, mayBeLocal, readWork } = done;

@@ -22,6 +22,8 @@ const STRING = '\x30';
 const END = '\x00';
 /** Inside a string the bytes 0 and 1 are written as this one and their successor, so that 0 only ends it. */
 const ESCAPE = '\x01';
+/** A string of these characters is its own encoding. */
+const PRINTABLE_ASCII = /^[ -~]*$/;
 
 const float = new DataView(new ArrayBuffer(8));
 const floatBytes = new Uint8Array(float.buffer);
@@ -32,12 +34,16 @@ const floatBytes = new Uint8Array(float.buffer);
  */
 export function encodeKey(key: Key, space: ByteString = USER_SPACE): ByteString {
   if (!Array.isArray(key)) throw invalid(`a key is an array, such as ['balance', name], not ${typeof key}`);
-  let bytes = space;
+  const parts = [space];
+  let { length } = space;
   for (let i = 0; i < key.length; i += 1) {
-    bytes += encodePart(key[i], i);
-    if (bytes.length > KEY_BYTES_MAX) throw tooLong();
+    const part = encodePart(key[i], i);
+    length += part.length;
+    if (length > KEY_BYTES_MAX) throw tooLong();
+    parts.push(part);
   }
-  return bytes;
+  // Unlike `+`, this makes one flat string, which is faster and smaller as the key of a `Map`.
+  return parts.join('');
 }
 
 /** Decodes what `encodeKey` has made, in any space. */
@@ -66,13 +72,11 @@ export function decodeKey(bytes: ByteString): KeyPart[] {
 function encodePart(part: unknown, position: number): ByteString {
   if (typeof part === 'string') {
     if (part.length > KEY_BYTES_MAX) throw tooLong();
-    let bytes = utf8Of(part, () => {
+    if (PRINTABLE_ASCII.test(part)) return STRING + part + END;
+    const bytes = utf8Of(part, () => {
       throw invalid(`part ${position} of the key contains half of a surrogate pair`);
     });
-    if (bytes.includes(END) || bytes.includes(ESCAPE)) {
-      bytes = bytes.replaceAll(ESCAPE, `${ESCAPE}\x02`).replaceAll(END, `${ESCAPE}\x01`);
-    }
-    return STRING + bytes + END;
+    return STRING + bytes.replaceAll(ESCAPE, `${ESCAPE}\x02`).replaceAll(END, `${ESCAPE}\x01`) + END;
   }
   if (typeof part === 'boolean') return part ? TRUE : FALSE;
   if (typeof part === 'number' && Number.isFinite(part)) {
