@@ -1,36 +1,12 @@
 // How the cost of a state grows with its size. docs/reference/performance.md says what the figures mean.
-import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openDiskState } from '../../dist/host/lmdb/open.js';
-import { ownerOfStates } from '../../dist/machine/seal-store.js';
-import { encodeKey } from '../../dist/proof/trie/key.js';
-import { percentile } from '../numbers.mjs';
+import { spread } from '../numbers.mjs';
 import { Bank } from './bank.mjs';
-import { BALANCE, keyOf } from './rules/bank.mjs';
+import { measureStore, storeAccounts } from './store.mjs';
 import { mean, whole } from './text.mjs';
 
 const CALLERS = 512;
-/** One commit opens this many accounts. */
-const OPENED = 20_000;
-
-/** Writes the accounts into a store, once for all members, and returns its folder. */
-async function storeAccounts(dir, accounts, signal) {
-  await mkdir(dir, { mode: 0o700 });
-  const store = await openDiskState({ dir, machine: 'bank', owner: ownerOfStates('dev') });
-  try {
-    for (let from = 0; from < accounts; from += OPENED) {
-      signal.throwIfAborted();
-      if (from % 1e6 === 0 && from > 0) console.error(`${whole(from)} accounts are open`);
-      const length = Math.min(OPENED, accounts - from);
-      const writes = Array.from({ length }, (_, i) => [encodeKey(keyOf(from + i)), String(BALANCE)]);
-      await store.commit(new Map(writes), '');
-    }
-    return dir;
-  } finally {
-    await store.close();
-  }
-}
 
 async function longestStalls(bank, members) {
   const all = await bank.all('stalls', undefined, members);
@@ -65,13 +41,14 @@ async function measureRestart(bank, { runMs, signal }) {
   return performance.now() - beganMs;
 }
 
-async function measureSize(dir, accounts, withFetch, options) {
-  const { signal, say, runMs, rounds } = options;
+/** `state` is the folder of a store with the accounts. */
+async function measureSize(dir, { accounts, state, withFetch }, options) {
+  const { signal, runMs, inFolder } = options;
+  const storeMicros = await inFolder((own) => measureStore(own, state, accounts));
+  signal.throwIfAborted();
   const bank = new Bank(signal);
   try {
-    const state = await storeAccounts(join(dir, 'accounts'), accounts, signal);
-    await bank.start(join(dir, 'cluster'), accounts, 4, { state });
-    console.error(`${whole(accounts)} accounts are open: load, restarts${withFetch ? ', a fetch' : ''}`);
+    await bank.start(dir, accounts, 4, { state });
     const load = () => bank.load({ callers: CALLERS, ms: 2 * runMs, after: () => bank.settle() });
     // The first run compiles the code, and reads the state from the disk.
     await load();
@@ -80,38 +57,59 @@ async function measureSize(dir, accounts, withFetch, options) {
     const stalls = await longestStalls(bank);
     const heapBytes = Math.max(...(await bank.all('heapBytes')));
     const fetch = withFetch ? await measureFetch(bank, options) : undefined;
-    const restarts = [];
-    while (restarts.length < rounds) restarts.push(await measureRestart(bank, options));
+    const restartMs = await measureRestart(bank, options);
     await bank.check();
-    const restartMs = percentile(restarts, 50);
-    const figures = { perSecond, cpuMicros: mean(cpuMicros), ...stalls, heapBytes, restartMs, fetch };
-    say(
-      `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(figures.cpuMicros)} µs a transfer and member, ` +
-        `longest stall ${whole(stalls.stallMs)} ms (own ${whole(stalls.ownStallMs)}), heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
-      { event: 'size', accounts, ...figures },
-    );
-    return figures;
+    return { perSecond, cpuMicros: mean(cpuMicros), storeMicros, ...stalls, heapBytes, restartMs, fetch };
   } finally {
     await bank.stop();
   }
 }
 
-/** Returns the rows of the summary: name, text, value and goal. */
+/** Returns the runs of each size. The first run of the middle size also measures a fetch. */
+async function measureInRounds(statesDir, options) {
+  const { sizes, rounds, signal, inFolder } = options;
+  const states = sizes.map((_, i) => join(statesDir, `${i}`));
+  for (const [i, accounts] of sizes.entries()) await storeAccounts(states[i], accounts, signal);
+  const runs = sizes.map(() => []);
+  for (let round = 1; round <= rounds; round += 1)
+    for (const [i, accounts] of sizes.entries()) {
+      signal.throwIfAborted();
+      console.error(`${whole(accounts)} accounts: round ${round} of ${rounds}`);
+      const task = { accounts, state: states[i], withFetch: i === 1 && round === 1 };
+      runs[i].push(await inFolder((dir) => measureSize(dir, task, options)));
+    }
+  return runs;
+}
+
+/** Prints the medians of one size. */
+function report(accounts, runs, say) {
+  const { fetch, ...figures } = runs[0];
+  for (const name of Object.keys(figures)) figures[name] = spread(runs.map((run) => run[name])).median;
+  const { perSecond, cpuMicros, storeMicros, stallMs, ownStallMs, heapBytes, restartMs } = figures;
+  say(
+    `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(cpuMicros)} µs a transfer and member ` +
+      `(the store alone ${whole(storeMicros)}), longest stall ${whole(stallMs)} ms (own ${whole(ownStallMs)}), ` +
+      `heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
+    { event: 'size', accounts, ...figures, fetch, rounds: runs },
+  );
+}
+
+/** Returns the rows of the summary: name, text, the value of each round, and goal. */
 export async function compareSizes(options) {
-  const { sizes, inFolder } = options;
-  const all = [];
-  for (const [i, accounts] of sizes.entries())
-    all.push(await inFolder((dir) => measureSize(dir, accounts, i === 1, options)));
-  const [small, { fetch }, large] = all;
+  const { sizes, inFolder, say } = options;
+  const all = await inFolder((dir) => measureInRounds(dir, options));
+  for (const [i, accounts] of sizes.entries()) report(accounts, all[i], say);
+  const [small, [{ fetch }], large] = all;
   const [few, some, many] = sizes.map(whole);
-  const growth = (name) => large[name] / small[name];
-  const longest = (name) => Math.max(...[...all, fetch].map((one) => one[name]));
+  const growth = (name) => large.map((run, round) => run[name] / small[round][name]);
+  const longest = (name) => Math.max(...[...all.flat(), fetch].map((one) => one[name]));
   return [
-    ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, [growth('cpuMicros')], '≤ 3'],
+    ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, growth('cpuMicros'), '≤ 3'],
+    ['store-cpu', 'the same in the store alone', growth('storeMicros'), ''],
     ['stall', 'longest stall of an event loop, ms', [longest('stallMs')], '≤ 50'],
     ['own-stall', 'the same without waiting for a core', [longest('ownStallMs')], '≤ 50'],
-    ['heap', `JavaScript heap, ${many} ÷ ${few}`, [growth('heapBytes')], '≤ 1.5'],
-    ['restart', `restart after kill -9, ${many} ÷ ${few}`, [growth('restartMs')], '≤ 2'],
+    ['heap', `JavaScript heap, ${many} ÷ ${few}`, growth('heapBytes'), '≤ 1.5'],
+    ['restart', `restart after kill -9, ${many} ÷ ${few}`, growth('restartMs'), '≤ 2'],
     ['fetch', `rate while one fetches ${some} (${whole(fetch.seconds)} s) ÷ before`, [fetch.ratio], '≥ 0.6'],
   ];
 }
