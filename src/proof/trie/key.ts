@@ -22,8 +22,6 @@ const STRING = '\x30';
 const END = '\x00';
 /** Inside a string the bytes 0 and 1 are written as this one and their successor, so that 0 only ends it. */
 const ESCAPE = '\x01';
-/** A string of these characters is its own encoding. */
-const PRINTABLE_ASCII = /^[ -~]*$/;
 
 const float = new DataView(new ArrayBuffer(8));
 const floatBytes = new Uint8Array(float.buffer);
@@ -72,11 +70,13 @@ export function decodeKey(bytes: ByteString): KeyPart[] {
 function encodePart(part: unknown, position: number): ByteString {
   if (typeof part === 'string') {
     if (part.length > KEY_BYTES_MAX) throw tooLong();
-    if (PRINTABLE_ASCII.test(part)) return STRING + part + END;
-    const bytes = utf8Of(part, () => {
+    let bytes = utf8Of(part, () => {
       throw invalid(`part ${position} of the key contains half of a surrogate pair`);
     });
-    return STRING + bytes.replaceAll(ESCAPE, `${ESCAPE}\x02`).replaceAll(END, `${ESCAPE}\x01`) + END;
+    if (bytes.includes(END) || bytes.includes(ESCAPE)) {
+      bytes = bytes.replaceAll(ESCAPE, `${ESCAPE}\x02`).replaceAll(END, `${ESCAPE}\x01`);
+    }
+    return STRING + bytes + END;
   }
   if (typeof part === 'boolean') return part ? TRUE : FALSE;
   if (typeof part === 'number' && Number.isFinite(part)) {
