@@ -81,10 +81,13 @@ async function measureInRounds(statesDir, options) {
   return runs;
 }
 
-/** Prints the medians of one size. */
+/** Prints the medians of one size, and its longest stalls. */
 function report(accounts, runs, say) {
   const { fetch, ...figures } = runs[0];
-  for (const name of Object.keys(figures)) figures[name] = spread(runs.map((run) => run[name])).median;
+  for (const name of Object.keys(figures)) {
+    const values = runs.map((run) => run[name]);
+    figures[name] = ['stallMs', 'ownStallMs'].includes(name) ? Math.max(...values) : spread(values).median;
+  }
   const { perSecond, cpuMicros, storeMicros, stallMs, ownStallMs, heapBytes, restartMs } = figures;
   say(
     `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(cpuMicros)} µs a transfer and member ` +
