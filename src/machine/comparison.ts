@@ -1,4 +1,5 @@
 import { toBase64 } from '../base/base64.ts';
+import type { Signal } from '../base/signal.ts';
 import { type NodeClock, within } from '../node/clock.ts';
 import { type PeerMessage, PROBED_MAX } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
@@ -147,18 +148,22 @@ export class LogComparison {
   /**
    * Finds the first leaf at which more than f peers differ, among those that they and this member can still compare.
    * Logs only grow, so a peer that differs at one size differs at all greater ones, even if it has not reached them.
+   * If too few peers answer, or the signal is aborted, the result can be a later leaf.
    */
-  async locate({ size, members }: Dissent, f: number): Promise<number> {
+  async locate({ size, members }: Dissent, f: number, signal: Signal): Promise<number> {
     /** By peer: the least size at which it has shown another root. */
     const differsFrom = new Map<string, number>();
     const isDisputed = (at: number): boolean =>
       [...differsFrom.values()].filter((from) => from <= at).length > f;
     let [equal, differs] = [0, size];
+    let answering = members;
     while (differs - equal > 1) {
       const step = Math.ceil((differs - equal) / (PROBED_MAX + 1));
       const sizes: number[] = [];
       for (let at = equal + step; at < differs; at += step) sizes.push(at);
-      for (const [peer, roots] of await this.#probe(members, sizes, f))
+      const answers = await this.#probe(answering, sizes, f, signal);
+      answering = [...answers.keys()];
+      for (const [peer, roots] of answers)
         for (const [at, root] of roots)
           if (at < (differsFrom.get(peer) ?? size) && (await this.#isEqual(at, root)) === false)
             differsFrom.set(peer, at);
@@ -168,7 +173,12 @@ export class LogComparison {
     return differs - 1;
   }
 
-  async #probe(members: readonly string[], sizes: readonly number[], f: number): Promise<Map<string, Roots>> {
+  async #probe(
+    members: readonly string[],
+    sizes: readonly number[],
+    f: number,
+    signal: Signal,
+  ): Promise<Map<string, Roots>> {
     const id = this.#peers.newId();
     const answers = new Map<string, Roots>();
     const complete = new Promise<void>((resolve) => {
@@ -176,7 +186,9 @@ export class LogComparison {
         if (members.includes(from) && answers.set(from, roots).size === members.length) resolve();
       });
     });
-    for (let attempt = 0; attempt < ATTEMPTS_MAX && answers.size <= f; attempt += 1) {
+    // Up to f answers can be useless.
+    const enough = Math.min(members.length, 2 * f + 1);
+    for (let attempt = 0; attempt < ATTEMPTS_MAX && answers.size < enough && !signal.aborted; attempt += 1) {
       for (const peer of members)
         if (!answers.has(peer)) this.#peers.send(peer, { kind: 'probe', id, base: this.#log.base, sizes });
       await within(this.#clock, complete, ANSWER_MS, undefined);

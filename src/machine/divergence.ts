@@ -97,7 +97,7 @@ export async function investigate(
   parent: Signal,
 ): Promise<Diverged> {
   const { clock, comparison, log, f } = sources;
-  const leaf = await comparison.locate(dissent, f);
+  const leaf = await comparison.locate(dissent, f, parent);
   const entry = await log.entry(leaf).then(decodeOutcomeEntry, () => undefined);
   const limited = aborter(parent);
   const cancel = clock.after(KEYS_MS, () => limited.abort(), false);

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogComparison } from '../../src/machine/comparison.ts';
 
 const FIRST_DIFFERING = 40;
-const OWN_SIZE = 43;
+const OWN_SIZE = 1_000;
 
 const clock = {
   nowMs: () => Date.now(),
@@ -13,8 +13,13 @@ const clock = {
   },
 };
 
-/** Lets p0 locate the leaf at which peers with logs of these sizes differ from it. `isLost` sees each message of the search. */
-async function locate(f, peerSizes, isLost = (_from) => false) {
+/** Lets p0 locate the leaf at which peers with logs of these sizes differ from it. `alter` changes or drops each message of the search. */
+async function locate(
+  f,
+  peerSizes,
+  alter = (_from, message) => message,
+  signal = new AbortController().signal,
+) {
   vi.useFakeTimers();
   onTestFinished(() => vi.useRealTimers());
   const members = new Map();
@@ -29,7 +34,10 @@ async function locate(f, peerSizes, isLost = (_from) => false) {
     const network = {
       withLog: () => [...members.keys()].filter((other) => other !== name),
       newId: () => ++lastId,
-      send: (to, message) => (isSearching && isLost(name)) || members.get(to).receive(name, message),
+      send(to, message) {
+        const arriving = isSearching ? alter(name, message) : message;
+        if (arriving !== undefined) members.get(to).receive(name, arriving);
+      },
     };
     members.set(name, new LogComparison({ base: 0, size, rootAt }, network, clock));
   }
@@ -37,7 +45,7 @@ async function locate(f, peerSizes, isLost = (_from) => false) {
   own.tick(1);
   await vi.runAllTimersAsync();
   isSearching = true;
-  const leaf = own.locate(own.judge(members.size, f), f);
+  const leaf = own.locate(own.judge(members.size, f), f, signal);
   await vi.runAllTimersAsync();
   return leaf;
 }
@@ -48,11 +56,28 @@ test.each([1, 2, 3])('f = %i: a peer whose log ends right after the difference s
   expect(await locate(f, [FIRST_DIFFERING + 1, ...upToDate(f)])).toBe(FIRST_DIFFERING);
 });
 
-test.each([1, 2, 3])('f = %i: a lost answer is asked for again', async (f) => {
-  let answers = 0;
-  expect(await locate(f, upToDate(f + 1), (from) => from === 'p1' && ++answers === 1)).toBe(FIRST_DIFFERING);
+test.each([1, 2, 3])(
+  'f = %i: a lost answer is asked for again, although f liars have answered',
+  async (f) => {
+    let answers = 0;
+    const alter = (from, message) => {
+      if (from === 'p1' && ++answers === 1) return undefined;
+      return Number(from.slice(1)) > f + 1 ? { ...message, roots: [] } : message;
+    };
+    expect(await locate(f, upToDate(2 * f + 1), alter)).toBe(FIRST_DIFFERING);
+  },
+);
+
+test('a silent peer is asked three times, and the search ends at a leaf that is known to differ', async () => {
+  let asked = 0;
+  const alter = (from, message) => (from === 'p1' ? void ++asked : message);
+  expect(await locate(1, upToDate(2), alter)).toBe(OWN_SIZE - 1);
+  expect(asked).toBe(3);
 });
 
-test('if a needed peer stays silent, the search ends with a leaf at which the logs are known to differ', async () => {
-  expect(await locate(1, upToDate(2), (from) => from === 'p1')).toBe(OWN_SIZE - 1);
+test('an aborted search sends no further probes', async () => {
+  const ending = new AbortController();
+  const drop = vi.fn(() => ending.abort());
+  await locate(1, upToDate(2), drop, ending.signal);
+  expect(drop).toHaveBeenCalledTimes(2);
 });
