@@ -55,7 +55,11 @@ function trialsFor(accounts, isSmall, options) {
   const orderAlone = async (start) =>
     loadOf('the order alone', await start(new Bank(signal), undefined, members));
   if (beside.includes('order') && isSmall) trials.push(withRules('empty commands', 'empty'), orderAlone);
-  if (beside.includes('order') && !isSmall) trials.push(withRules('commands that only read', 'reading'));
+  if (beside.includes('order') && !isSmall)
+    trials.push(
+      withRules('commands that only read', 'reading'),
+      withRules('commands that only write', 'writing'),
+    );
   if (beside.includes('etcd'))
     trials.push(async (start) => loadOf('etcd', await start(new Etcd(), accounts, etcdServer)));
   if (beside.includes('cometbft') && isSmall) trials.push((_, dir) => loadCometbft(dir, options));
@@ -92,6 +96,7 @@ export async function compareWithOthers(given) {
     row('http-bare', 'ours, bare node:http', 'etcd', 'perSecond');
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond');
     row('reading', 'commands that only read', 'etcd', 'perSecond');
+    row('writing', 'commands that only write', 'etcd', 'perSecond');
     row('empty', 'empty commands', 'etcd', 'perSecond');
     row('order', 'the order alone', 'etcd', 'perSecond');
     for (const [name, figure] of Object.entries(COSTS)) {
