@@ -31,8 +31,9 @@ test('the executor gives the engine the pinned texts and fuel', () => {
   };
   const executor = new SandboxExecutor({ ...rules, attempt }, { state: new PendingState(NO_STATE) });
   const call = { from: 'p1', index: 7 };
-  executor.command({ json: '{ "a": 1.0 }' }, { call, now: undefined });
-  executor.command({ json: '2' }, { call: { ...call, signed: { client: 'c1' } }, now: 1000 });
+  const idPrefix = () => '';
+  executor.command({ json: '{ "a": 1.0 }' }, { call, now: undefined, idPrefix });
+  executor.command({ json: '2' }, { call: { ...call, signed: { client: 'c1' } }, now: 1000, idPrefix });
   executor.tick(2000);
   executor.migrate('');
   executor.migrate('{"step":1}');
