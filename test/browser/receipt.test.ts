@@ -100,7 +100,7 @@ describe('receipts in the pages', () => {
     await drop(page, { receipt: text.replace('index 5', 'index 4') });
     await refusal('not at this place');
     await drop(page, { receipt: text, cluster: foreign });
-    await refusal('record');
+    await refusal('The checkpoint is of the record');
     expect(await page.locator('.merkle').count()).toBe(0);
     await page.getByLabel('Receipt', { exact: true }).setInputFiles({
       name: HOSTILE.slice(0, 20),
@@ -110,6 +110,21 @@ describe('receipts in the pages', () => {
     await refusal('no receipt');
     await expectDefused(page, ['.slots']);
     expect(complaints).toEqual([]);
+  });
+
+  test('the studio gives no verdict on a part of the files that were dropped together', async () => {
+    const { node, url, cluster } = await recorded();
+    const { page } = await open(`${url}/studio#receipt`);
+    await page.getByText('Drop the files').waitFor();
+    const verdicts = await page.evaluateHandle(() => {
+      const shown = new Set();
+      const note = () => shown.add(document.querySelector('.finding h2')?.textContent);
+      new MutationObserver(note).observe(document.body, { childList: true, subtree: true });
+      return shown;
+    });
+    await drop(page, { cluster, receipt: (await node.receipt(6)).text, invoice: 'invoice 7' });
+    await page.locator('.refused', { hasText: 'another payload' }).waitFor();
+    expect(await verdicts.evaluate((shown) => [...shown].filter(Boolean))).toEqual(['Refused']);
   });
 
   test('the studio takes an outcome and a value, with a digest alone or with the cluster file', async () => {

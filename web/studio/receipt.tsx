@@ -52,12 +52,15 @@ export function ReceiptView() {
   };
   const open = async (chosen: FileList | null | undefined, slot?: Slot): Promise<void> => {
     setProblem('');
+    const opened: [name: string, contents: Uint8Array][] = [];
     for (const file of [...(chosen ?? [])]) {
       const read = file.size > FILE_BYTES_MAX ? undefined : await file.arrayBuffer().catch(() => undefined);
       if (read === undefined)
         setProblem(`${file.name} is no readable file of up to ${bytes(FILE_BYTES_MAX)}.`);
-      else give(slot ?? slotOf(new Uint8Array(read)), file.name, new Uint8Array(read));
+      else opened.push([file.name, new Uint8Array(read)]);
     }
+    // Files that come together are judged together. A part of them may verify although the whole does not.
+    for (const [name, contents] of opened) give(slot ?? slotOf(contents), name, contents);
   };
   useLayoutEffect(() => {
     const end = new AbortController();
