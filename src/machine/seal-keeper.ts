@@ -14,6 +14,14 @@ import { rootOf, type SealStore } from './seal-store.ts';
 const SAVE_MS = 1_000;
 /** The bytes of pieces that one tick reads for the file. Reading all at once can block the event loop for a second. */
 const TICK_BYTES_MAX = 32_768;
+/**
+ * After reading pieces, the keeper pauses for this many times as long, up to `PAUSE_MS_MAX`. From a slow disk one step can
+ * outlast a tick. Without the pause every turn of the event loop would then begin with such a step.
+ */
+const PAUSE_FACTOR = 4;
+const PAUSE_MS_MAX = 5_000;
+/** How long the file waits for the signatures of a newer seal. They usually come at once, and that seal needs no pieces. */
+const SIGNATURES_MS = 800;
 
 export interface SealKeeperOptions {
   readonly node: Node;
@@ -46,7 +54,9 @@ export class SealKeeper {
   #notes: Notes | undefined;
   /** The seal and the root of the store at the last write of the file. */
   #saved: { readonly kept: ProvenOffer; readonly store: string } | undefined;
-  #savedMs = Number.NEGATIVE_INFINITY;
+  #pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** When a tick first found a seal that is newer than the kept one, since the file was last up to date. */
+  #unsignedSinceMs: number | undefined;
   /** The pieces for the next write, while ticks collect them. */
   #collecting:
     | { readonly kept: ProvenOffer; readonly store: string; readonly lacking: LackingPieces }
@@ -128,7 +138,7 @@ export class SealKeeper {
   tick(nowMs: number): void {
     this.#keepNoted();
     this.#keepSigned();
-    if (nowMs - this.#savedMs >= SAVE_MS) this.#save(TICK_BYTES_MAX);
+    if (!this.#awaitsSignatures(nowMs) && nowMs >= this.#pausedUntilMs) this.#save(TICK_BYTES_MAX);
   }
 
   /** Saves the file. Call it after the last commit. Never rejects. */
@@ -138,6 +148,14 @@ export class SealKeeper {
     this.#keepSigned();
     this.#save();
     await this.#saving;
+  }
+
+  #awaitsSignatures(nowMs: number): boolean {
+    const { kept } = this;
+    const [newest] = this.#options.sealStore.offers;
+    if (kept === undefined || newest === undefined || newest.index <= kept.offer.index) return false;
+    this.#unsignedSinceMs ??= nowMs;
+    return nowMs - this.#unsignedSinceMs < SIGNATURES_MS;
   }
 
   #keepNoted(): void {
@@ -197,10 +215,15 @@ export class SealKeeper {
     }
     const { lacking } = this.#collecting;
     const write = async (): Promise<void> => {
-      if (!lacking.advance(bytesMax)) return;
+      const beganMs = clock.nowMs();
+      if (!lacking.advance(bytesMax)) {
+        this.#pause(Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (clock.nowMs() - beganMs)));
+        return;
+      }
       this.#collecting = undefined;
       this.#saved = { kept, store };
-      this.#savedMs = clock.nowMs();
+      this.#unsignedSinceMs = undefined;
+      this.#pause(SAVE_MS);
       const { pieces } = lacking;
       const fields = { quorumcast: 'offer', version: 1, store, proven: kept, pieces };
       if (pieces !== undefined) await writeSealFile(files, platform.sha256, fileOf(machine), fields);
@@ -210,11 +233,15 @@ export class SealKeeper {
         // A failing disk is already reported by the commits of the state. This write is retried later.
         this.#saved = undefined;
         this.#collecting = undefined;
-        this.#savedMs = clock.nowMs();
+        this.#pause(SAVE_MS);
       })
       .then(() => {
         this.#saving = undefined;
       });
+  }
+
+  #pause(ms: number): void {
+    this.#pausedUntilMs = this.#options.node.ports.clock.nowMs() + ms;
   }
 }
 

@@ -117,6 +117,63 @@ test('the pieces of a seal that the store has left far behind are saved in small
   expect([store, pieces.length > 1]).toEqual([root(), true]);
 });
 
+test('reading the pieces from a slow disk leaves most of the time to other work', async () => {
+  const { scene, file, root } = await collecting(8_000);
+  const { ports, machines } = scene.node(0);
+  const { transfer } = machines.get('state').sources.sealStore;
+  const [nowMs, piece] = [ports.clock.nowMs.bind(ports.clock), transfer.piece];
+  let readingMs = 0;
+  ports.clock.nowMs = () => nowMs() + readingMs;
+  transfer.piece = (...args) => {
+    const bytes = piece(...args);
+    readingMs += Math.ceil(bytes.length / 200);
+    return bytes;
+  };
+  const beganMs = nowMs();
+  while ((await file()).store !== root() && nowMs() - beganMs < 60_000) await scene.pass(100);
+  expect((await file()).store).toBe(root());
+  expect(readingMs).toBeGreaterThan(2_000);
+  expect(nowMs() - beganMs).toBeGreaterThan(3 * readingMs);
+});
+
+/** p0 has just committed a seal, and gets the signatures of its peers only by `deliver`. Its file has the seal before. */
+async function unsigned() {
+  const scene = await Scene.open();
+  await scene.replicate([0, 1], bank());
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  await scene.pass(3_000);
+  const { channels, machines, ports } = scene.node(0);
+  const { sealStore } = machines.get('state').sources;
+  const take = channels.take.bind(channels);
+  const held = [];
+  lose({ channels }, (from, frame) => frame.includes('outcomes/') && held.push([from, frame]) > 0);
+  const [older] = sealStore.offers;
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  await scene.until(() => sealStore.offers[0] !== older);
+  return {
+    scene,
+    older,
+    newer: sealStore.offers[0],
+    deliver: () => held.map(([from, frame]) => take(from, frame)),
+    file: async () => JSON.parse(await ports.storage.files.read('state.offer.json')),
+  };
+}
+
+test('no pieces are saved for a seal that the next one replaces a moment later', async () => {
+  const { scene, older, newer, deliver, file } = await unsigned();
+  await scene.pass(400);
+  expect(await file()).toMatchObject({ proven: { offer: older }, pieces: [] });
+  deliver();
+  await scene.pass(200);
+  expect(await file()).toMatchObject({ proven: { offer: newer }, pieces: [] });
+});
+
+test('the pieces are saved within a second if nobody signs the next seal', async () => {
+  const { scene, older, file } = await unsigned();
+  await scene.pass(1_000);
+  expect(await file()).toMatchObject({ proven: { offer: older }, pieces: [['', expect.any(String)]] });
+});
+
 test('a commit in the middle of collecting leaves no piece out', async () => {
   const { scene, file, root } = await collecting(8_200);
   await scene.submit(0, [8_192, 8_200, 'c']);
