@@ -22,6 +22,12 @@ const COPY_BYTES = 256 * 1_024;
 const CHECKSUM_BYTES = 4;
 /** Address space, not memory or disk. lmdb maps the file anew when it outgrows this, and keeps the old map. */
 const MAP_BYTES = 2 ** 30;
+/**
+ * After a commit, lmdb keeps its list of free pages in memory only if it has at most this many entries. Every commit checks the
+ * whole list, which can take the square of its length. At lmdb's default of 75,000, each small commit that follows heavy load
+ * on a large state can take a second. The list stays on the disk, and lmdb reads from there what it needs.
+ */
+const RETAINED_FREE_ENTRIES_MAX = 2_000;
 
 /** Writes names without a `Buffer` for each. */
 const KEY_ENCODER = {
@@ -71,6 +77,7 @@ export class LmdbTable implements WritableTable {
       overlappingSync: false,
       // Reads are scattered: in a state that is larger than memory, reading ahead would only push other pages out.
       noReadAhead: true,
+      maxFreeSpaceToRetain: RETAINED_FREE_ENTRIES_MAX,
       pageSize: PAGE_BYTES,
       permissionsMode: 0o600,
       // On Windows the file takes the size of its map.
