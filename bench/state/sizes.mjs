@@ -44,7 +44,7 @@ async function measureRestart(bank, { runMs, signal }) {
 /** `state` is the folder of a store with the accounts. */
 async function measureSize(dir, { accounts, state, withFetch }, options) {
   const { signal, runMs, inFolder } = options;
-  const storeMicros = await inFolder((own) => measureStore(own, state, accounts));
+  const storeAlone = await inFolder((own) => measureStore(own, state, accounts));
   signal.throwIfAborted();
   const bank = new Bank(signal);
   try {
@@ -59,7 +59,7 @@ async function measureSize(dir, { accounts, state, withFetch }, options) {
     const fetch = withFetch ? await measureFetch(bank, options) : undefined;
     const restartMs = await measureRestart(bank, options);
     await bank.check();
-    return { perSecond, cpuMicros: mean(cpuMicros), storeMicros, ...stalls, heapBytes, restartMs, fetch };
+    return { perSecond, cpuMicros: mean(cpuMicros), ...storeAlone, ...stalls, heapBytes, restartMs, fetch };
   } finally {
     await bank.stop();
   }
@@ -88,10 +88,12 @@ function report(accounts, runs, say) {
     const values = runs.map((run) => run[name]);
     figures[name] = ['stallMs', 'ownStallMs'].includes(name) ? Math.max(...values) : spread(values).median;
   }
-  const { perSecond, cpuMicros, storeMicros, stallMs, ownStallMs, heapBytes, restartMs } = figures;
+  const { perSecond, cpuMicros, storeMicros, singleMicros, stallMs, ownStallMs, heapBytes, restartMs } =
+    figures;
   say(
     `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(cpuMicros)} µs a transfer and member ` +
-      `(the store alone ${whole(storeMicros)}), longest stall ${whole(stallMs)} ms (own ${whole(ownStallMs)}), ` +
+      `(the store alone ${whole(storeMicros)}, and ${whole(singleMicros)} for a commit of one), ` +
+      `longest stall ${whole(stallMs)} ms (own ${whole(ownStallMs)}), ` +
       `heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
     { event: 'size', accounts, ...figures, fetch, rounds: runs },
   );

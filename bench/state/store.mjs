@@ -3,6 +3,7 @@ import { cp, mkdir } from 'node:fs/promises';
 import { openDiskState } from '../../dist/host/lmdb/open.js';
 import { ownerOfStates } from '../../dist/machine/seal-store.js';
 import { encodeKey } from '../../dist/proof/trie/key.js';
+import { spread } from '../numbers.mjs';
 import { anyTransfer } from './calling.mjs';
 import { BALANCE, keyOf } from './rules/bank.mjs';
 import { whole } from './text.mjs';
@@ -11,6 +12,10 @@ import { whole } from './text.mjs';
 const OPENED = 20_000;
 /** Under load a machine seals after about this many transfers. */
 const SEALED = 50_000;
+/** The last seal of a load has fewer, so most of the pages that the others have freed stay free. */
+const EBBING = 1_000;
+/** This many commits of a single transfer follow. */
+const SINGLES = 15;
 
 async function withStore(dir, work) {
   const store = await openDiskState({ dir, machine: 'bank', owner: ownerOfStates('dev') });
@@ -31,26 +36,36 @@ export async function storeAccounts(dir, accounts, signal) {
   });
 }
 
-/** Copies the store in the folder `state` to `dir`, and returns the microseconds of processor time that it spends on a transfer. */
+/**
+ * Copies the store in the folder `state` to `dir`. Returns the microseconds of processor time that it spends on one of many
+ * transfers, and on a transfer that is committed alone afterwards.
+ */
 export async function measureStore(dir, state, accounts) {
   await cp(state, dir, { recursive: true });
   return withStore(dir, async (store) => {
+    const microsOfEach = async (transfers) => {
+      const before = process.cpuUsage();
+      await commitTransfers(store, accounts, transfers);
+      const { user, system } = process.cpuUsage(before);
+      return (user + system) / transfers;
+    };
     // The first run compiles the code, and maps the file.
-    await commitTransfers(store, accounts);
-    const before = process.cpuUsage();
-    await commitTransfers(store, accounts);
-    const { user, system } = process.cpuUsage(before);
-    return (user + system) / SEALED;
+    await microsOfEach(SEALED);
+    const storeMicros = await microsOfEach(SEALED);
+    await microsOfEach(EBBING);
+    const singles = [];
+    while (singles.length < SINGLES) singles.push(await microsOfEach(1));
+    return { storeMicros, singleMicros: spread(singles).median };
   });
 }
 
-function commitTransfers(store, accounts) {
+function commitTransfers(store, accounts, transfers) {
   const writes = new Map();
   const add = (account, amount) => {
     const key = encodeKey(keyOf(account));
     writes.set(key, String(Number(writes.get(key) ?? store.get(key)) + amount));
   };
-  for (let i = 0; i < SEALED; i += 1) {
+  for (let i = 0; i < transfers; i += 1) {
     const { from, to } = anyTransfer(accounts);
     add(from, -1);
     add(to, 1);
