@@ -45,6 +45,13 @@ describe('keys', () => {
     expect(hex([], MACHINE_SPACE)).toBe('00');
   });
 
+  it('of plain text leave the last match of a pattern alone, which rules can read', () => {
+    /(ann)/.test('ann');
+    encodeKey(['account', 'bob']);
+    const group = RegExp.$1;
+    expect(group).toBe('ann');
+  });
+
   it('are refused if they are too long or of another type', () => {
     expect(encodeKey(['x'.repeat(509)])).toHaveLength(512);
     for (const long of ['x'.repeat(510), 'é'.repeat(255), '\0'.repeat(255)]) {
