@@ -17,6 +17,8 @@ import { type SealHolder, type Snapshot, signedOffer, snapshotOf } from './snaps
 
 /** If the pieces are larger than this, as under heavy load, no file is written, so that closing stays fast. */
 const PIECES_BYTES_MAX = 4_194_304;
+/** In `advance`, comparing a subtree with the store counts like reading this many bytes. */
+const COMPARISON_BYTES = 128;
 
 /** A signed seal, and those of its pieces that the store no longer has. */
 export interface LastSeal {
@@ -59,12 +61,15 @@ export function readLastSeal(
 
 /**
  * Collects the pieces of the state with this root that the store no longer has. Call `advance` until it returns true, and
- * then read `pieces`. The root of the store must be the same at each call.
+ * then read `pieces`. The store may commit between two calls: what has been read is kept.
  */
 export class LackingPieces {
   readonly #store: StateReader;
   readonly #pieceAt: (path: Path) => ByteString | undefined;
   #left: Pick<Located, 'path' | 'hash'>[];
+  /** The subtrees that the store still had when its root was `#comparedRoot`. */
+  readonly #shared: Pick<Located, 'path' | 'hash'>[] = [];
+  #comparedRoot: ByteString | undefined;
   #pieces: [Path, string][] | undefined = [];
   #length = 0;
 
@@ -82,14 +87,19 @@ export class LackingPieces {
   /** Reads pieces until it has read so many bytes, and returns whether it is done. */
   advance(bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { trie } = this.#store;
-    const until = this.#length + bytesMax;
-    while (this.#length < until) {
+    if (trie.head.hash !== this.#comparedRoot) this.#left = [...this.#shared.splice(0), ...this.#left];
+    this.#comparedRoot = trie.head.hash;
+    for (let spent = 0; spent < bytesMax; spent += COMPARISON_BYTES) {
       const subtree = this.#left.pop();
       if (subtree === undefined) break;
-      if (trie.subtree(subtree.path).hash === subtree.hash) continue;
+      if (trie.subtree(subtree.path).hash === subtree.hash) {
+        this.#shared.push(subtree);
+        continue;
+      }
       const bytes = this.#pieceAt(subtree.path) ?? '';
       const piece = checkPiece(trie.hash, bytes, subtree);
       this.#length += bytes.length;
+      spent += bytes.length;
       if (piece === undefined || this.#length > PIECES_BYTES_MAX) {
         this.#pieces = undefined;
         this.#left = [];

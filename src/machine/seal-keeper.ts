@@ -55,12 +55,10 @@ export class SealKeeper {
   /** The seal and the root of the store at the last write of the file. */
   #saved: { readonly kept: ProvenOffer; readonly store: string } | undefined;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
-  /** When a tick first found a seal that is newer than the kept one, since the file was last up to date. */
+  /** When a tick first found a seal that is newer than the kept one, since the last write. */
   #unsignedSinceMs: number | undefined;
   /** The pieces for the next write, while ticks collect them. */
-  #collecting:
-    | { readonly kept: ProvenOffer; readonly store: string; readonly lacking: LackingPieces }
-    | undefined;
+  #collecting: { readonly kept: ProvenOffer; readonly lacking: LackingPieces } | undefined;
   #saving: Promise<void> | undefined;
 
   private constructor(options: SealKeeperOptions) {
@@ -138,7 +136,11 @@ export class SealKeeper {
   tick(nowMs: number): void {
     this.#keepNoted();
     this.#keepSigned();
-    if (!this.#awaitsSignatures(nowMs) && nowMs >= this.#pausedUntilMs) this.#save(TICK_BYTES_MAX);
+    if (this.#hasNewerSeal) {
+      this.#unsignedSinceMs ??= nowMs;
+      if (nowMs - this.#unsignedSinceMs < SIGNATURES_MS) return;
+    }
+    if (nowMs >= this.#pausedUntilMs) this.#save(TICK_BYTES_MAX);
   }
 
   /** Saves the file. Call it after the last commit. Never rejects. */
@@ -150,12 +152,9 @@ export class SealKeeper {
     await this.#saving;
   }
 
-  #awaitsSignatures(nowMs: number): boolean {
+  get #hasNewerSeal(): boolean {
     const { kept } = this;
-    const [newest] = this.#options.sealStore.offers;
-    if (kept === undefined || newest === undefined || newest.index <= kept.offer.index) return false;
-    this.#unsignedSinceMs ??= nowMs;
-    return nowMs - this.#unsignedSinceMs < SIGNATURES_MS;
+    return kept !== undefined && this.#options.sealStore.offers.some(({ index }) => index > kept.offer.index);
   }
 
   #keepNoted(): void {
@@ -197,7 +196,7 @@ export class SealKeeper {
     this.#options.sealStore.transfer.keep(rootOf(proven.offer));
   }
 
-  /** Collects so many bytes of pieces, and writes the file once it has all. A new seal or a commit makes it start again. */
+  /** Collects so many bytes of pieces, and writes the file once it has all. A new kept seal makes it start again. */
   #save(bytesMax?: number): void {
     const { node, machine, sealStore } = this.#options;
     const { storage, platform, clock } = node.ports;
@@ -206,12 +205,12 @@ export class SealKeeper {
     const { files } = storage;
     const store = toHex(sealStore.store.root);
     if (this.#saved?.kept === kept && this.#saved.store === store) return;
-    if (this.#collecting?.kept !== kept || this.#collecting.store !== store) {
+    if (this.#collecting?.kept !== kept) {
       const root = rootOf(kept.offer);
       const lacking = new LackingPieces(sealStore.store, root, (path) =>
         sealStore.transfer.piece(root, path),
       );
-      this.#collecting = { kept, store, lacking };
+      this.#collecting = { kept, lacking };
     }
     const { lacking } = this.#collecting;
     const write = async (): Promise<void> => {

@@ -133,7 +133,7 @@ test('reading the pieces from a slow disk leaves most of the time to other work'
   while ((await file()).store !== root() && nowMs() - beganMs < 60_000) await scene.pass(100);
   expect((await file()).store).toBe(root());
   expect(readingMs).toBeGreaterThan(2_000);
-  expect(nowMs() - beganMs).toBeGreaterThan(3 * readingMs);
+  expect(nowMs() - beganMs).toBeGreaterThan(3.5 * readingMs);
 });
 
 /** p0 has just committed a seal, and gets the signatures of its peers only by `deliver`. Its file has the seal before. */
