@@ -19,11 +19,12 @@ async function recorded(options = {}) {
   return { nodes, node, url, cluster: serializeClusterDefinition(stage.cluster) };
 }
 
-/** Drops files on the page, as from a file manager. */
-async function drop(page, files: Record<string, string>): Promise<void> {
+/** Drops files on the page, as from a file manager. A number stands for so many zero bytes. */
+async function drop(page, files: Record<string, string | number>): Promise<void> {
   await page.evaluate((given) => {
     const dataTransfer = new DataTransfer();
-    for (const [name, text] of Object.entries(given)) dataTransfer.items.add(new File([text], name));
+    for (const [name, text] of Object.entries(given))
+      dataTransfer.items.add(new File([typeof text === 'number' ? new Uint8Array(text) : text], name));
     document.body.dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true, cancelable: true }));
   }, files);
 }
@@ -122,7 +123,10 @@ describe('receipts in the pages', () => {
       new MutationObserver(note).observe(document.body, { childList: true, subtree: true });
       return shown;
     });
-    await drop(page, { cluster, receipt: (await node.receipt(6)).text, invoice: 'invoice 7' });
+    const { text: receipt } = await node.receipt(6);
+    await drop(page, { cluster, receipt, film: 2 ** 26 + 1 });
+    await page.getByText('film is no readable file').waitFor();
+    await drop(page, { cluster, receipt, invoice: 'invoice 7' });
     await page.locator('.refused', { hasText: 'another payload' }).waitFor();
     expect(await verdicts.evaluate((shown) => [...shown].filter(Boolean))).toEqual(['Refused']);
   });

@@ -52,15 +52,18 @@ export function ReceiptView() {
   };
   const open = async (chosen: FileList | null | undefined, slot?: Slot): Promise<void> => {
     setProblem('');
-    const opened: [name: string, contents: Uint8Array][] = [];
+    const opened = new Map<Slot, [name: string, contents: Uint8Array]>();
     for (const file of [...(chosen ?? [])]) {
       const read = file.size > FILE_BYTES_MAX ? undefined : await file.arrayBuffer().catch(() => undefined);
-      if (read === undefined)
-        setProblem(`${file.name} is no readable file of up to ${bytes(FILE_BYTES_MAX)}.`);
-      else opened.push([file.name, new Uint8Array(read)]);
+      if (read === undefined) {
+        setProblem(`${file.name} is no readable file of up to ${bytes(FILE_BYTES_MAX)}. No file was added.`);
+        return;
+      }
+      const contents = new Uint8Array(read);
+      opened.set(slot ?? slotOf(contents), [file.name, contents]);
     }
     // Files that come together are judged together. A part of them may verify although the whole does not.
-    for (const [name, contents] of opened) give(slot ?? slotOf(contents), name, contents);
+    for (const [filled, [name, contents]] of opened) give(filled, name, contents);
   };
   useLayoutEffect(() => {
     const end = new AbortController();
