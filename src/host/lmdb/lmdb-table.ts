@@ -26,6 +26,8 @@ const MAP_BYTES = 2 ** 30;
  * After a commit, lmdb keeps its list of free pages in memory only if it has at most this many entries. Every commit checks the
  * whole list, which can take the square of its length. At lmdb's default of 75,000, each small commit that follows heavy load
  * on a large state can take a second. The list stays on the disk, and lmdb reads from there what it needs.
+ *
+ * `maxFreeSpaceToLoad` keeps its default. A lower one speeds up commits of long values, but they then keep growing the file.
  */
 const RETAINED_FREE_ENTRIES_MAX = 2_000;
 
