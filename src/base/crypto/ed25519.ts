@@ -30,6 +30,9 @@ type CurvePoint = typeof Point.BASE;
 /** An encoded point is its y coordinate in 255 bits, and the sign of x in the last one. */
 const Y_MASK = (1n << 255n) - 1n;
 const SMALL_ORDER_YS = ED25519_TORSION_SUBGROUP.map((hex) => bytesToNumberLE(hexToBytes(hex)) & Y_MASK);
+/** The highest byte of each y that has small order or is not reduced, and that of the prime order. */
+const WEAK_TOPS = [...SMALL_ORDER_YS, Y_MASK].map((y) => Number(y >> 248n));
+const TOP_OF_ORDER = 0x10;
 
 /** The check of a key takes milliseconds, so its result is kept: undefined for a weak key. */
 const checkedKeys = new Map<string, CurvePoint | undefined>();
@@ -57,6 +60,9 @@ export function montgomeryOf(publicKey: Uint8Array): Uint8Array | undefined {
  */
 export function isWeakSignature(signature: Uint8Array): boolean {
   if (signature.length !== SIGNATURE_BYTES) return true;
+  // The highest bytes clear most signatures, without the cost of big integers.
+  const [topOfY, topOfS] = [(signature[KEY_BYTES - 1] as number) & 0x7f, signature.at(-1) as number];
+  if (!WEAK_TOPS.includes(topOfY) && topOfS < TOP_OF_ORDER) return false;
   const y = bytesToNumberLE(signature.subarray(0, KEY_BYTES)) & Y_MASK;
   const s = bytesToNumberLE(signature.subarray(KEY_BYTES));
   return y >= Point.Fp.ORDER || SMALL_ORDER_YS.includes(y) || s >= Point.Fn.ORDER;

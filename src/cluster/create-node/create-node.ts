@@ -1,6 +1,6 @@
 import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireSignatures } from '../../host/membership/definition/signatures.ts';
-import { verifyInPool } from '../../host/membership/identity/signature.ts';
+import { verifyInPool } from '../../host/membership/identity/verifier-pool.ts';
 import { agreementJson } from '../../host/options/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../../host/options/api.ts';
 import { checkOptions, limitsOf, loggerOf, pathOf } from '../../host/options/options.ts';

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
 import { copyBytes, fromHex, toHex } from '../../../base/bytes.ts';
-import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
+import { SIGNATURE_BYTES, type Sign } from '../../../base/crypto/digest.ts';
 import { KEY_BYTES } from '../../../base/crypto/ed25519.ts';
 import { NAME_PATTERN } from '../../../base/name.ts';
 import { codeOf } from '../../../base/realm.ts';
@@ -13,7 +13,7 @@ import { syncFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';
-import { secretKeyOf } from './signature.ts';
+import { keyPairOf, secretKeyOf } from './signature.ts';
 
 // RFC 8410: the bytes before the 32-byte key in SubjectPublicKeyInfo.
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
@@ -35,11 +35,6 @@ export function rawPublicKey(key: KeyObject): Uint8Array | undefined {
 /** The DER of a raw public key as SubjectPublicKeyInfo. */
 function publicKeyDer(publicKey: Uint8Array): Uint8Array {
   return Buffer.concat([SPKI_PREFIX, publicKey]);
-}
-
-/** Returns the 64-byte Ed25519 signature of `message`. */
-function signBytes(key: KeyObject, message: Uint8Array): Uint8Array {
-  return new Uint8Array(sign(null, message, key));
 }
 
 /** Most addresses one member may be reached at. */
@@ -102,7 +97,8 @@ export class Identity {
   readonly recordKey: Uint8Array;
   readonly #seed: Uint8Array;
   readonly #secretKey: KeyObject;
-  readonly #recordSecret: KeyObject;
+  readonly #sign: Sign;
+  readonly #cosign: Sign;
 
   /** `seed`: 32 secret bytes, copied. @throws QuorumcastError ERR_IDENTITY for an invalid name. */
   constructor(name: string, seed: Uint8Array) {
@@ -114,22 +110,21 @@ export class Identity {
     this.name = name;
     this.#seed = copyBytes(seed);
     this.#secretKey = secretKeyOf(this.#seed);
-    this.publicKey = rawPublicKey(this.#secretKey) ?? new Uint8Array(0);
+    ({ publicKey: this.publicKey, sign: this.#sign } = keyPairOf(this.#seed));
     // Derive a separate key for cosigning. Cosignatures use an external format, which the key that authenticates links
     // must never sign.
     const recordSeed = hkdfSync('sha256', this.#seed, new Uint8Array(0), RECORD_KEY_INFO, KEY_BYTES);
-    this.#recordSecret = secretKeyOf(new Uint8Array(recordSeed));
-    this.recordKey = rawPublicKey(this.#recordSecret) ?? new Uint8Array(0);
+    ({ publicKey: this.recordKey, sign: this.#cosign } = keyPairOf(new Uint8Array(recordSeed)));
   }
 
   /** The 64-byte Ed25519 signature. */
   sign(message: Uint8Array): Uint8Array {
-    return signBytes(this.#secretKey, message);
+    return this.#sign(message);
   }
 
   /** The 64-byte Ed25519 signature by the record key. */
   cosign(message: Uint8Array): Uint8Array {
-    return signBytes(this.#recordSecret, message);
+    return this.#cosign(message);
   }
 
   /** The TLS credentials: the secret key and a self-signed certificate, both PEM. Never log them. */
