@@ -1,5 +1,6 @@
 import { toHex } from '../base/bytes.ts';
 import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { ErrorDetails } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { visible } from '../base/visible.ts';
@@ -20,9 +21,10 @@ import { checkFrom, type EventsOptions, type TopicEvent } from '../proof/trie/to
 import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
 import { ChangeListener } from './changes.ts';
 import { CommandLimit } from './command-limit.ts';
+import { CommandLists } from './command-lists.ts';
 import { aborted, afterSending, ClientError, otherVersion, RefusedError, UPDATE_HINT } from './errors.ts';
 import { EventReader } from './events.ts';
-import { type ClientKey, randomBytes } from './key.ts';
+import { type ClientKey, randomBytes, signWith } from './key.ts';
 import { Members } from './members.ts';
 import { formatMemory, parseMemory } from './memory.ts';
 import { argument, copyOf, duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
@@ -99,6 +101,7 @@ class VerifyingClient implements Client {
   readonly #limit: CommandLimit;
   readonly #changes: ChangeListener;
   readonly #queries: QueryReader;
+  readonly #post: ReturnType<typeof CommandLists.at>;
 
   constructor(options: ClientOptions) {
     this.#settings = settingsOf(options);
@@ -113,6 +116,7 @@ class VerifyingClient implements Client {
     this.#limit = new CommandLimit(this.#settings, this.#members);
     this.#trust = new Trust(this.#members, digest, memory?.epoch, clock);
     this.#recency = new Recency(this.#settings, this.#members, this.#trust, memory);
+    this.#post = CommandLists.at(`/v1/machines/${machine}/commands`);
     this.#changes = new ChangeListener(this.#settings, this.#members);
     this.#queries = new QueryReader({
       settings: this.#settings,
@@ -158,7 +162,7 @@ class VerifyingClient implements Client {
     };
     return {
       ...unsigned,
-      signature: toHex(await key.sign(commandBytes(this.#trust.crypto.sha256, unsigned))),
+      signature: await signWith(key, commandBytes(this.#trust.crypto.sha256, unsigned)),
     };
   }
 
@@ -177,12 +181,12 @@ class VerifyingClient implements Client {
     const { machine, lifetimeMs } = this.#settings;
     const [trust, recency] = [this.#trust, this.#recency];
     const log = parseOutcomeOrigin(signed.log);
-    const request = posting(signed);
+    const json = JSON.stringify(signed);
     const attempt = async (source: Source): Promise<ProvenOutcome> => {
-      const answer = await source.proven(`/v1/machines/${machine}/commands`, {}, request);
+      const answer = await this.#post(source, json);
       const claim = { ...claimOf(answer), ...eventsOf(answer) };
-      const check = (): VerifiedOutcome =>
-        verifyOutcomeWith(trust.crypto, answer.receipt, { ...signed, ...claim, epochs, machine });
+      const check = (crypto: ProofCrypto): VerifiedOutcome =>
+        verifyOutcomeWith(crypto, answer.receipt, { ...signed, ...claim, epochs, machine });
       const proven = await trust.verify(source, check, epochOf);
       recency.requireNotBefore(proven, 0);
       const { index, epoch, signers } = proven;
@@ -271,15 +275,15 @@ class VerifyingClient implements Client {
     const epochs = await trust.current(signal);
     const asked = { client: key.publicKey, id };
     const bytes = outcomeRequestBytes(trust.crypto.sha256, newestEpoch(epochs).policy.origin, machine, id);
-    const request = posting({ ...asked, signature: toHex(await key.sign(bytes)) });
+    const request = posting({ ...asked, signature: await signWith(key, bytes) });
     const attempt = async (source: Source) => {
       const { outcome } = await source.held(`/v1/machines/${machine}/outcome`, {}, request);
       if (outcome === null) return undefined;
       const answer = Object(outcome);
       if (typeof answer.receipt !== 'string') throw foreign('it has no receipt');
       const claim = { ...asked, command: claimed(answer.command), ...claimOf(answer), ...eventsOf(answer) };
-      const check = (): VerifiedOutcome =>
-        verifyOutcomeWith(trust.crypto, answer.receipt, { ...claim, epochs, machine });
+      const check = (crypto: ProofCrypto): VerifiedOutcome =>
+        verifyOutcomeWith(crypto, answer.receipt, { ...claim, epochs, machine });
       const proven = await trust.verify(source, check, epochOf);
       recency.requireNotBefore(proven, 0);
       const { log, index, epoch, signers, signed: { expires = 0, version = 0 } = {} } = proven;

@@ -1,3 +1,4 @@
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../base/signal.ts';
 import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from '../proof/trie/proven-events.ts';
@@ -168,8 +169,8 @@ export class EventReader {
     const answer = await source.held(`/v1/machines/${machine}/events`, { topic, from, wait: `${waitMs}ms` });
     if (!Array.isArray(answer['events'])) throw foreign('it has no events');
     if (answer['events'].length === 0 && answer['receipt'] === undefined) return undefined;
-    const check = (): VerifiedEvents =>
-      verifyEventsWith(trust.crypto, { ...answer, topic } as ProvenEvents, { epochs, machine });
+    const check = (crypto: ProofCrypto): VerifiedEvents =>
+      verifyEventsWith(crypto, { ...answer, topic } as ProvenEvents, { epochs, machine });
     const page = await trust.verify(source, check, ({ epoch }) => epoch);
     recency.requireNotBefore(page, 0);
     const continues = from === 'start' ? numberIn(page.after) < page.first : page.after === from;

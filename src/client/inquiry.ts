@@ -1,4 +1,4 @@
-import { onAbort, type Signal } from '../base/signal.ts';
+import { onAbort, type Signal, Trigger } from '../base/signal.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
 import type { Endpoint } from './requests/endpoint.ts';
 import { pause } from './requests/pause.ts';
@@ -53,10 +53,10 @@ export class Inquiry<Value> {
   readonly #requestMs: number;
   readonly #onSettled: (member: Member, miss: Miss | undefined) => void;
   readonly #pending = new Map<Member, Promise<void>>();
-  /** Aborted when no more members need to be asked. */
-  readonly #over = new AbortController();
-  /** Aborted to cancel the pending requests. */
-  readonly #ended = new AbortController();
+  /** Fires when no more members need to be asked. */
+  readonly #over = new Trigger();
+  /** Fires to cancel the pending requests. */
+  readonly #ended = new Trigger();
   readonly #forget: (() => void) | undefined;
 
   /**
@@ -77,7 +77,7 @@ export class Inquiry<Value> {
   }
 
   get isOver(): boolean {
-    return this.#over.signal.aborted;
+    return this.#over.aborted;
   }
 
   /**
@@ -91,7 +91,7 @@ export class Inquiry<Value> {
 
   /** Waits until the inquiry is over, but at most `ms`. */
   wait(ms = this.#timeoutMs): Promise<void> {
-    return pause(ms, this.#over.signal);
+    return pause(ms, this.#over);
   }
 
   /** Starts an attempt at a member. Resolves when the attempt has succeeded or failed. */
@@ -99,13 +99,13 @@ export class Inquiry<Value> {
     const { attempt, isMachineKnown = false } = this.question;
     const ahead = [...this.#pending.keys()];
     const settle = (miss: Miss | undefined): void => {
-      if (this.#ended.signal.aborted) return;
+      if (this.#ended.aborted) return;
       this.#pending.delete(member);
       if (miss === undefined) this.misses.delete(member);
       else this.misses.set(member, miss);
       this.#onSettled(member, miss);
     };
-    const source = new Source(member.endpoint, this.#ended.signal, this.#requestMs, this.#timeoutMs);
+    const source = new Source(member.endpoint, this.#ended, this.#requestMs, this.#timeoutMs);
     const settled = attempt(source).then(
       (value) => {
         this.answered.add(member);
@@ -131,14 +131,14 @@ export class Inquiry<Value> {
     if (!isOptional && !this.misses.has(member)) this.#pending.set(member, Promise.resolve());
     try {
       const answer = await attempt(
-        new Source(member.endpoint, this.#ended.signal, this.#requestMs, this.#timeoutMs),
+        new Source(member.endpoint, this.#ended, this.#requestMs, this.#timeoutMs),
       );
       this.#pending.delete(member);
       if (this.misses.get(member)?.isLie === false) this.misses.delete(member);
       return answer;
     } catch (error) {
       const miss = missOf(error, { silence: this.#silence, isMachineKnown });
-      if (this.#ended.signal.aborted || (isOptional && !miss.isLie)) return undefined;
+      if (this.#ended.aborted || (isOptional && !miss.isLie)) return undefined;
       this.misses.set(member, miss);
       this.#onSettled(member, miss);
       return undefined;
@@ -152,7 +152,7 @@ export class Inquiry<Value> {
   async losers(graceMs: number): Promise<[Member, Miss][]> {
     const ahead = this.winner?.ahead ?? [];
     const late = ahead.flatMap((member) => this.#pending.get(member) ?? []);
-    if (late.length > 0) await Promise.race([Promise.all(late), pause(graceMs, this.#ended.signal)]);
+    if (late.length > 0) await Promise.race([Promise.all(late), pause(graceMs, this.#ended)]);
     return this.lastMisses().filter(([member]) => this.misses.has(member) || ahead.includes(member));
   }
 
@@ -164,13 +164,13 @@ export class Inquiry<Value> {
 
   /** Prevents new attempts. */
   stop(): void {
-    this.#over.abort();
+    this.#over.fire(undefined);
   }
 
   /** Prevents new attempts, and aborts the pending ones. */
   end(): void {
     this.stop();
-    this.#ended.abort();
+    this.#ended.fire(undefined);
     this.#forget?.();
   }
 

@@ -2,6 +2,7 @@ import { fromHex, toHex } from '../base/bytes.ts';
 import { KEY_BYTES, portableCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { parseObject } from '../proof/lines.ts';
+import { signerOf } from './web-crypto.ts';
 
 /**
  * Signs a user's commands. The key may belong to WebCrypto or to a device, so that the program never sees the secret.
@@ -16,6 +17,14 @@ export interface ClientKey {
 export interface LocalKey extends ClientKey {
   /** Returns the text that `loadKey` reads. Whoever has that text can sign as this user. */
   save(): string;
+}
+
+/** For the `sign` of each local key, which is synchronous and slow, a function that signs with WebCrypto. */
+const fastSigners = new WeakMap<ClientKey['sign'], ClientKey['sign']>();
+
+/** Signs with a user's key. Resolves to the signature in hexadecimal. */
+export async function signWith(key: ClientKey, bytes: Uint8Array): Promise<string> {
+  return toHex(await (fastSigners.get(key.sign)?.(bytes) ?? key.sign(bytes)));
 }
 
 /** Makes a new key from the platform's random bytes. */
@@ -46,6 +55,7 @@ function keyOf(seed: Uint8Array): LocalKey {
   const publicKey = toHex(pair.publicKey);
   const save = (): string =>
     `${JSON.stringify({ quorumcast: 'client-key', version: 1, publicKey, seed: toHex(seed) })}\n`;
+  fastSigners.set(pair.sign, signerOf(seed, pair.sign));
   return { publicKey, sign: pair.sign, save };
 }
 

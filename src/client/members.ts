@@ -1,6 +1,7 @@
 import type { QuorumcastErrorCode } from '../base/quorumcast-error.ts';
 import { aborted, afterSending, ClientError, undecided } from './errors.ts';
 import { Inquiry, type Member, type Question } from './inquiry.ts';
+import { InquiryQueue } from './inquiry-queue.ts';
 import { Endpoint, type Fetch } from './requests/endpoint.ts';
 import type { Miss, Source } from './source.ts';
 import type { Fault, FaultKind } from './types.ts';
@@ -11,11 +12,6 @@ import { type Ballot, dissent, Voting } from './voting.ts';
  * slow, they answer at about the same time.
  */
 const STRAGGLER_MS = 250;
-/**
- * The maximum number of concurrent calls of `ask`. Members close excess connections from one address, which would look
- * like their fault.
- */
-const QUESTIONS_MAX = 16;
 /** For this long after a member's failure, a subscription does not ask it first, so that a hung member seldom delays one. */
 const SKIPPED_MS = 60_000;
 const RETRY_MS_MIN = 100;
@@ -204,6 +200,7 @@ export class Members {
      */
     const reported = new Set<Member>();
     const inquiry: Inquiry<Value> = new Inquiry(question, this.#options.timeoutMs, (member, miss) => {
+      if (question.signed !== undefined) this.#queue.adapt(miss);
       if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) {
         if (miss.isLie || !reported.has(member)) this.#passOver(member, miss);
         if (question.isSubscription === true) reported.add(member);
@@ -276,35 +273,6 @@ export class Members {
       faults,
       signed,
     });
-  }
-}
-
-/** Lets at most `QUESTIONS_MAX` inquiries run at once, in the order of their arrival. */
-class InquiryQueue {
-  readonly #running = new Set<Inquiry<unknown>>();
-  /** The queued inquiries, each with the function that starts it. */
-  readonly #waiting = new Map<Inquiry<unknown>, () => void>();
-
-  admit(inquiry: Inquiry<unknown>): Promise<void> {
-    return new Promise((resolve) => {
-      this.#waiting.set(inquiry, resolve);
-      this.#startNext();
-    });
-  }
-
-  leave(inquiry: Inquiry<unknown>): void {
-    this.#waiting.delete(inquiry);
-    this.#running.delete(inquiry);
-    this.#startNext();
-  }
-
-  #startNext(): void {
-    for (const [inquiry, start] of this.#waiting) {
-      if (this.#running.size >= QUESTIONS_MAX) return;
-      this.#waiting.delete(inquiry);
-      this.#running.add(inquiry);
-      start();
-    }
   }
 }
 

@@ -1,4 +1,5 @@
 import { toHex } from '../base/bytes.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { requireExtends } from '../proof/audit.ts';
@@ -141,8 +142,8 @@ export class OrderReader {
     const text = await source.file(CHECKPOINT_PATH);
     if (text === undefined) return undefined;
     const checkpoint = parseCheckpoint(text);
-    const check = (): ReturnType<typeof verifyInEpochs> =>
-      verifyInEpochs(this.#trust.crypto, checkpoint, chain);
+    const check = (crypto: ProofCrypto): ReturnType<typeof verifyInEpochs> =>
+      verifyInEpochs(crypto, checkpoint, chain);
     // The final checkpoint of an earlier epoch counts as current. The signed handover to the next epoch confirms it,
     // and the new epoch signs no checkpoint before its first message.
     const epochOf = ({ epoch }: ReturnType<typeof check>): number =>

@@ -14,7 +14,7 @@ import {
 import { isCount } from '../proof/tree.ts';
 import type { ChangeListener } from './changes.ts';
 import { ClientError, otherVersion } from './errors.ts';
-import { type ClientKey, randomBytes } from './key.ts';
+import { type ClientKey, randomBytes, signWith } from './key.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
 import { resultOf } from './query-call.ts';
@@ -24,8 +24,8 @@ import { pause } from './requests/pause.ts';
 import { foreign, Miss, posting, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { QueryAnswer } from './types.ts';
-import { verifySignature } from './verify-signature.ts';
 import type { Vote } from './voting.ts';
+import { verifySignature } from './web-crypto.ts';
 
 /** A signed query is valid for this long, and is reused for half of that time. */
 const LIFE_MS = 120_000;
@@ -175,7 +175,7 @@ export class QueryReader {
     const unsigned = { ...call, client: key.publicKey, expires };
     const sign = async (): Promise<QueryRequest> => ({
       ...unsigned,
-      signature: toHex(await key.sign(queryBytes(trust.crypto.sha256, target, unsigned))),
+      signature: await signWith(key, queryBytes(trust.crypto.sha256, target, unsigned)),
     });
     const request = sign();
     request.catch(() => this.#signed.delete(name));

@@ -1,3 +1,4 @@
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
 import { COMMAND_GRACE_MS } from '../proof/signed-command.ts';
 import { type VerifiedSeal, verifySealWith } from '../proof/verify-outcome.ts';
@@ -172,7 +173,8 @@ export class Recency {
     const { index, isMachineKnown } = this;
     const sealOf = async (source: Source, time = 0): Promise<VerifiedSeal> => {
       const { receipt } = await source.proven(`/v1/machines/${machine}/seal`, { index, time });
-      const check = (): VerifiedSeal => verifySealWith(trust.crypto, receipt, { epochs, machine });
+      const check = (crypto: ProofCrypto): VerifiedSeal =>
+        verifySealWith(crypto, receipt, { epochs, machine });
       const seal = await trust.verify(source, check, ({ epoch }) => epoch);
       this.requireNotBefore(seal, index);
       if (seal.now < time) throw new Miss('stale', 'its agreed time is not advancing');

@@ -10,7 +10,7 @@ import type { FaultKind } from './types.ts';
 
 const DETAIL_MAX = 300;
 /** The size limit of a response: a command and its result have at most 64 KiB each, and proofs are shorter. */
-const ANSWER_BYTES_MAX = 1_048_576;
+export const ANSWER_BYTES_MAX = 1_048_576;
 /**
  * The longest time for which a member is asked to hold a request. Members allow a minute, but many proxies time out at
  * exactly that.
@@ -183,7 +183,8 @@ function isPage({ headers }: Pick<FetchResponse, 'headers'>): boolean {
   return /^text\/html/i.test(headers.get('content-type') ?? '');
 }
 
-/** With text/plain a browser sends the request without a CORS preflight. */
-export function posting(body: object): HttpRequest {
-  return { method: 'POST', body: JSON.stringify(body), headers: { 'content-type': 'text/plain' } };
+/** Builds a request with a value, or with its JSON. With text/plain a browser sends the request without a CORS preflight. */
+export function posting(value: object | string): HttpRequest {
+  const body = typeof value === 'string' ? value : JSON.stringify(value);
+  return { method: 'POST', body, headers: { 'content-type': 'text/plain' } };
 }

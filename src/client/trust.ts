@@ -1,7 +1,7 @@
 import { toHex } from '../base/bytes.ts';
-import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
-import { checkCosignatures, signedCheckpoint } from '../proof/checkpoint.ts';
+import { withVerifiedLines } from '../proof/checkpoint.ts';
 import type { SignedDefinition } from '../proof/definition.ts';
 import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../proof/epochs.ts';
 import { ProofError } from '../proof/error.ts';
@@ -11,6 +11,7 @@ import { Branch } from './branch.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { KnownEpoch } from './memory.ts';
+import { ProofChecks } from './proof-checks.ts';
 import { SharedTask } from './shared-task.ts';
 import { Miss, type Source } from './source.ts';
 
@@ -19,7 +20,6 @@ import { Miss, type Source } from './source.ts';
  * the old keys.
  */
 const SURVEY_MS = 60_000;
-const REMEMBERED_MAX = 64;
 
 /**
  * Decides whose signatures count, by following the chain of definitions from the user's digest to the newest one that
@@ -33,7 +33,8 @@ const REMEMBERED_MAX = 64;
  * stop the client.
  */
 export class Trust {
-  readonly crypto = rememberingCrypto();
+  readonly #checks = new ProofChecks();
+  readonly crypto = this.#checks.crypto;
   readonly #members: Members;
   readonly #digest: string;
   readonly #remembered: KnownEpoch | undefined;
@@ -118,25 +119,25 @@ export class Trust {
   }
 
   /**
-   * Verifies a member's answer with `check`. If too few signatures are from known keys, later epochs are first fetched
+   * Verifies a member's answer with `check`, which must have no side effects. If too few signatures are from known keys, later epochs are first fetched
    * from that member. Only the keys of the newest epoch count, because nobody protects retired keys. Call this only
    * after `current`.
    */
   async verify<Proven>(
     source: Source,
-    check: () => Proven,
+    check: (crypto: ProofCrypto) => Proven,
     epochOf: (proven: Proven) => number,
   ): Promise<Proven> {
     const branch = this.#branch as Branch;
     let proven: Proven;
     try {
-      proven = check();
+      proven = await this.#checks.run(check);
     } catch (error) {
       if (!(error instanceof ProofError) || error.reason !== 'too-few-signatures') throw error;
       const claimed = await source.epoch();
       await this.#follow(source, branch, claimed);
       if (claimed < branch.epoch) throw behind(claimed, branch.epoch);
-      proven = check();
+      proven = await this.#checks.run(check);
     }
     // An epoch that one member has shown counts only once the others have had the chance to contradict it.
     while (this.#surveyedEpoch < branch.epoch) await this.#refresh.join(source.signal);
@@ -152,8 +153,7 @@ export class Trust {
     const { epochs } = (this.#branch as Branch).chain;
     const { policy } = epochs.find(({ number }) => number === epoch) as RecordEpoch;
     const { checkpoint, ...parts } = parseReceipt(receipt);
-    const { valid } = checkCosignatures(this.crypto, checkpoint, { ...policy, origin: checkpoint.origin });
-    return formatReceipt({ ...parts, checkpoint: signedCheckpoint(this.crypto, checkpoint, valid) });
+    return formatReceipt({ ...parts, checkpoint: withVerifiedLines(this.crypto, checkpoint, policy) });
   }
 
   async #learn(signal: Signal): Promise<Branch> {
@@ -285,29 +285,4 @@ export class Trust {
 
 function behind(epoch: number, newest: number): Miss {
   return new Miss('stale', `its response is from epoch ${epoch}, and epoch ${newest} has begun`);
-}
-
-/**
- * Returns cryptographic functions that cache their results. Many answers share one checkpoint, whose signatures cost a
- * hundred times as much as the rest of a proof.
- */
-function rememberingCrypto(): ProofCrypto {
-  const verdicts = new Map<string, boolean>();
-  const pairs = new Map<string, KeyPair>();
-  const signatures = new Map<string, Uint8Array>();
-  const recall = <Value>(known: Map<string, Value>, inputs: Uint8Array[], compute: () => Value): Value => {
-    const name = inputs.map((bytes) => toHex(portableCrypto.sha256(bytes))).join();
-    const value = known.get(name) ?? compute();
-    if (known.size >= REMEMBERED_MAX) known.clear();
-    known.set(name, value);
-    return value;
-  };
-  return {
-    sha256: portableCrypto.sha256,
-    verify: (...inputs) => recall(verdicts, inputs, () => portableCrypto.verify(...inputs)),
-    keyPair(seed) {
-      const { publicKey, sign } = recall(pairs, [seed], () => portableCrypto.keyPair(seed));
-      return { publicKey, sign: (message) => recall(signatures, [seed, message], () => sign(message)) };
-    },
-  };
 }

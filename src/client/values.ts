@@ -1,4 +1,5 @@
 // Reads one key: from one member with a proof, or from more than f members if its absence cannot be proven.
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
 import type { Key } from '../proof/trie/key.ts';
 import { verifyValueWith } from '../proof/trie/proven-value.ts';
@@ -39,10 +40,10 @@ export async function readValue(
     const [value, proof] = [claimed(answer['value']), answer['proof'] as string];
     const isUnproven = value === undefined && proof === '';
     // The proof is checked against the requested key, not against a key in the answer.
-    const check = (): VerifiedSeal =>
+    const check = (crypto: ProofCrypto): VerifiedSeal =>
       isUnproven
-        ? verifySealWith(trust.crypto, answer.receipt, { epochs, machine })
-        : verifyValueWith(trust.crypto, { key, value, proof, receipt: answer.receipt }, { epochs, machine });
+        ? verifySealWith(crypto, answer.receipt, { epochs, machine })
+        : verifyValueWith(crypto, { key, value, proof, receipt: answer.receipt }, { epochs, machine });
     const seal = await trust.verify(source, check, ({ epoch }) => epoch);
     recency.requireRecent(seal, least);
     const { index, now, epoch, signers } = seal;
