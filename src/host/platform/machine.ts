@@ -1,4 +1,4 @@
-import { hash } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { MachinePlatform } from '../../machine/executor/platform.ts';
 import { countFrames } from './frames.ts';
 import { GUARD } from './guard.ts';
@@ -8,6 +8,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** What Node.js provides for a state machine. */
 export const MACHINE_PLATFORM: MachinePlatform = {
+  secret: randomBytes(16).toString('hex'),
   digest: nativeTextDigest,
   hexDigest: (text) => hash('sha256', text, 'hex'),
   textOf: (bytes) => {

@@ -5,7 +5,7 @@ import { QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast
 import type { CommandSigner } from '../../proof/outcome.ts';
 import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX } from '../../proof/signed-command.ts';
 import { type Applied, type Parts, refused, repetitionOf } from './applied.ts';
-import { DIGEST_DIGITS, IdMemory, SLOT_DIGITS } from './id-memory.ts';
+import { DIGEST_DIGITS, IdMemory, type KnownId, SLOT_DIGITS } from './id-memory.ts';
 import type { Call } from './leaves.ts';
 import type { ListedCommand } from './messages.ts';
 import { REFUSED, Refusal } from './refusal.ts';
@@ -119,7 +119,7 @@ export class ClientCommands {
 
   constructor(parts: Parts, idsBytes = IDS_BYTES) {
     this.#parts = parts;
-    this.#ids = new IdMemory(parts.state);
+    this.#ids = new IdMemory(parts.state, parts.platform);
     this.#idsBytes = idsBytes;
   }
 
@@ -152,9 +152,10 @@ export class ClientCommands {
     const { hexDigest } = this.#parts.platform;
     const slot = this.#slotOf(client, id);
     const digest = hexDigest(`${expires} ${version} ${json}`).slice(0, DIGEST_DIGITS);
-    const known = this.#ids.get(slot);
-    if (known !== undefined && known.command !== digest) return turnedAway('reused', isOwn);
-    if (known !== undefined) return repetitionOf({ ...known, length: 0 }, digest, json, isOwn);
+    const known = this.#ids.commandOf(slot);
+    if (known === digest)
+      return repetitionOf({ ...(this.#ids.get(slot) as KnownId), length: 0 }, digest, json, isOwn);
+    if (known !== undefined) return turnedAway('reused', isOwn);
     // The version never decreases, nor does the time within a version, so these two refusals are final without being
     // stored.
     if (now > expires) return refused(json, REFUSED.expired, isOwn && expired);
@@ -171,7 +172,7 @@ export class ClientCommands {
 
   /** Whether the command with this id has been applied, and is not forgotten yet. */
   remembers(client: string, id: string): boolean {
-    return this.#ids.get(this.#slotOf(client, id)) !== undefined;
+    return this.#ids.commandOf(this.#slotOf(client, id)) !== undefined;
   }
 
   #slotOf(client: string, id: string): string {

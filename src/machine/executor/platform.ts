@@ -13,6 +13,8 @@ export interface Guard {
 
 /** The functions that a machine needs from its platform. They give the same results at all members. */
 export interface MachinePlatform {
+  /** A random text that only this process knows. It seeds hash tables, and no result may depend on it. */
+  readonly secret: string;
   /** Returns the SHA-256 of a text's UTF-8 encoding, as a string with one character per byte. */
   digest(text: string): string;
   /** Returns the same digest in hexadecimal. */
