@@ -353,7 +353,7 @@ declare class ClusterDefinition {
     readonly form: BroadcastForm;
     readonly limits: Limits;
     readonly ordered: boolean;
-    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6;
+    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7;
     readonly changes: 'quorum' | 'all';
     readonly newKeys: readonly string[] | undefined;
     readonly coinKeys: readonly Uint8Array[] | undefined;
@@ -398,7 +398,7 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
     }, undefined>, {}>;
     readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6], "must be 2, 3, 4, 5 or 6, or be left out">, undefined>;
+    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7], "must be 2, 3, 4, 5, 6 or 7, or be left out">, undefined>;
     readonly changes: v.OptionalSchema<v.LiteralSchema<"quorum", "must be \"quorum\", or be left out">, undefined>;
     readonly newKeys: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
     readonly record: v.OptionalSchema<v.ObjectSchema<{

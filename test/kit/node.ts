@@ -42,7 +42,10 @@ export function afterwards(end: () => unknown): void {
 const LINK_TIMES = { backoffMinMs: 10, backoffMaxMs: 50, lingerMs: 200 };
 
 /** This cluster, unsigned, with earlier rules for the one order of all messages. */
-export function withOrderVersion(cluster: ClusterDefinition, version: 1 | 2 | 3 | 4): ClusterDefinition {
+export function withOrderVersion(
+  cluster: ClusterDefinition,
+  version: 1 | 2 | 3 | 4 | 5 | 6,
+): ClusterDefinition {
   const { orderVersion: _, signatures: __, ...file } = cluster.toJSON();
   if (version > 1) file.orderVersion = version;
   return parseClusterDefinition(JSON.stringify(file), 'cluster');

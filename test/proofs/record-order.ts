@@ -7,7 +7,7 @@ import type { Recording } from './checker.ts';
 import type { Code } from './code.ts';
 
 /** The versions that the specification describes. */
-export const PROVED_VERSIONS: readonly OrderVersion[] = [1, 2, 5, 6];
+export const PROVED_VERSIONS: readonly OrderVersion[] = [1, 2, 5, 6, 7];
 
 /** A mark in the form of the specification. */
 interface PlacedMark {

@@ -27,14 +27,14 @@ export const WIRE_VERSION_RULES = 9;
 /** From this version on, a member can read a definition with `orderVersion` 5. */
 export const WIRE_VERSION_ORDER_5 = 9;
 /**
- * The first wire version whose members support revision 3 of the built-in behaviour of state machines. It adds no
- * frame.
+ * From this version on, a member can read a definition with `orderVersion` 6, and supports revision 3 of the built-in
+ * behaviour of state machines. It adds no frame.
  */
-export const WIRE_VERSION_REVISION_3 = 10;
-/** From this version on, a member can read a definition with `orderVersion` 6. */
 export const WIRE_VERSION_ORDER_6 = 10;
+/** From this version on, a member can read a definition with `orderVersion` 7. It adds no frame. */
+export const WIRE_VERSION_ORDER_7 = 11;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_REVISION_3;
+export const WIRE_VERSION_MAX = WIRE_VERSION_ORDER_7;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;

@@ -1,4 +1,9 @@
-import { WIRE_VERSION_ORDER_5, WIRE_VERSION_ORDER_6, WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
+import {
+  WIRE_VERSION_ORDER_5,
+  WIRE_VERSION_ORDER_6,
+  WIRE_VERSION_ORDER_7,
+  WIRE_VERSION_RULES,
+} from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
@@ -159,10 +164,12 @@ function wireRequirementOf(
   present: Pick<EpochDefinition, 'orderVersion' | 'changes'>,
   next: ClusterDefinition,
 ): readonly [number, string] | undefined {
-  // No earlier release can run an epoch with `changes: 'quorum'`. So skip the check: a faulty member could otherwise
-  // block the change by claiming to run an earlier release.
-  if (present.changes === 'quorum') return undefined;
   const adopts = (version: number): boolean => next.orderVersion >= version && present.orderVersion < version;
+  // A faulty member that claims to run an earlier release blocks only this upgrade, and can be removed without it.
+  if (adopts(7)) return [WIRE_VERSION_ORDER_7, 'version 7 of the order'];
+  // Every release that can run an epoch with `changes: 'quorum'` has the remaining features. So skip their check: a
+  // faulty member could otherwise block the change by claiming to run an earlier release.
+  if (present.changes === 'quorum') return undefined;
   if (adopts(6)) return [WIRE_VERSION_ORDER_6, 'version 6 of the order'];
   if (next.agreedRules.length > 0) return [WIRE_VERSION_RULES, 'agreed rules'];
   return adopts(5) ? [WIRE_VERSION_ORDER_5, 'version 5 of the order'] : undefined;

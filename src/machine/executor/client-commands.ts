@@ -11,7 +11,7 @@ import type { ListedCommand } from './messages.ts';
 import { REFUSED, Refusal } from './refusal.ts';
 import { FIRST_REVISION } from './revision.ts';
 import type { Signed } from './signed-list.ts';
-import type { OrderedMessage } from './steps.ts';
+import type { EpochMembers, OrderedMessage } from './steps.ts';
 import { otherVersion, type Transactor } from './transactor.ts';
 
 /**
@@ -22,10 +22,13 @@ import { otherVersion, type Transactor } from './transactor.ts';
 export const OPENING = 'c11e0751c11e0751c11e0751c11e0751';
 
 /**
- * The memory for command ids. Each member has an equal share for the commands that it relays. The value must be the
- * same at all members.
+ * Returns the budget for command ids in an epoch. Each member has an equal share for the commands that it relays. The
+ * value decides outcomes, so it changes only with the order version, which all members take up at the same index.
  */
-const IDS_BYTES = 134_217_728;
+function idsBytesIn({ orderVersion = 1 }: EpochMembers): number {
+  return orderVersion >= 7 ? 536_870_912 : 134_217_728;
+}
+
 /**
  * Clients learn the agreed time from seals (signed state checkpoints), so the machine makes one whenever that time
  * passes a multiple of this.
@@ -115,25 +118,28 @@ export function turnedAway(obstacle: Obstacle, isOwn: boolean): Applied {
 export class ClientCommands {
   readonly #parts: Parts;
   readonly #ids: IdMemory;
-  readonly #idsBytes: number;
+  readonly #idsBytes: number | undefined;
 
-  constructor(parts: Parts, idsBytes = IDS_BYTES) {
+  constructor(parts: Parts, idsBytes?: number) {
     this.#parts = parts;
     this.#ids = new IdMemory(parts.state, parts.platform);
     this.#idsBytes = idsBytes;
   }
 
-  /** Returns the fraction of its share of the id memory that one of `n` members uses, from 0 to slightly above 1. */
-  usedBy(relay: string, n: number): number {
-    return (this.#ids.bytesOf(relay) * n) / this.#idsBytes;
+  /**
+   * Returns the fraction of its share of the id memory that a member uses. It is at most slightly above 1, unless this
+   * epoch has made the shares smaller.
+   */
+  usedBy(relay: string, epoch: EpochMembers): number {
+    return (this.#ids.bytesOf(relay) * epoch.names.length) / (this.#idsBytes ?? idsBytesIn(epoch));
   }
 
-  /** Applies a command whose signature is valid. `n` is the number of members. */
+  /** Applies a command whose signature is valid. `epoch` is the epoch in which the command was ordered. */
   apply(
     listed: ListedCommand,
     call: Call,
     context: SignedCommandContext,
-    n: number,
+    epoch: EpochMembers,
     isOwn: boolean,
   ): Applied {
     const { json } = listed;
@@ -162,7 +168,7 @@ export class ClientCommands {
     if (version < context.version) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (version > context.version) return turnedAway('ahead', isOwn);
     if (!transactor.executor.settings.clients) return turnedAway('closed', isOwn);
-    if (this.usedBy(call.from, n) >= 1) return turnedAway('full', isOwn);
+    if (this.usedBy(call.from, epoch) >= 1) return turnedAway('full', isOwn);
     const applied = transactor.apply(listed, call, now, true, isOwn);
     const { accepted, output } = applied;
     const work =

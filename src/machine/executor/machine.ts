@@ -778,9 +778,11 @@ export class Machine {
       now: this.now,
       timeResetIn: this.#head.timeResetIn ?? 0,
     };
-    const n = message.epoch.names.length;
+    const { epoch } = message;
     return (command, call) =>
-      call.position < count ? clients.apply(command, call, context, n, isOwn) : turnedAway('forged', isOwn);
+      call.position < count
+        ? clients.apply(command, call, context, epoch, isOwn)
+        : turnedAway('forged', isOwn);
   }
 
   #applyPlain(command: PlainCommand, { from, index }: OrderedMessage): void {

@@ -8,7 +8,10 @@ export interface EpochMembers {
   readonly number: number;
   readonly names: readonly string[];
   readonly f: number;
-  /** The version of the ordering protocol, which decides the machine revision under which new rules run. */
+  /**
+   * The version of the ordering protocol, which decides the machine revision under which new rules run, and the budget
+   * for the ids of client commands.
+   */
   readonly orderVersion?: number | undefined;
   /** The name (origin) of the cluster's transparency log; undefined if the cluster has none. */
   readonly record?: string | undefined;

@@ -782,7 +782,7 @@ export class Replica implements HostedMachine {
       ...(applier?.machine.tickMs !== undefined && applier.machine.now > 0 && { now: applier.machine.now }),
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
-      ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch.names.length) } }),
+      ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch) } }),
       pending: this.calls.count,
       progress: this.#fetcher?.progress,
       divergence: divergence && {

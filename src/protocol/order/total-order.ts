@@ -41,10 +41,10 @@ export interface Mark {
 }
 
 /** The version of the ordering protocol. `docs/design/order.md` lists what each version adds. */
-export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6;
+export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6 | 7;
 
 /** The version that new clusters get. */
-export const ORDER_VERSION = 6;
+export const ORDER_VERSION = 7;
 
 /** Instances `from <= instance < until` of one stream. */
 export interface StreamRange {

@@ -1,30 +1,63 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_ORDER_5 } from '../../../src/base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_5, WIRE_VERSION_ORDER_6 } from '../../../src/base/codec/frame.ts';
+import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
 import { withOrderVersion } from '../../kit/node.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
 import { elect } from '../../kit/votes.ts';
 
-test('a cluster takes up version 6 of the order by a vote, once all members are upgraded', async () => {
-  const stage = new VirtualEpochs(4);
-  const keys = stage.names.map((name) => stage.key(name));
-  stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, 5));
-  const allConnected = () =>
-    stage.until(() => stage.names.every((name) => stage.node(name)?.state === 'ready'));
-  stage.wireVersions.set('p3', WIRE_VERSION_ORDER_5);
-  await stage.run();
-  await allConnected();
-  await stage.order('p0', ['before']);
-  await expect(stage.settle(stage.node('p0').propose({ ordered: true }))).rejects.toMatchObject({
-    code: 'ERR_CLUSTER_MISMATCH',
-    message: 'p3 runs an earlier release, which does not know version 6 of the order',
-  });
+const allConnected = (stage) =>
+  stage.until(() =>
+    stage.names.every((name) => {
+      const node = stage.node(name);
+      return node?.state === 'ready' && node.peers().every(({ connected }) => connected);
+    }),
+  );
 
-  stage.kill('p3');
-  stage.wireVersions.clear();
-  stage.start('p3');
-  await allConnected();
-  await elect(stage, { ordered: true });
-  await stage.order('p3', ['after']);
-  for (const name of stage.names) expect(stage.node(name).current.definition.orderVersion).toBe(6);
+/** Runs a cluster with an earlier version of the order, in which p3 offers an earlier version of the wire. */
+async function mixedCluster({ orderVersion, wireVersion, changes = 'all' }) {
+  const stage = new VirtualEpochs(4, { changes });
+  const keys = stage.names.map((name) => stage.key(name));
+  stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, orderVersion));
+  stage.wireVersions.set('p3', wireVersion);
+  await stage.run();
+  await allConnected(stage);
+  await stage.order('p0', ['before']);
+  return stage;
+}
+
+test.each([
+  { orderVersion: 5, wireVersion: WIRE_VERSION_ORDER_5, changes: 'all' },
+  { orderVersion: 6, wireVersion: WIRE_VERSION_ORDER_6, changes: 'all' },
+  { orderVersion: 6, wireVersion: WIRE_VERSION_ORDER_6, changes: 'quorum' },
+])(
+  'a cluster takes up version 7 of the order by a vote, once all members are upgraded (from $orderVersion, changes: $changes)',
+  async (options) => {
+    const stage = await mixedCluster(options);
+    await expect(stage.settle(stage.node('p0').propose({ ordered: true }))).rejects.toMatchObject({
+      code: 'ERR_CLUSTER_MISMATCH',
+      message: 'p3 runs an earlier release, which does not know version 7 of the order',
+    });
+
+    stage.kill('p3');
+    stage.wireVersions.clear();
+    stage.start('p3');
+    await allConnected(stage);
+    await elect(stage, { ordered: true });
+    await stage.order('p3', ['after']);
+    for (const name of stage.names) expect(stage.node(name).current.definition.orderVersion).toBe(7);
+  },
+);
+
+test.each([5, 6])(
+  'a cluster with version %i chooses changes with a quorum while a member does not know version 7',
+  async (orderVersion) => {
+    const stage = await mixedCluster({ orderVersion, wireVersion: WIRE_VERSION_ORDER_6 });
+    await elect(stage, { changes: 'quorum' });
+    expect(stage.node('p0').current.definition).toMatchObject({ orderVersion: 6, changes: 'quorum' });
+  },
+);
+
+test('choosing changes with a quorum keeps version 7', () => {
+  expect(nextCluster(new VirtualEpochs(4).cluster, { changes: 'quorum' }).orderVersion).toBe(7);
 });

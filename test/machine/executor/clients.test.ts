@@ -164,13 +164,28 @@ test.each([4, 5, 6, 7, 10])(
     };
     expect(await stored()).toBe(1);
     desk.at(START + COMMAND_GRACE_MS + 25_000);
-    expect([await stored(), desk.machine.clients.usedBy('p0', n), desk.relay(desk.sign(PAY))]).toEqual([
-      0,
-      0,
-      '70',
-    ]);
+    expect([
+      await stored(),
+      desk.machine.clients.usedBy('p0', desk.epoch),
+      desk.relay(desk.sign(PAY)),
+    ]).toEqual([0, 0, '70']);
   },
 );
+
+test('the budget for ids is 128 MiB before version 7 of the order, and 512 MiB from then on', () => {
+  const desk = new Desk();
+  // With 2¹⁸ members a share has 512 or 2,048 bytes, and each of these ids counts 283.
+  const names = Object.assign([...desk.epoch.names], { length: 2 ** 18 });
+  const relayedIn = (orderVersion, count) => {
+    desk.epoch = { ...desk.epoch, names, orderVersion };
+    return Array.from({ length: count }, () => desk.relay(desk.sign({ to: 'bob', amount: 0 })));
+  };
+  expect(relayedIn(6, 3)).toEqual(['100', '100', '(full)']);
+  expect(relayedIn(7, 7)).toEqual([...Array(6).fill('100'), '(full)']);
+  expect(desk.machine.clients.usedBy('p0', desk.epoch)).toBe((8 * 283) / 2_048);
+  expect(relayedIn(6, 1)).toEqual(['(full)']);
+  expect(desk.machine.clients.usedBy('p0', desk.epoch)).toBe((8 * 283) / 512);
+});
 
 test.each([4, 5, 6, 7, 10])(
   '%i members open a machine by a quorum, and one without `clients` stops there',
@@ -213,7 +228,7 @@ test('after a reset of the time no command gets a second outcome', () => {
   expect(desk.relay(desk.sign(PAY, { version: 2, expires: desk.machine.now - 1 }))).toBe('(ahead)');
   for (const name of desk.epoch.names) desk.send(name, ready);
   desk.at(START);
-  expect(desk.machine.clients.usedBy('p0', 4)).toBe(0);
+  expect(desk.machine.clients.usedBy('p0', desk.epoch)).toBe(0);
   expect([desk.relay(applied), desk.relay(desk.sign(PAY))]).toEqual(['(forgotten)', '10']);
 });
 

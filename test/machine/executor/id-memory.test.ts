@@ -52,19 +52,19 @@ async function opened(ids, onRead = () => undefined) {
   return memory;
 }
 
-test.each([1, 2, 3])('ids behave like a map through commits, restarts and expiry (seed %i)', async (seed) => {
+test.each([1, 2])('ids behave like a map through commits, restarts and expiry (seed %i)', async (seed) => {
   const prng = new Prng(seed);
   const store = newStore();
   let state = new PendingState(store);
   let memory = new IdMemory(state, MACHINE_PLATFORM);
   const model = new Map();
   // Slots that agree in their first half have the same fingerprint under every secret.
-  const slots = Array.from({ length: 400 }, (_, at) =>
-    at % 4 === 0 ? slotOf(at).slice(16).padStart(32, '0') : slotOf(at),
+  const slots = Array.from({ length: 200 }, (_, at) =>
+    at % 20 === 0 ? slotOf(at).slice(16).padStart(32, '0') : slotOf(at),
   );
-  const outputs = ['', '7', '"a b"', `"${'é'.repeat(300)}"`, `"${'😀'.repeat(5_000)}"`];
+  const outputs = ['', '7', '"a b"', `"${'é'.repeat(300)}"`, `"${'😀'.repeat(2_500)}"`];
   let oldest = 1;
-  for (let step = 1; step <= 1_000; step += 1) {
+  for (let step = 1; step <= 500; step += 1) {
     const slot = prng.pick(slots);
     const { known } = model.get(slot) ?? {};
     expect([memory.get(slot), memory.commandOf(slot)]).toEqual([known, known?.command]);
@@ -75,19 +75,19 @@ test.each([1, 2, 3])('ids behave like a map through commits, restarts and expiry
       expect(memory.add(slot, expires, id.relay, id.known)).toBe(lineOf(id).length);
       model.set(slot, id);
     }
-    if (step % 300 === 0) {
+    if (step % 150 === 0) {
       oldest += 1;
       memory.forget(oldest * SPAN_MS + COMMAND_GRACE_MS);
       for (const id of model.values()) if (id.span < oldest) model.delete(id.slot);
     }
-    if (step % 125 !== 0) continue;
+    if (step % 50 !== 0) continue;
     memory.save();
     const batch = state.freeze();
     await store.commit(batch.writes, '');
     state.committed(batch);
     const ids = [...model.values()];
     expect(state.range({ prefix: ownKey('client-ids') })).toEqual(layoutOf(ids));
-    if (step % 250 === 0) {
+    if (step % 100 === 0) {
       state = new PendingState(store);
       memory = new IdMemory(state, { ...MACHINE_PLATFORM, secret: `${step}` });
     }

@@ -75,7 +75,7 @@ export class ClusterDefinition {
    * The version of the ordering protocol. Since version 2, leaders also propose messages that are still being
    * broadcast.
    */
-  readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6;
+  readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7;
   /**
    * Which members must take part in the change to the next epoch. With `quorum`, the change succeeds while f members
    * are down, and a message is delivered only once it is ordered. See `docs/design/changes.md`.
@@ -349,7 +349,7 @@ const clusterSchema = v.object({
   /** Whether all messages have a total order. Missing otherwise. */
   ordered: v.optional(v.literal(true, 'must be true, or be left out')),
   /** The version of the ordering protocol. Absent for version 1. */
-  orderVersion: v.optional(v.picklist([2, 3, 4, 5, 6], 'must be 2, 3, 4, 5 or 6, or be left out')),
+  orderVersion: v.optional(v.picklist([2, 3, 4, 5, 6, 7], 'must be 2, 3, 4, 5, 6 or 7, or be left out')),
   /** Present if a quorum of members suffices to end this epoch. Otherwise the change needs every member. */
   changes: v.optional(v.literal('quorum', 'must be "quorum", or be left out')),
   /** The members whose keys are new in this epoch. Present if the previous epoch had `changes: 'quorum'`. */
@@ -521,15 +521,21 @@ function checkRecord({ name, epoch, members, record, ordered, previous }: Cluste
     report(['record', 'origin'], `must be "quorumcast/${name}/" and 32 digits of lower-case hex`);
 }
 
+/** The first version of the order with which a cluster can change by a quorum. */
+export const QUORUM_ORDER_VERSION = 6;
+
 function checkChanges(
   { changes, newKeys, members, orderVersion, previous, recovered }: ClusterFile,
   report: Report,
 ): void {
   if (
     changes !== undefined &&
-    ((orderVersion ?? 1) < 6 || members.some(({ recordKey }) => recordKey === undefined))
+    ((orderVersion ?? 1) < QUORUM_ORDER_VERSION || members.some(({ recordKey }) => recordKey === undefined))
   )
-    report(['changes'], 'changes with a quorum need a cluster with a record, and version 6 of the order');
+    report(
+      ['changes'],
+      'changes with a quorum need a cluster with a record, and version 6 of the order or later',
+    );
   if (newKeys !== undefined && (changes === undefined || previous === undefined || recovered !== undefined))
     report(['newKeys'], 'is only for a definition that follows a change with a quorum');
 }

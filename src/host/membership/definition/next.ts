@@ -16,6 +16,7 @@ import {
   type ClusterFile,
   type ClusterMember,
   parseClusterDefinition,
+  QUORUM_ORDER_VERSION,
   shortDigest,
 } from './definition.ts';
 import { changesField, type ListedMember, listMembers, refuseBadCards } from './init.ts';
@@ -117,8 +118,11 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     ...kept
   } = current.toJSON();
   const { record } = current;
-  // Passing `ordered: true` again upgrades the cluster to the newest order version.
-  const rules = options.ordered === true || options.changes === 'quorum' ? ORDER_VERSION : orderVersion;
+  // Passing `ordered: true` again upgrades the cluster to the newest order version. `changes: 'quorum'` upgrades only as
+  // far as it must, so that it works with members of every release that has such changes.
+  const needed =
+    options.changes === 'quorum' ? Math.max(current.orderVersion, QUORUM_ORDER_VERSION) : orderVersion;
+  const rules = options.ordered === true ? ORDER_VERSION : needed;
   const listed = options.machines && listMachines(options.machines, kept.machines);
   const file = {
     ...kept,
