@@ -1,12 +1,24 @@
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
+const PADDING = 0x3d;
+/** The value of each ASCII character; -1 if the character is not in the alphabet. */
+const VALUES = Int8Array.from({ length: 128 }, (_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
 
 /** Standard base64 with padding. [RFC 4648, §4] */
 export function toBase64(bytes: Uint8Array): string {
+  const { length } = bytes;
   let text = '';
-  for (let at = 0; at < bytes.length; at += 3) {
-    const bits = ((bytes[at] ?? 0) << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
-    for (let i = 0; i < 4; i += 1)
-      text += at + i > bytes.length ? '=' : ALPHABET[(bits >> (18 - 6 * i)) & 63];
+  for (let at = 0; at < length; at += 3) {
+    const hasSecond = at + 1 < length;
+    const hasThird = at + 2 < length;
+    let bits = (bytes[at] as number) << 16;
+    if (hasSecond) bits |= (bytes[at + 1] as number) << 8;
+    if (hasThird) bits |= bytes[at + 2] as number;
+    text += String.fromCharCode(
+      ALPHABET.charCodeAt(bits >> 18),
+      ALPHABET.charCodeAt((bits >> 12) & 63),
+      hasSecond ? ALPHABET.charCodeAt((bits >> 6) & 63) : PADDING,
+      hasThird ? ALPHABET.charCodeAt(bits & 63) : PADDING,
+    );
   }
   return text;
 }
@@ -20,7 +32,7 @@ export function fromBase64(text: string): Uint8Array | undefined {
   let count = 0;
   let length = 0;
   for (let i = 0; i < text.length - padding; i += 1) {
-    const value = ALPHABET.indexOf(text.charAt(i));
+    const value = VALUES[text.charCodeAt(i)] ?? -1;
     if (value < 0) return undefined;
     bits = (bits << 6) | value;
     count += 6;

@@ -21,9 +21,13 @@ export interface ReceiptParts {
 const HEADER = 'c2sp.org/tlog-proof@v1';
 const ANY_HEADER = /c2sp\.org\/tlog-proof@/;
 
-export function formatReceipt({ entry, leaf, proof, checkpoint }: ReceiptParts): string {
+/** `formatted` is the text of the checkpoint, for callers that write many receipts under one. */
+export function formatReceipt(
+  { entry, leaf, proof, checkpoint }: ReceiptParts,
+  formatted = formatCheckpoint(checkpoint),
+): string {
   const hashes = proof.map((hash) => `${toBase64(hash)}\n`).join('');
-  return `${HEADER}\nextra ${toBase64(entry)}\nindex ${leaf}\n${hashes}\n${formatCheckpoint(checkpoint)}`;
+  return `${HEADER}\nextra ${toBase64(entry)}\nindex ${leaf}\n${hashes}\n${formatted}`;
 }
 
 /** Reads a receipt, also amid the text of a mail, and verifies nothing. @throws ProofError */

@@ -11,6 +11,7 @@ import { abortError, ignoreUnhandledClose, withSignal } from '../../node/calls/w
 import { discloseEvents } from '../../proof/events.ts';
 import { hexField, type SignedCommand, signedFields } from '../../proof/signed-command.ts';
 import { isCount } from '../../proof/tree.ts';
+import { toByteString } from '../../proof/trie/byte-string.ts';
 import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../../proof/trie/key.ts';
 import { proofStaysWithin } from '../../proof/trie/proof.ts';
 import { type ProvenEvents, proveEvents } from '../../proof/trie/proven-events.ts';
@@ -207,7 +208,7 @@ export class ClientService implements ClientAccess {
       await replica.time.during(() => this.#awaitTime(Number.POSITIVE_INFINITY, signal));
       this.#requireTimely(signed);
     }
-    const digest = toBase64(replica.node.ports.platform.sha256(part.bytes));
+    const digest = toByteString(replica.node.ports.platform.sha256(part.bytes));
     const caller = given ?? { key: client, address: client };
     for (let isRepetition = false; ; isRepetition = true) {
       const verdict = await this.#verdict(digest, part, caller, isRepetition, signal);

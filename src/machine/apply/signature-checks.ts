@@ -1,5 +1,4 @@
 import { aborter } from '../../base/abort.ts';
-import { toBase64 } from '../../base/base64.ts';
 import { concatBytes } from '../../base/bytes.ts';
 import { KEY_BYTES, type ProofCrypto } from '../../base/crypto/ed25519.ts';
 import type { Signal } from '../../base/signal.ts';
@@ -7,6 +6,7 @@ import type { Delivery, DeliveryBatch } from '../../node/calls/node.ts';
 import { Condition } from '../../node/calls/wait.ts';
 import type { Node } from '../../node/node.ts';
 import { commandPrefix } from '../../proof/signed-command.ts';
+import { toByteString } from '../../proof/trie/byte-string.ts';
 import type { CountSigned } from '../executor/client-commands.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import type { SignedPart } from '../executor/signed-list.ts';
@@ -48,7 +48,7 @@ export interface SignatureChecksOptions {
 }
 
 /**
- * Verifies clients' signatures in other threads, ahead of the machine. The `Applier` reads the order through `read`,
+ * Verifies clients' signatures in batches, ahead of the machine. The `Applier` reads the order through `read`,
  * and the machine gets each verdict from `countSigned`.
  *
  * This affects only speed, never results: a verdict depends only on the message and the name of the outcome log, and
@@ -226,7 +226,7 @@ export class SignatureChecks {
   }
 
   #digestOf({ signature }: SignedPart, message: Uint8Array): string {
-    return toBase64(this.#options.node.ports.platform.sha256(concatBytes(signature, message)));
+    return toByteString(this.#options.node.ports.platform.sha256(signature, message));
   }
 }
 

@@ -1,5 +1,5 @@
 import { type CommittedEvents, commitmentText, type Emitted, eventDigest } from '../../proof/events.ts';
-import { type EventOrigin, encodeRecord, Topic } from '../../proof/trie/topic.ts';
+import { type EventOrigin, encodeRecord, Topic, type TopicHead } from '../../proof/trie/topic.ts';
 import type { Verdict } from './leaves.ts';
 import type { PendingState, StoreReader } from './pending.ts';
 import type { MachinePlatform } from './platform.ts';
@@ -18,6 +18,9 @@ export class EventLog {
   readonly #platform: MachinePlatform;
   readonly #keptLength: number;
   readonly #watchers = new Map<string, Set<() => void>>();
+  /** The topic of the last event, and the head that was written for it. Most events follow one of the same topic. */
+  #topic: Topic | undefined;
+  #written: { readonly text: string; readonly head: TopicHead } | undefined;
 
   constructor(state: PendingState, platform: MachinePlatform, keptLength = KEPT_LENGTH) {
     this.#state = state;
@@ -34,10 +37,9 @@ export class EventLog {
     // Suspend the determinism guard, which makes the clock throw while rules run, because the store may read the clock.
     guard.lifted = true;
     try {
-      let topic: Topic | undefined;
       const events = emitted.map((event) => {
-        if (topic?.name !== event.topic) topic = new Topic(event.topic, hexDigest);
-        const salt = this.#store(topic, origin, event.json);
+        if (this.#topic?.name !== event.topic) this.#topic = new Topic(event.topic, hexDigest);
+        const salt = this.#store(this.#topic, origin, event.json);
         this.#notify(event.topic);
         return { topic: event.topic, json: event.json, salt, digest: eventDigest(hexDigest, salt, event) };
       });
@@ -60,14 +62,17 @@ export class EventLog {
   }
 
   #notify(topic: string): void {
-    for (const wake of this.#watchers.get(topic) ?? []) wake();
+    const watchers = this.#watchers.get(topic);
+    if (watchers === undefined) return;
+    for (const wake of watchers) wake();
     this.#watchers.delete(topic);
   }
 
   /** Adds a record, deletes the oldest ones beyond the limit, and returns the record's hash. */
   #store(topic: Topic, origin: EventOrigin, json: string): string {
     const state = this.#state;
-    const head = topic.head(state);
+    const written = this.#written;
+    const head = written && written.text === state.get(topic.headKey) ? written.head : topic.head(state);
     const record = encodeRecord(head.hash, origin, json);
     const hash = this.#platform.hexDigest(record);
     const last = head.last + 1;
@@ -78,7 +83,9 @@ export class EventLog {
       length -= (state.get(key) as string).length;
       state.set(key, undefined);
     }
-    state.set(topic.headKey, JSON.stringify({ first, hash, last, length }));
+    const next = { first, hash, last, length };
+    this.#written = { text: JSON.stringify(next), head: next };
+    state.set(topic.headKey, this.#written.text);
     return hash;
   }
 }

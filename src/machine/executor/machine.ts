@@ -808,8 +808,10 @@ export class Machine {
 
   /** Stores the events of a call, and emits the call's entry for the outcome log. */
   #leaf(call: Call, input: string, verdict: Verdict): CommittedEvents | undefined {
+    const { index, position } = call;
     const events =
-      verdict.events && this.events.append({ ...call, now: this.now }, verdict.events, verdict.writes);
+      verdict.events &&
+      this.events.append({ index, position, now: this.now }, verdict.events, verdict.writes);
     const leaf = this.#leaves.write(call, input, events ? withCommitment(verdict, events) : verdict);
     // After a restart during a deployment the old rules are not loaded, so the result must not depend on their
     // `tickMs`.

@@ -9,6 +9,7 @@ import type { Node } from '../../node/node.ts';
 import type { Certified, Cosigning } from '../../node/record/cosigning.ts';
 import { MerkleLog } from '../../node/record/merkle-log.ts';
 import type { LeafRange } from '../../node/record/ranges.ts';
+import { formatCheckpoint, type SignedCheckpoint } from '../../proof/checkpoint.ts';
 import { type CommittedEvents, commitmentText } from '../../proof/events.ts';
 import { type CallEntry, decodeOutcomeEntry, type OutcomeEntry } from '../../proof/outcome.ts';
 import { formatReceipt } from '../../proof/receipt.ts';
@@ -55,6 +56,8 @@ export class OutcomeLog {
   #stored: string | undefined;
   #base: number | undefined;
   #cosigning: Cosigning | undefined;
+  /** The checkpoint of the last receipt, with its text. */
+  #formatted: { readonly checkpoint: SignedCheckpoint; readonly text: string } | undefined;
   #isMuted = false;
   /** Stays set if a truncation fails: the log is shorter by then, but its files still have the old hashes. */
   #isTruncating = false;
@@ -409,7 +412,9 @@ export class OutcomeLog {
       // members.
       const { sha256 } = this.#node.ports.platform;
       if (!verifyInclusion(sha256, certified, leaf, leafHash(sha256, entry), proof)) throw notKept();
-      return formatReceipt({ entry, leaf, proof, checkpoint });
+      if (this.#formatted?.checkpoint !== checkpoint)
+        this.#formatted = { checkpoint, text: formatCheckpoint(checkpoint) };
+      return formatReceipt({ entry, leaf, proof, checkpoint }, this.#formatted.text);
     }
   }
 

@@ -37,6 +37,8 @@ import { TileFiles } from './tile-files.ts';
 const UNSAVED_BYTES_MAX = 1_048_576;
 /** Tiles of entries that stay in memory with their hashes: about 100 KiB each. */
 const RECENT_TILES = 8;
+/** The most hashes that are kept for further proofs in the same tree. */
+const PROVEN_MAX = 2_048;
 
 export interface MerkleLogOptions {
   readonly folder: Folder;
@@ -98,6 +100,11 @@ export class MerkleLog {
   readonly #closed = new Map<number, ClosedTile>();
   /** A cache of tiles by number, the most recently used last. */
   readonly #recent = new Map<number, EntryTile>();
+  /**
+   * The hashes of recent proofs in the tree of `size`, by the position of their subtrees. The receipts under one
+   * checkpoint share most of their hashes.
+   */
+  #proven: { readonly size: number; readonly hashes: Map<string, Uint8Array> } | undefined;
   #queue: Promise<unknown> = Promise.resolve();
   #isChanged = false;
   #isClosed = false;
@@ -399,6 +406,7 @@ export class MerkleLog {
       this.#first = Math.min(this.#first, size);
       this.#missing = withoutRange(this.#missing, { from: size, until: Number.POSITIVE_INFINITY });
       this.#recent.clear();
+      this.#proven = undefined;
       for (const [key, { level, index }] of this.#anchors)
         if ((index + 1) * 2 ** level > size) this.#anchors.delete(key);
       if (this.#missing.length > 0 || this.#first > 0) this.anchor(edge);
@@ -421,6 +429,7 @@ export class MerkleLog {
     return this.#enqueue(async () => {
       if (first <= this.#first) return;
       this.#first = first;
+      this.#proven = undefined;
       this.#missing = withoutRange(this.#missing, { from: 0, until: first });
       await this.#flush();
       await this.#files.dropBelow(first);
@@ -484,14 +493,14 @@ export class MerkleLog {
     return (await this.edgeAt(size)).root();
   }
 
-  /** Proves that a leaf is in the tree of this size. */
+  /** Proves that a leaf is in the tree of this size. Do not modify the hashes. */
   inclusion(leaf: number, size: number): Promise<Uint8Array[]> {
-    return this.#read(size, () => this.#prove(inclusionPlan(leaf, size)));
+    return this.#read(size, () => this.#prove(size, inclusionPlan(leaf, size)));
   }
 
   /** Proves that the tree of `size` begins with that of `oldSize`. */
   consistency(oldSize: number, size: number): Promise<Uint8Array[]> {
-    return this.#read(size, () => this.#prove(consistencyPlan(oldSize, size)));
+    return this.#read(size, () => this.#prove(size, consistencyPlan(oldSize, size)));
   }
 
   /** Returns the roots of complete subtrees. */
@@ -567,9 +576,17 @@ export class MerkleLog {
     return new TreeEdge(this.#sha256, size, await this.#hashes(edgeSubtrees(size)));
   }
 
-  async #prove(plan: ProofPlan): Promise<Uint8Array[]> {
+  async #prove(size: number, plan: ProofPlan): Promise<Uint8Array[]> {
+    if (this.#proven?.size !== size || this.#proven.hashes.size >= PROVEN_MAX)
+      this.#proven = { size, hashes: new Map() };
+    const { hashes } = this.#proven;
     const proof: Uint8Array[] = [];
-    for (const subtrees of plan) proof.push(foldSubtrees(this.#sha256, await this.#hashes(subtrees)));
+    for (const subtrees of plan) {
+      const key = `${keyOf(subtrees[0] as Subtree)}/${subtrees.length}`;
+      const hash = hashes.get(key) ?? foldSubtrees(this.#sha256, await this.#hashes(subtrees));
+      hashes.set(key, hash);
+      proof.push(hash);
+    }
     return proof;
   }
 

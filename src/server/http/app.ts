@@ -79,7 +79,7 @@ function run(
 }
 
 function searchOf(target: string): URLSearchParams {
-  return target.includes('?') ? new URL(target, 'http://localhost').searchParams : new URLSearchParams();
+  return new URLSearchParams(/^[^?#]*(\?[^#]*)/.exec(target)?.[1]);
 }
 
 /** Reserves memory for a response. A client that reads nothing while others wait is disconnected, and that is logged. */

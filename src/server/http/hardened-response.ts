@@ -18,7 +18,11 @@ const SECURITY_LIST = ENTRIES.flat();
 export class HardenedResponse<
   Request extends IncomingMessage = IncomingMessage,
 > extends ServerResponse<Request> {
+  /** The value of the header `Vary`. Setting it here instead of with `setHeader` keeps `writeJson` fast. */
+  varies: string | undefined;
+
   override writeHead(...args: unknown[]): this {
+    if (this.varies !== undefined && !this.hasHeader('Vary')) this.setHeader('Vary', this.varies);
     for (const [name, value] of ENTRIES) if (!this.hasHeader(name)) this.setHeader(name, value);
     return Reflect.apply(super.writeHead, this, args);
   }
@@ -29,6 +33,10 @@ export function writeJson(outgoing: ServerResponse, body: string, bytes: number)
   const headers = ['Content-Type', 'application/json', 'Content-Length', bytes];
   // A header that the handler has set takes precedence, so only a response without any can skip `HardenedResponse.writeHead`.
   if (outgoing.getHeaderNames().length > 0) outgoing.writeHead(200, headers);
-  else ServerResponse.prototype.writeHead.call(outgoing, 200, [...SECURITY_LIST, ...headers]);
+  else {
+    const { varies } = outgoing as HardenedResponse;
+    if (varies !== undefined) headers.push('Vary', varies);
+    ServerResponse.prototype.writeHead.call(outgoing, 200, [...SECURITY_LIST, ...headers]);
+  }
   outgoing.end(body);
 }

@@ -267,7 +267,10 @@ export async function withBody<Body>(
 /** Estimates the memory of a JSON text once it is parsed. Each value but the first follows a comma, a colon or a bracket. */
 function parsedBytes(json: Buffer): number {
   let values = 1;
-  for (const byte of json) if (byte === 0x2c || byte === 0x3a || byte === 0x5b) values += 1;
+  for (let at = 0; at < json.length; at += 1) {
+    const byte = json[at];
+    if (byte === 0x2c || byte === 0x3a || byte === 0x5b) values += 1;
+  }
   return PARSED_BYTES_PER_BYTE * json.length + PARSED_BYTES_PER_VALUE * values;
 }
 
@@ -305,16 +308,12 @@ async function relay(
   const { gate, counts } = parts;
   const price = idPrice(machine);
   if (price > 1) gate.charge(incoming, costOf(signed, Number.POSITIVE_INFINITY) * (price - 1));
-  const options = {
-    signal,
-    reuseReceipt: true,
-    onVerified: () => gate.spendForKey(signed),
-  };
+  const onVerified = (): void => gate.spendForKey(signed);
   try {
     const outcome = await withAccess(parts, machine, ({ topics }) =>
       (machine.clients as ClientService).relay(
         signed,
-        { ...options, topics },
+        { signal, reuseReceipt: true, onVerified, topics },
         gate.callerOf(incoming, signed),
       ),
     );

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { isOwn } from '../guard.ts';
+import type { HardenedResponse } from '../hardened-response.ts';
 import { HttpProblem } from '../problem.ts';
 
 /** Which web pages may use the public listener. It has no cookies, so a page gains nothing that a program would lack. */
@@ -21,7 +22,7 @@ export class Cors {
     { headers: { origin, host = '' }, method }: IncomingMessage,
     outgoing: ServerResponse,
   ): HttpProblem | undefined {
-    outgoing.setHeader('Vary', 'Origin');
+    (outgoing as HardenedResponse).varies = 'Origin';
     if (origin === undefined) return undefined;
     const isAny = this.#origins.has('*');
     if (!(isAny || this.#isNamed(origin) || isOwn(origin, host)))

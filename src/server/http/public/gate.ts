@@ -8,6 +8,7 @@ import type { Caller } from '../../../machine/apply/fair-shares.ts';
 import type { SignedCommand } from '../../../proof/signed-command.ts';
 import type { PublicCounts } from '../../metrics/metric.ts';
 import { FairPool } from '../fair-pool.ts';
+import { headerValues } from '../headers.ts';
 import { HttpProblem } from '../problem.ts';
 import { rareWarnings } from '../rare-warnings.ts';
 import { writeProblem } from '../server.ts';
@@ -288,9 +289,11 @@ export class Gate {
     });
   }
 
-  #addressOf({ socket, headersDistinct, url }: IncomingMessage): string {
+  #addressOf(incoming: IncomingMessage): string {
+    const { socket, url } = incoming;
     const peer = socket.remoteAddress ?? '';
-    const forwardedFor = headersDistinct['x-forwarded-for']?.join();
+    const lines = headerValues(incoming, 'x-forwarded-for');
+    const forwardedFor = lines.length === 0 ? undefined : lines.join();
     // Health checks come from the load balancer itself, and have no forwarded address.
     if (forwardedFor === undefined && url !== '/readyz' && this.#addresses.isProxy(peer)) {
       const hint =
