@@ -2,14 +2,12 @@ import { onAbort, Trigger } from '../base/signal.ts';
 import { type Endpoint, HttpError } from './requests/endpoint.ts';
 import { ANSWER_BYTES_MAX, Miss, posting, type Source } from './source.ts';
 
-/** Every public listener accepts lists of this length, whatever its settings. */
-export const LIST_MAX = 16;
 /** The most requests with commands that are open at one member. */
 export const LISTS_MAX = 8;
 /** A list of this many UTF-16 code units fits into a listener's longest body. */
 const LIST_LENGTH_MAX = 80_000;
-/** While a request is open, a new command waits this long for others to join it. */
-const GATHER_MS = 5;
+/** While a request is open, a new command waits at most this long for others to join it. */
+const GATHER_MS = 10;
 
 type Answer = Awaited<ReturnType<Source['proven']>>;
 
@@ -47,7 +45,7 @@ export class CommandLists {
         const lists = members.get(source.endpoint) ?? new CommandLists(path);
         members.set(source.endpoint, lists);
         lists.#waiting.push({ source, json, resolve, reject });
-        lists.#flush(lists.#open === 0 ? 1 : LIST_MAX);
+        lists.#flush(lists.#open === 0 ? 1 : source.listMax);
       });
   }
 
@@ -58,7 +56,7 @@ export class CommandLists {
       this.#open += 1;
       void this.#send(this.#take()).then(() => {
         this.#open -= 1;
-        this.#flush(this.#open === 0 || this.#timer === undefined ? 1 : LIST_MAX);
+        this.#flush(1);
       });
     }
     if (this.#waiting.length === 0 || this.#open === LISTS_MAX) {
@@ -71,11 +69,11 @@ export class CommandLists {
 
   #take(): Entry[] {
     let length = 0;
-    const end = this.#waiting.findIndex(({ json, isAlone }, at) => {
+    const end = this.#waiting.findIndex(({ source, json, isAlone }, at) => {
       length += isAlone ? LIST_LENGTH_MAX : json.length;
-      return at === LIST_MAX || (at > 0 && length > LIST_LENGTH_MAX);
+      return at >= source.listMax || (at > 0 && length > LIST_LENGTH_MAX);
     });
-    return this.#waiting.splice(0, end < 0 ? LIST_MAX : end);
+    return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end);
   }
 
   async #send(entries: readonly Entry[]): Promise<void> {

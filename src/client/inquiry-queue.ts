@@ -1,12 +1,12 @@
-import { LIST_MAX, LISTS_MAX } from './command-lists.ts';
+import { LISTS_MAX } from './command-lists.ts';
 import type { Inquiry } from './inquiry.ts';
-import type { Miss } from './source.ts';
 
 /**
  * The most requests that the running inquiries have open at one member. Members close excess connections from one
  * address, which would look like their fault.
  */
 const REQUESTS_MAX = 16;
+const COMMANDS_MAX = 256;
 
 /** Limits the inquiries that run at once, and starts them in the order of their arrival. */
 export class InquiryQueue {
@@ -30,12 +30,12 @@ export class InquiryQueue {
   }
 
   /**
-   * Lets one more command run after each success, and few again once a member is busy. Otherwise the retries of many
-   * commands would use up the rate limit of the client's address.
+   * Lets one more command run after each prompt response, and few again after a late one or a failure. Otherwise
+   * retries would use up the rate limit of the client's address, and a backlog of its own making would exhaust the
+   * client's patience with a correct member.
    */
-  adapt(miss: Miss | undefined): void {
-    if (miss === undefined) this.#commandsMax = Math.min(this.#commandsMax + 1, LIST_MAX * LISTS_MAX);
-    else if (miss.kind === 'busy') this.#commandsMax = REQUESTS_MAX;
+  adapt(isPrompt: boolean): void {
+    this.#commandsMax = isPrompt ? Math.min(this.#commandsMax + 1, COMMANDS_MAX) : REQUESTS_MAX;
   }
 
   #startNext(): void {

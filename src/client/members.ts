@@ -84,12 +84,14 @@ export class Members {
     const inquiry: Inquiry<Value> = this.#begin(question, () => inquiry.winner !== undefined);
     try {
       if (question.isSubscription !== true) await Promise.race([this.#queue.admit(inquiry), inquiry.wait()]);
+      const promptMs = performance.now() + patienceMs / 2;
       for (let retryMs = RETRY_MS_MIN; !inquiry.isOver; retryMs = longer(retryMs)) {
         for (const member of this.#startingWith(first, question.isSubscription))
           if (inquiry.mayAsk(member)) await Promise.race([inquiry.start(member), inquiry.wait(patienceMs)]);
         await inquiry.wait(retryMs);
       }
       const { winner } = inquiry;
+      if (question.signed && winner) this.#queue.adapt(performance.now() < promptMs);
       const losers = winner && (await inquiry.losers(Math.min(STRAGGLER_MS, patienceMs)));
       if (winner === undefined || this.#stopped !== undefined) throw this.#failure(inquiry);
       for (const [member, miss] of losers ?? []) if (!isOwnFault(miss)) this.#passOver(member, miss);
@@ -200,7 +202,7 @@ export class Members {
      */
     const reported = new Set<Member>();
     const inquiry: Inquiry<Value> = new Inquiry(question, this.#options.timeoutMs, (member, miss) => {
-      if (question.signed !== undefined) this.#queue.adapt(miss);
+      if (question.signed !== undefined && miss !== undefined) this.#queue.adapt(false);
       if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) {
         if (miss.isLie || !reported.has(member)) this.#passOver(member, miss);
         if (question.isSubscription === true) reported.add(member);

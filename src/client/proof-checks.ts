@@ -1,68 +1,119 @@
 import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
+import {
+  formatCheckpoint,
+  type Policy,
+  type SignedCheckpoint,
+  type Signer,
+  verifyCheckpoint,
+  withVerifiedLines,
+} from '../proof/checkpoint.ts';
+import { formatReceipt, parseReceipt, type ReceiptParts } from '../proof/receipt.ts';
+import { toByteString } from '../proof/trie/byte-string.ts';
+import type { CachingCrypto } from '../proof/verify-outcome.ts';
 import { verifySignature } from './web-crypto.ts';
 
-const REMEMBERED_MAX = 256;
+const REMEMBERED_MAX = 64;
 
-/** A signature's verdict, or the promise of it while the platform is at work. */
-type Verdict = boolean | Promise<boolean>;
+/** A checkpoint that may be among the verified ones. Those have only lines that verify with the keys of `members`. */
+interface Checkpoint extends SignedCheckpoint {
+  readonly verified?: {
+    readonly members: Policy['members'];
+    readonly signers: Signer[];
+    readonly text: string;
+  };
+}
 
 /**
  * Runs the synchronous verifiers of proofs with the platform's asynchronous Ed25519. Many responses share one checkpoint,
- * so each signature is verified only once, even if those responses arrive together.
+ * whose signatures are verified only once.
  */
 export class ProofChecks {
-  readonly #verdicts = new Map<string, Verdict>();
+  readonly #verdicts = new Map<string, boolean>();
   readonly #pairs = new Map<string, KeyPair>();
+  /** The verified checkpoints, by their text. */
+  readonly #checkpoints = new Map<string, Checkpoint>();
+  #last: Promise<unknown> = Promise.resolve();
 
   /** For work that verifies no signature, or too seldom for speed to matter. */
   readonly crypto: ProofCrypto = {
     ...portableCrypto,
-    keyPair: (seed) => recall(this.#pairs, nameOf(seed), () => portableCrypto.keyPair(seed)),
+    keyPair: (seed) => {
+      const name = toByteString(seed);
+      const pair = this.#pairs.get(name) ?? portableCrypto.keyPair(seed);
+      withRoom(this.#pairs).set(name, pair);
+      return pair;
+    },
   };
 
   /**
-   * Returns or throws what `check` does. It must have no side effects, because it first runs on the assumption that all
-   * new signatures are valid. That run counts only once the platform has confirmed each of them. Otherwise `check` runs
-   * again with the verdicts.
+   * Returns or throws what `check` does. Checks take turns, so that each can use the verdicts of those before it.
+   *
+   * `check` must have no side effects, because it first runs on the assumption that all new signatures are valid. That
+   * run counts only once the platform has confirmed each of them. Otherwise `check` runs again with the verdicts.
    */
-  async run<Proven>(check: (crypto: ProofCrypto) => Proven): Promise<Proven> {
-    const invalid = new Set<string>();
-    for (;;) {
-      const assumed: Promise<unknown>[] = [];
-      const before = invalid.size;
-      const verify: ProofCrypto['verify'] = (...signed) => {
+  run<Proven>(check: (crypto: CachingCrypto) => Proven): Promise<Proven> {
+    const run = async (): Promise<Proven> => {
+      withRoom(this.#verdicts);
+      for (;;) {
+        const assumed: Promise<boolean>[] = [];
+        const outcome = (async () => check(this.#assuming(assumed)))();
+        await outcome.catch(() => undefined);
+        if (!(await Promise.all(assumed)).includes(false)) return outcome;
+      }
+    };
+    const outcome = this.#last.then(run, run);
+    this.#last = outcome;
+    return outcome;
+  }
+
+  /**
+   * Rebuilds a receipt that was verified with this policy, without surrounding text and without signature lines of
+   * unknown keys. Verification ignores both, so a member could put anything there.
+   */
+  clean(receipt: string, policy: Policy): string {
+    const parts = this.#parse(receipt);
+    const { verified }: Checkpoint = parts.checkpoint;
+    if (verified?.members === policy.members) return formatReceipt(parts, verified.text);
+    return formatReceipt({ ...parts, checkpoint: withVerifiedLines(this.crypto, parts.checkpoint, policy) });
+  }
+
+  /** Returns functions that take each new signature for valid, and add the promise of its verdict to `assumed`. */
+  #assuming(assumed: Promise<boolean>[]): CachingCrypto {
+    const verdicts = this.#verdicts;
+    const crypto: CachingCrypto = {
+      ...this.crypto,
+      verify: (...signed) => {
         if (signed[2].length !== SIGNATURE_BYTES) return false;
-        const name = signed.map(nameOf).join('\u0100');
-        const verdict = !invalid.has(name) && this.#verdict(name, signed);
-        if (typeof verdict === 'boolean') return verdict;
-        assumed.push(verdict.then((isValid) => isValid || invalid.add(name)));
-        return true;
-      };
-      const outcome = (async () => check({ ...this.crypto, verify }))();
-      await Promise.all([...assumed, outcome.catch(() => undefined)]);
-      if (invalid.size === before) return outcome;
-    }
+        const name = signed.map(toByteString).join('');
+        if (!verdicts.has(name))
+          assumed.push(verifySignature(...signed).then((isValid) => verdicts.set(name, isValid) && isValid));
+        return verdicts.get(name) ?? true;
+      },
+      parseReceipt: (text) => (typeof text === 'string' ? this.#parse(text) : parseReceipt(text)),
+      signersOf: (checkpoint: Checkpoint, policy) => {
+        const { members } = policy;
+        if (checkpoint.verified?.members === members) return checkpoint.verified.signers;
+        const signers = verifyCheckpoint(crypto, checkpoint, policy);
+        if (assumed.length > 0) return signers;
+        const clean = withVerifiedLines(crypto, checkpoint, policy);
+        const text = formatCheckpoint(clean);
+        withRoom(this.#checkpoints).set(text, { ...clean, verified: { members, signers, text } });
+        return signers;
+      },
+    };
+    return crypto;
   }
 
-  #verdict(name: string, signed: Parameters<ProofCrypto['verify']>): Verdict {
-    return recall(this.#verdicts, name, async () => {
-      const isValid = await verifySignature(...signed);
-      if (this.#verdicts.has(name)) this.#verdicts.set(name, isValid);
-      return isValid;
-    });
+  /** In a receipt as members write it, the checkpoint follows the first empty line. */
+  #parse(text: string): ReceiptParts {
+    const at = text.indexOf('\n\n');
+    const known = this.#checkpoints.get(text.slice(at + 2));
+    return parseReceipt(known ? text.slice(0, at) : text, known);
   }
 }
 
-function recall<Value>(known: Map<string, Value>, name: string, compute: () => NoInfer<Value>): Value {
-  if (!known.has(name)) {
-    if (known.size >= REMEMBERED_MAX) known.clear();
-    known.set(name, compute());
-  }
-  return known.get(name) as Value;
-}
-
-/** Returns a text with one character for each byte. */
-function nameOf(bytes: Uint8Array): string {
-  return Reflect.apply(String.fromCharCode, undefined, bytes);
+function withRoom<Value>(cache: Map<string, Value>): Map<string, Value> {
+  if (cache.size >= REMEMBERED_MAX) cache.clear();
+  return cache;
 }

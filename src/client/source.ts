@@ -19,6 +19,13 @@ const HOLD_MS_MAX = 50_000;
 /** The extra time allowed for the answer to arrive after the member has held the request. */
 const TRAVEL_MS = 10_000;
 
+/** A listener accepts as many commands in a list as its rate per second, and at least `LIST_MIN`. */
+const LIST_MIN = 16;
+const LIST_MAX = 64;
+
+/** The rate limit that each member last stated. */
+const rates = new WeakMap<Endpoint, number>();
+
 /** The failure of one attempt at one member. */
 export class Miss extends Error {
   readonly kind: FaultKind;
@@ -65,7 +72,14 @@ export class Source {
 
   /** Fetches the member's unverified description of itself, such as its epoch, from the route `/`. */
   async offer(): Promise<Readonly<Record<string, unknown>>> {
-    return Object(await this.endpoint.json('/', this.#request));
+    const offer = Object(await this.endpoint.json('/', this.#request));
+    if (Number.isInteger(offer.limits?.rate)) rates.set(this.endpoint, offer.limits.rate);
+    return offer;
+  }
+
+  /** The most commands to send to the member in one list. */
+  get listMax(): number {
+    return Math.min(LIST_MAX, Math.max(LIST_MIN, rates.get(this.endpoint) ?? 0));
   }
 
   /** The epoch in which the member claims to be. */

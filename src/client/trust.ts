@@ -1,12 +1,10 @@
 import { toHex } from '../base/bytes.ts';
 import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
-import { withVerifiedLines } from '../proof/checkpoint.ts';
 import type { SignedDefinition } from '../proof/definition.ts';
 import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../proof/epochs.ts';
 import { ProofError } from '../proof/error.ts';
 import { epochPath } from '../proof/layout.ts';
-import { formatReceipt, parseReceipt } from '../proof/receipt.ts';
 import { Branch } from './branch.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
@@ -145,15 +143,11 @@ export class Trust {
     return proven;
   }
 
-  /**
-   * Rebuilds a verified receipt without surrounding text and without signature lines of unknown keys. Verification
-   * ignores both, so a member could put anything there.
-   */
+  /** Rebuilds a verified receipt from the parts that were verified. */
   cleanReceipt(receipt: string, epoch: number): string {
     const { epochs } = (this.#branch as Branch).chain;
     const { policy } = epochs.find(({ number }) => number === epoch) as RecordEpoch;
-    const { checkpoint, ...parts } = parseReceipt(receipt);
-    return formatReceipt({ ...parts, checkpoint: withVerifiedLines(this.crypto, checkpoint, policy) });
+    return this.#checks.clean(receipt, policy);
   }
 
   async #learn(signal: Signal): Promise<Branch> {

@@ -30,8 +30,12 @@ export function formatReceipt(
   return `${HEADER}\nextra ${toBase64(entry)}\nindex ${leaf}\n${hashes}\n${formatted}`;
 }
 
-/** Reads a receipt, also amid the text of a mail, and verifies nothing. @throws ProofError */
-export function parseReceipt(input: TextInput): ReceiptParts {
+/**
+ * Reads a receipt, also amid the text of a mail, and verifies nothing. With `known`, the input is only the part before
+ * that checkpoint.
+ * @throws ProofError
+ */
+export function parseReceipt(input: TextInput, known?: SignedCheckpoint): ReceiptParts {
   const lines = new Lines(input, 'receipt');
   if (!lines.seek(/^c2sp\.org\/tlog-proof@/))
     throw new ProofError(
@@ -56,7 +60,7 @@ export function parseReceipt(input: TextInput): ReceiptParts {
     if (hash === undefined) throw lines.wrong('should be a hash, 44 characters of base64');
     proof.push(hash);
   }
-  const checkpoint = readCheckpoint(lines);
+  const checkpoint = known ?? readCheckpoint(lines);
   if (lines.seek(ANY_HEADER)) {
     lines.take('a second receipt');
     throw lines.wrong('begins a second receipt, which needs a file of its own');

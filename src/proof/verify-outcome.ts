@@ -1,6 +1,6 @@
 import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
-import { type Signer, verifyCheckpoint } from './checkpoint.ts';
+import { type Policy, type SignedCheckpoint, type Signer, verifyCheckpoint } from './checkpoint.ts';
 import {
   breaksIn,
   CUT_OFF_HINT,
@@ -21,11 +21,18 @@ import {
   type OutcomeEntry,
   parseOutcomeOrigin,
 } from './outcome.ts';
-import { parseReceipt, requireIncluded } from './receipt.ts';
+import { parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
 import type { ChainBreak } from './recovery.ts';
 import { retiredMark } from './retired.ts';
 import { isCount } from './tree.ts';
 import { readTrust, type Trust } from './verify-receipt.ts';
+
+/** Lets a caller that verifies many receipts parse and verify each checkpoint only once. */
+export interface CachingCrypto extends ProofCrypto {
+  readonly parseReceipt?: (receipt: TextInput) => ReceiptParts;
+  /** Stands in for `verifyCheckpoint`. */
+  readonly signersOf?: (checkpoint: SignedCheckpoint, policy: Policy) => Signer[];
+}
 
 /** What the verifier trusts, and the name of the state machine that it asks about. */
 export interface MachineTrust extends Omit<Trust, 'policy'> {
@@ -132,7 +139,7 @@ export function verifySealWith(crypto: ProofCrypto, receipt: TextInput, trust: M
 
 /** Verifies the receipt of an entry of a machine's outcome log. @throws ProofError */
 export function verifyOutcomeEntry(
-  crypto: ProofCrypto,
+  crypto: CachingCrypto,
   receipt: TextInput,
   trust: MachineTrust,
 ): Vouched & { readonly entry: OutcomeEntry } {
@@ -141,7 +148,7 @@ export function verifyOutcomeEntry(
     throw new UsageError('name the machine, and give one of the options cluster and epochs');
   if (trust.beginning !== undefined && !isCount(trust.beginning))
     throw new UsageError('the option beginning must be an index in the order, or 0');
-  const parts = parseReceipt(receipt);
+  const parts = (crypto.parseReceipt ?? parseReceipt)(receipt);
   const { checkpoint } = parts;
   const { origin } = checkpoint;
   const expected = `${newestEpoch(known).policy.origin}/state/${trust.machine}`;
@@ -158,8 +165,9 @@ export function verifyOutcomeEntry(
       `the receipt is of the machine "${trust.machine}" that began after index ${beginning}, not of the one that began after index ${trust.beginning}`,
       'the machine was restarted from its initial state, so the two have different states: ask the members which one is valid',
     );
+  const { signersOf = verifyCheckpoint.bind(undefined, crypto) } = crypto;
   const { epoch, signers } = firstSigning(known.epochs.toReversed(), ({ policy }) =>
-    verifyCheckpoint(crypto, checkpoint, { ...policy, origin }),
+    signersOf(checkpoint, { ...policy, origin }),
   );
   requireIncluded(crypto.sha256, parts);
   const entry = decodeOutcomeEntry(parts.entry);

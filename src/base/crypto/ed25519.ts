@@ -1,7 +1,8 @@
-import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
+import { edwards } from '@noble/curves/abstract/edwards.js';
+import { ED25519_TORSION_SUBGROUP } from '@noble/curves/ed25519.js';
+import { abytes, bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { concatBytes, toHex } from '../bytes.ts';
+import { concatBytes, copyBytes, toHex } from '../bytes.ts';
 import { portableSha256, type Sha256, SIGNATURE_BYTES, type Sign } from './digest.ts';
 
 /** Length of a raw Ed25519 public key, and of the seed of a secret key (RFC 8032). */
@@ -24,7 +25,20 @@ export interface ProofCrypto {
   keyPair(seed: Uint8Array): KeyPair;
 }
 
-const { Point } = ed25519;
+const FIELD_ORDER = 2n ** 255n - 19n;
+/**
+ * The curve of RFC 8032, §5.1. The library's `ed25519` is not used, because it would add a verifier with other verdicts,
+ * and further unused code, to every page.
+ */
+const Point = edwards({
+  p: FIELD_ORDER,
+  n: 2n ** 252n + 0x14def9dea2f79cd65812631a5cf5d3edn,
+  h: 8n,
+  a: FIELD_ORDER - 1n,
+  d: 0x52036cee2b6ffe738cc740797779e89800700a4d4141d8ab75eb4dca135978a3n,
+  Gx: 0x216936d3cd6e53fec0a4e231fdd6dc5c692cc7609525a7b2c9562d608f25d51an,
+  Gy: 0x6666666666666666666666666666666666666666666666666666666666666658n,
+});
 type CurvePoint = typeof Point.BASE;
 
 /** An encoded point is its y coordinate in 255 bits, and the sign of x in the last one. */
@@ -77,18 +91,37 @@ const portableVerify: VerifyBytes = (publicKey, message, signature) => {
   if (key === undefined) return false;
   const r = signature.subarray(0, KEY_BYTES);
   const s = bytesToNumberLE(signature.subarray(KEY_BYTES));
-  const k = Point.Fn.create(bytesToNumberLE(sha512(concatBytes(r, publicKey, message))));
+  const k = hashToScalar(r, publicKey, message);
   return toHex(Point.BASE.multiplyUnsafe(s).subtract(key.multiplyUnsafe(k)).toBytes()) === toHex(r);
 };
+
+/** RFC 8032, §5.1.5 and §5.1.6. `multiply` is the library's multiplication for secret scalars. */
+function portableKeyPair(seed: Uint8Array): KeyPair {
+  const { BASE, Fn } = Point;
+  const expanded = sha512(abytes(seed, KEY_BYTES));
+  const clamped = (bytesToNumberLE(expanded.subarray(0, KEY_BYTES)) & (Y_MASK - 7n)) | (1n << 254n);
+  const secret = Fn.create(clamped);
+  const encoded = BASE.multiply(secret).toBytes();
+  const sign: Sign = (given) => {
+    // Both hashes must see the same message and key. One nonce under two challenges would reveal the secret.
+    const message = copyBytes(abytes(given));
+    const nonce = hashToScalar(expanded.subarray(KEY_BYTES), message);
+    const r = BASE.multiply(nonce).toBytes();
+    const s = Fn.create(nonce + hashToScalar(r, encoded, message) * secret);
+    return concatBytes(r, numberToBytesLE(s, KEY_BYTES));
+  };
+  return { publicKey: copyBytes(encoded), sign };
+}
+
+function hashToScalar(...parts: readonly Uint8Array[]): bigint {
+  return Point.Fn.create(bytesToNumberLE(sha512(concatBytes(...parts))));
+}
 
 /** Plain JavaScript, for browsers and tests. A signature takes about ten times as long as with Node's own functions. */
 export const portableCrypto: ProofCrypto = {
   sha256: portableSha256,
   verify: portableVerify,
-  keyPair: (seed) => ({
-    publicKey: ed25519.getPublicKey(seed),
-    sign: (message) => ed25519.sign(message, seed),
-  }),
+  keyPair: portableKeyPair,
 };
 
 function checkedKey(publicKey: Uint8Array): CurvePoint | undefined {
