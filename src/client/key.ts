@@ -2,7 +2,7 @@ import { fromHex, toHex } from '../base/bytes.ts';
 import { KEY_BYTES, portableCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { parseObject } from '../proof/lines.ts';
-import { signerOf } from './web-crypto.ts';
+import { signerOf } from './platform-crypto.ts';
 
 /**
  * Signs a user's commands. The key may belong to WebCrypto or to a device, so that the program never sees the secret.
@@ -19,7 +19,7 @@ export interface LocalKey extends ClientKey {
   save(): string;
 }
 
-/** For the `sign` of each local key, which is synchronous and slow, a function that signs with WebCrypto. */
+/** For the `sign` of each local key, which is synchronous and slow, a function that signs with the platform's Ed25519. */
 const fastSigners = new WeakMap<ClientKey['sign'], ClientKey['sign']>();
 
 /** Signs with a user's key. Resolves to the signature in hexadecimal. */

@@ -11,17 +11,15 @@ import {
 import { formatReceipt, parseReceipt, type ReceiptParts } from '../proof/receipt.ts';
 import { toByteString } from '../proof/trie/byte-string.ts';
 import type { CachingCrypto } from '../proof/verify-outcome.ts';
-import { verifySignature } from './web-crypto.ts';
+import { sha256, verifySignature } from './platform-crypto.ts';
 
 const REMEMBERED_MAX = 64;
 
-/** A checkpoint that may be among the verified ones. Those have only lines that verify with the keys of `members`. */
-interface Checkpoint extends SignedCheckpoint {
-  readonly verified?: {
-    readonly members: Policy['members'];
-    readonly signers: Signer[];
-    readonly text: string;
-  };
+/** A checkpoint that a quorum of `members` has signed, and that has no further signature lines. */
+interface Verified extends SignedCheckpoint {
+  readonly members: Policy['members'];
+  readonly signers: Signer[];
+  readonly text: string;
 }
 
 /**
@@ -32,12 +30,13 @@ export class ProofChecks {
   readonly #verdicts = new Map<string, boolean>();
   readonly #pairs = new Map<string, KeyPair>();
   /** The verified checkpoints, by their text. */
-  readonly #checkpoints = new Map<string, Checkpoint>();
+  readonly #checkpoints = new Map<string, Verified>();
   #last: Promise<unknown> = Promise.resolve();
 
-  /** For work that verifies no signature, or too seldom for speed to matter. */
+  /** Its `verify` is the portable one, for work that verifies signatures too seldom for speed to matter. */
   readonly crypto: ProofCrypto = {
     ...portableCrypto,
+    sha256,
     keyPair: (seed) => {
       const name = toByteString(seed);
       const pair = this.#pairs.get(name) ?? portableCrypto.keyPair(seed);
@@ -57,9 +56,12 @@ export class ProofChecks {
       withRoom(this.#verdicts);
       for (;;) {
         const assumed: Promise<boolean>[] = [];
-        const outcome = (async () => check(this.#assuming(assumed)))();
+        const accepted: Verified[] = [];
+        const outcome = (async () => check(this.#assuming(assumed, accepted)))();
         await outcome.catch(() => undefined);
-        if (!(await Promise.all(assumed)).includes(false)) return outcome;
+        if (assumed.length > 0 && (await Promise.all(assumed)).includes(false)) continue;
+        for (const checkpoint of accepted) withRoom(this.#checkpoints).set(checkpoint.text, checkpoint);
+        return outcome;
       }
     };
     const outcome = this.#last.then(run, run);
@@ -73,16 +75,20 @@ export class ProofChecks {
    */
   clean(receipt: string, policy: Policy): string {
     const parts = this.#parse(receipt);
-    const { verified }: Checkpoint = parts.checkpoint;
-    if (verified?.members === policy.members) return formatReceipt(parts, verified.text);
-    return formatReceipt({ ...parts, checkpoint: withVerifiedLines(this.crypto, parts.checkpoint, policy) });
+    const { checkpoint } = parts;
+    if (isVerified(checkpoint, policy)) return formatReceipt(parts, checkpoint.text);
+    return formatReceipt({ ...parts, checkpoint: withVerifiedLines(this.crypto, checkpoint, policy) });
   }
 
-  /** Returns functions that take each new signature for valid, and add the promise of its verdict to `assumed`. */
-  #assuming(assumed: Promise<boolean>[]): CachingCrypto {
+  /**
+   * Returns functions that take each new signature for valid, and add the promise of its verdict to `assumed`. New
+   * checkpoints that pass on this assumption are added to `accepted`.
+   */
+  #assuming(assumed: Promise<boolean>[], accepted: Verified[]): CachingCrypto {
     const verdicts = this.#verdicts;
     const crypto: CachingCrypto = {
-      ...this.crypto,
+      sha256,
+      keyPair: this.crypto.keyPair,
       verify: (...signed) => {
         if (signed[2].length !== SIGNATURE_BYTES) return false;
         const name = signed.map(toByteString).join('');
@@ -91,14 +97,17 @@ export class ProofChecks {
         return verdicts.get(name) ?? true;
       },
       parseReceipt: (text) => (typeof text === 'string' ? this.#parse(text) : parseReceipt(text)),
-      signersOf: (checkpoint: Checkpoint, policy) => {
-        const { members } = policy;
-        if (checkpoint.verified?.members === members) return checkpoint.verified.signers;
+      signersOf: (checkpoint, policy) => {
+        if (isVerified(checkpoint, policy)) return checkpoint.signers;
         const signers = verifyCheckpoint(crypto, checkpoint, policy);
-        if (assumed.length > 0) return signers;
-        const clean = withVerifiedLines(crypto, checkpoint, policy);
-        const text = formatCheckpoint(clean);
-        withRoom(this.#checkpoints).set(text, { ...clean, verified: { members, signers, text } });
+        // Besides one line for each signer, a checkpoint needs that of the log.
+        if (checkpoint.signatures.length === signers.length + 1)
+          accepted.push({
+            ...checkpoint,
+            members: policy.members,
+            signers,
+            text: formatCheckpoint(checkpoint),
+          });
         return signers;
       },
     };
@@ -111,6 +120,10 @@ export class ProofChecks {
     const known = this.#checkpoints.get(text.slice(at + 2));
     return parseReceipt(known ? text.slice(0, at) : text, known);
   }
+}
+
+function isVerified(checkpoint: SignedCheckpoint, { members }: Policy): checkpoint is Verified {
+  return (checkpoint as Partial<Verified>).members === members;
 }
 
 function withRoom<Value>(cache: Map<string, Value>): Map<string, Value> {

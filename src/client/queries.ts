@@ -17,6 +17,7 @@ import { ClientError, otherVersion } from './errors.ts';
 import { type ClientKey, randomBytes, signWith } from './key.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
+import { verifySignature } from './platform-crypto.ts';
 import { resultOf } from './query-call.ts';
 import type { Recency } from './recency.ts';
 import { HttpError } from './requests/endpoint.ts';
@@ -25,7 +26,6 @@ import { foreign, Miss, posting, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { QueryAnswer } from './types.ts';
 import type { Vote } from './voting.ts';
-import { verifySignature } from './web-crypto.ts';
 
 /** A signed query is valid for this long, and is reused for half of that time. */
 const LIFE_MS = 120_000;

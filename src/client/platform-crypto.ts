@@ -1,0 +1,80 @@
+// The client's cryptography. It uses the platform's Ed25519, which is many times faster than the portable code: WebCrypto
+// in browsers, and in Node the synchronous functions, which cost a third less than its WebCrypto. The portable code takes
+// over where the platform has no Ed25519, as on pages without HTTPS.
+import type * as NodeCrypto from 'node:crypto';
+import { concatBytes, fromHex, toHex } from '../base/bytes.ts';
+import { portableSha256, type Sha256, type Sign } from '../base/crypto/digest.ts';
+import { isWeakKey, isWeakSignature, portableCrypto } from '../base/crypto/ed25519.ts';
+import { fromByteString } from '../proof/trie/byte-string.ts';
+
+type Verifier = (message: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>;
+type Signer = (message: Uint8Array) => Uint8Array | Promise<Uint8Array>;
+
+// RFC 8410: the bytes before a public key in SubjectPublicKeyInfo, and before a seed in PKCS#8.
+const SPKI_PREFIX = '302a300506032b6570032100';
+const PKCS8_PREFIX = '302e020100300506032b657004220420';
+const KEYS_MAX = 256;
+const verifiers = new Map<string, Promise<Verifier>>();
+
+/** Undefined outside Node. An import would make bundlers for browsers look for the module. */
+const node: typeof NodeCrypto | undefined = globalThis.process?.getBuiltinModule?.('crypto');
+
+export const sha256: Sha256 =
+  node?.hash === undefined
+    ? portableSha256
+    : (...parts) => fromByteString(node.hash('sha256', concatBytes(...parts), 'binary'));
+
+/** Weak keys and signatures, on which implementations differ, are rejected before the platform is asked. */
+export async function verifySignature(
+  publicKey: Uint8Array,
+  message: Uint8Array,
+  signature: Uint8Array,
+): Promise<boolean> {
+  if (isWeakSignature(signature) || isWeakKey(publicKey)) return false;
+  try {
+    const name = toHex(publicKey);
+    const verifier = verifiers.get(name) ?? importVerifier(derOf(SPKI_PREFIX + name));
+    if (verifiers.size >= KEYS_MAX) verifiers.clear();
+    verifiers.set(name, verifier);
+    return await (await verifier)(message, signature);
+  } catch {
+    return portableCrypto.verify(publicKey, message, signature);
+  }
+}
+
+/**
+ * Returns a function that signs with the key of this seed. Its calls resolve in their order, so that concurrent commands
+ * are sent in the order of their submission.
+ */
+export function signerOf(seed: Uint8Array, portable: Sign): Signer {
+  let signer: Promise<Signer> | undefined;
+  let last: Promise<Uint8Array> | undefined;
+  return (message) => {
+    signer ??= importSigner(derOf(PKCS8_PREFIX + toHex(seed)));
+    const signature = signer.then((sign) => sign(message)).catch(() => portable(message));
+    last = Promise.allSettled([last, signature]).then(() => signature);
+    return last;
+  };
+}
+
+async function importVerifier(der: Uint8Array<ArrayBuffer>): Promise<Verifier> {
+  if (node !== undefined) {
+    const key = node.createPublicKey({ key: der as Buffer, format: 'der', type: 'spki' });
+    return (message, signature) => node.verify(null, message, key, signature);
+  }
+  const key = await crypto.subtle.importKey('spki', der, 'Ed25519', false, ['verify']);
+  return (message, signature) => crypto.subtle.verify('Ed25519', key, signature.slice(), message.slice());
+}
+
+async function importSigner(der: Uint8Array<ArrayBuffer>): Promise<Signer> {
+  if (node !== undefined) {
+    const key = node.createPrivateKey({ key: der as Buffer, format: 'der', type: 'pkcs8' });
+    return (message) => node.sign(null, message, key);
+  }
+  const key = await crypto.subtle.importKey('pkcs8', der, 'Ed25519', false, ['sign']);
+  return async (message) => new Uint8Array(await crypto.subtle.sign('Ed25519', key, message.slice()));
+}
+
+function derOf(hex: string): Uint8Array<ArrayBuffer> {
+  return fromHex(hex) as Uint8Array<ArrayBuffer>;
+}
