@@ -10,20 +10,26 @@ export const COMMANDS = '/v1/machines/ledger/commands';
 
 export function newWallets(count) {
   return Array.from({ length: count }, () => {
-    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-    return { client: publicKey.export({ type: 'spki', format: 'der' }).toString('hex', 12), privateKey };
+    const publicKeyEncoding = { type: 'spki', format: 'der' };
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519', { publicKeyEncoding });
+    return { client: publicKey.toString('hex', 12), privateKey };
   });
 }
 
-/** A transfer between two of these wallets, signed for the log, the time and the version of a seal. */
-export function anyTransfer(wallets, { log, now, version }) {
-  const [{ client, privateKey }, to] = [0, 1].map(() => wallets[randomInt(wallets.length)]);
+/** A transfer between two of these wallets. */
+export function anyTransfer(wallets, seal) {
+  const [from, to] = [0, 1].map(() => wallets[randomInt(wallets.length)]);
+  return signTransfer(from, to, seal);
+}
+
+/** A transfer that is signed for the log, the time and the version of a seal. */
+export function signTransfer({ client, privateKey }, to, { log, now, version }, lifetimeMs = 300_000) {
   const id = randomBytes(16).toString('hex');
   const unsigned = {
     log,
     client,
     id,
-    expires: now + 300_000,
+    expires: now + lifetimeMs,
     version,
     command: { to: to.client, amount: 1 },
   };

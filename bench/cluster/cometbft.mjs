@@ -48,7 +48,7 @@ function set(text, section, name, value) {
 const agent = new Agent({ keepAlive: true });
 
 /** @param {number} port @param {unknown} body @returns {Promise<any>} */
-async function ask(port, body) {
+export async function ask(port, body) {
   const text = JSON.stringify(body);
   for (;;) {
     const call = request({
@@ -73,7 +73,7 @@ async function ask(port, body) {
 
 let calls = 0;
 /** @param {string} method @param {object} params */
-function rpc(method, params = {}) {
+export function rpc(method, params = {}) {
   calls += 1;
   return { jsonrpc: '2.0', id: calls, method, params };
 }
@@ -85,10 +85,16 @@ function command(size) {
   return Buffer.from(`${process.pid}-${commands}=`.padEnd(size, 'a')).toString('base64');
 }
 
-/** Four validators, in folders of `dir`, which does not exist yet. @param {string} program @param {string} dir */
-async function start(program, dir) {
+/**
+ * Four validators, in folders of `dir`, which does not exist yet.
+ * @param {string} program @param {string} dir
+ * @param {{ settings?: object, flags?: string[] }} more settings beyond the fast ones, and flags of the command `start`
+ */
+export async function startValidators(program, dir, { settings: more = {}, flags = [] }) {
   const hosts = Array.from({ length: MEMBERS }, () => ['--hostname', '127.0.0.1']).flat();
-  execFileSync(program, ['testnet', '--v', String(MEMBERS), '--o', dir, ...hosts], { stdio: 'ignore' });
+  // Without --home, the program would create a folder in the user's home.
+  const folders = ['--o', dir, '--home', join(dir, 'node0')];
+  execFileSync(program, ['testnet', '--v', String(MEMBERS), ...folders, ...hosts], { stdio: 'ignore' });
   const ports = await freePorts(2 * MEMBERS);
   const homes = (await readdir(dir)).sort().map((folder) => join(dir, folder));
   const peers = homes.map((home, i) => {
@@ -102,13 +108,13 @@ async function start(program, dir) {
       rpc: { laddr: `tcp://127.0.0.1:${ports[i]}` },
       p2p: { laddr: `tcp://127.0.0.1:${ports[MEMBERS + i]}`, persistent_peers: peers.join(), pex: false },
     };
-    for (const settings of [FAST, own])
+    for (const settings of [FAST, more, own])
       for (const [section, values] of Object.entries(settings))
         for (const [name, value] of Object.entries(values)) text = set(text, section, name, value);
     await writeFile(file, text);
   }
   const children = homes.map((home) => {
-    const words = ['start', '--home', home, '--proxy_app', 'persistent_kvstore', '--log_level', 'error'];
+    const words = ['start', '--home', home, ...flags, '--log_level', 'error'];
     return spawn(program, words, { stdio: 'ignore' });
   });
   return { children, ports: ports.slice(0, MEMBERS) };
@@ -120,7 +126,7 @@ class Validators {
   #ports;
   #size;
 
-  /** @param {Awaited<ReturnType<typeof start>>} started @param {number} size bytes of a command */
+  /** @param {Awaited<ReturnType<typeof startValidators>>} started @param {number} size bytes of a command */
   constructor({ children, ports }, size) {
     this.#children = children;
     this.#ports = ports;
@@ -226,7 +232,8 @@ class Validators {
 export async function cometbft(dir, size) {
   const program = goProgram(COMETBFT);
   if (program === undefined) return undefined;
-  const validators = new Validators(await start(program, dir), size);
+  const flags = ['--proxy_app', 'persistent_kvstore'];
+  const validators = new Validators(await startValidators(program, dir, { flags }), size);
   for (const until = performance.now() + START_MS; ; ) {
     try {
       await validators.commit();

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -28,4 +28,9 @@ export async function withCheckout(commit, work) {
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
+}
+
+/** Imports a module from the folder dist/ of a built checkout. @param {string} checkout @param {string} path */
+export function importBuilt(checkout, path) {
+  return import(pathToFileURL(join(checkout, 'dist', path)).href);
 }

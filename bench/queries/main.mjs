@@ -12,10 +12,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { WATCHES_MAX } from '../../dist/proof/query.js';
 import { Helper, nowMs } from '../cluster/calls.mjs';
+import { ROOT } from '../kit/checkout.mjs';
+import { Cluster } from '../kit/cluster.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { percentile, show, spread } from '../kit/numbers.mjs';
 import { measured } from '../state/usage.mjs';
-import { Cluster } from './cluster.mjs';
 import { openAccounts, pay } from './users.mjs';
 
 const { values: flags } = parseArgs({
@@ -58,6 +59,15 @@ async function newWatchers(count) {
   const names = await watchers.ask('open', { access: cluster.access, first: accounts, count });
   accounts += count;
   return { watchers, names };
+}
+
+/** Waits until each member has had this many waiting watches. */
+async function untilWatches(count) {
+  for (const member of cluster.pids.keys())
+    await cluster.until(
+      `${count} watches wait at each member`,
+      async () => (await cluster.metric(member, 'quorumcast_public_watches')) === count,
+    );
 }
 
 async function timed(work) {
@@ -153,11 +163,11 @@ async function watches(payers) {
   };
   // Half of the time without watches comes first and half last, so that a drift of the machine's speed cancels out.
   const round = async () => {
-    await cluster.untilWatches(0);
+    await untilWatches(0);
     const before = await load(RENEWAL_MS / 2);
     progress(`watches: starting ${WATCHES} watches`);
     await watchers.ask('watch', WATCHES);
-    await cluster.untilWatches(WATCHES);
+    await untilWatches(WATCHES);
     progress('watches: paying beside them');
     const beside = await load(RENEWAL_MS);
     // Check that the watches are still alive.
@@ -165,7 +175,7 @@ async function watches(payers) {
     await watchers.ask('shownAt', { name: names[0], balance: WELCOME + 1 });
     await watchers.ask('pay', payers[0].name);
     await watchers.ask('unwatch');
-    await cluster.untilWatches(0);
+    await untilWatches(0);
     const after = await load(RENEWAL_MS / 2);
     const without = (name) => mean([before[name], after[name]]);
     return {
@@ -206,7 +216,12 @@ async function measure() {
   const about = machine();
   say(machineLine(about), { machine: about });
   progress('starting four members');
-  await cluster.start(dir, flags.profile && resolve(flags.profile));
+  await cluster.start(dir, {
+    rules: join(ROOT, 'template/rules.ts'),
+    // Users come through a proxy, so that each has an address.
+    flags: ['--public-proxies', '127.0.0.1'],
+    profileDir: flags.profile && resolve(flags.profile),
+  });
   accounts = PAYERS;
   const payers = await openAccounts(cluster.access, 0, accounts);
   for (const [name, part] of Object.entries(PARTS)) if ((flags.only ?? name) === name) await part(payers);

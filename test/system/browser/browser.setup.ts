@@ -1,4 +1,4 @@
-import { findBrowser } from './find-browser.ts';
+import { findBrowser } from '../../kit/find-browser.mjs';
 
 /** Says what is missing once, before any test. */
 export default function requireBrowser(): void {

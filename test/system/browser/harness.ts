@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
-import { findBrowser } from './find-browser.ts';
+import { findBrowser } from '../../kit/find-browser.mjs';
 
 /** Nothing but pages on this machine: no updates, no accounts. */
 const ARGS = [
