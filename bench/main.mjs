@@ -7,6 +7,7 @@ const BENCHMARKS = {
   state: ['bench/state/main.mjs', 'transactions by state size, and beside etcd and CometBFT'],
   submit: ['bench/state/submit.mjs', 'commands of a plain-object machine'],
   clients: ['bench/clients/main.mjs', 'signed commands, proven reads and a flooding client'],
+  payments: ['bench/payments/main.mjs', 'signed payments under agreed rules, also beside CometBFT'],
   queries: ['bench/queries/main.mjs', "payments, queries and watches of the tutorial's application"],
   deploy: [
     'bench/state/deploy.mjs',

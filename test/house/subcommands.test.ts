@@ -47,6 +47,19 @@ test.each(['state', 'order'])('`bench -- --%s` reaches that benchmark', (name) =
   });
 });
 
+test.each([
+  ['--rounds 0', '--rounds takes a whole number'],
+  ['--only known,old', '--only takes'],
+  ['--minutes 1 --beside cometbft', '--minutes does not go with --beside'],
+  ['--checkout docs', '--checkout takes the folder of a built checkout'],
+])('`bench -- payments %s` is refused before anything starts', (flags, problem) => {
+  expect(run(ENTRIES.bench, 'payments', ...flags.split(' '))).toMatchObject({
+    status: 2,
+    stdout: '',
+    stderr: expect.stringContaining(problem),
+  });
+});
+
 test('options without a name go to the default script', () => {
   expect(run(ENTRIES.lab, '--part', 'sleep')).toMatchObject({
     status: 2,
