@@ -61,6 +61,7 @@ export class Connection {
     if (body.length < length) return;
     this.#received = '';
     if (head.startsWith('HTTP/1.1 200 ') && body.length === length) this.#waiting.resolve(body);
-    else this.#waiting.reject(new Error(`a request has failed: ${head}\n${body.slice(0, 300)}`));
+    else
+      this.#waiting.reject(new Error(`a request has failed: ${head.split('\r')[0]}: ${body.slice(0, 300)}`));
   }
 }
