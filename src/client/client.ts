@@ -101,7 +101,7 @@ class VerifyingClient implements Client {
   readonly #limit: CommandLimit;
   readonly #changes: ChangeListener;
   readonly #queries: QueryReader;
-  readonly #post: ReturnType<typeof CommandLists.at>;
+  readonly #lists: CommandLists;
 
   constructor(options: ClientOptions) {
     this.#settings = settingsOf(options);
@@ -116,7 +116,7 @@ class VerifyingClient implements Client {
     this.#limit = new CommandLimit(this.#settings, this.#members);
     this.#trust = new Trust(this.#members, digest, memory?.epoch, clock);
     this.#recency = new Recency(this.#settings, this.#members, this.#trust, memory);
-    this.#post = CommandLists.at(`/v1/machines/${machine}/commands`);
+    this.#lists = new CommandLists(`/v1/machines/${machine}/commands`);
     this.#changes = new ChangeListener(this.#settings, this.#members);
     this.#queries = new QueryReader({
       settings: this.#settings,
@@ -131,10 +131,12 @@ class VerifyingClient implements Client {
   async submit(command: unknown, options: CallOptions = {}): Promise<Outcome> {
     checkCall('submit', options, SIGNAL_ONLY);
     const { signal } = options;
-    const signed = await this.sign(command, options);
-    const epochs = await this.#trust.current(signal);
-    if (signal?.aborted === true) throw aborted(signal.reason);
-    return this.#send(signed, epochs, signal);
+    return this.#lists.during(async () => {
+      const signed = await this.sign(command, options);
+      const epochs = await this.#trust.current(signal);
+      if (signal?.aborted === true) throw aborted(signal.reason);
+      return this.#send(signed, epochs, signal);
+    });
   }
 
   async sign(given: unknown, options: CallOptions = {}): Promise<SignedCommand> {
@@ -170,11 +172,13 @@ class VerifyingClient implements Client {
     checkCall('send', options, SIGNAL_ONLY);
     const { signal } = options;
     const signed = argument('signed command', () => this.#checked(given));
-    const epochs = await this.#trust.current(signal).catch((error: unknown) => {
-      // The caller may have sent this command before, so its outcome is unknown.
-      throw error instanceof ClientError ? afterSending(error, signed) : error;
+    return this.#lists.during(async () => {
+      const epochs = await this.#trust.current(signal).catch((error: unknown) => {
+        // The caller may have sent this command before, so its outcome is unknown.
+        throw error instanceof ClientError ? afterSending(error, signed) : error;
+      });
+      return this.#send(signed, epochs, signal);
     });
-    return this.#send(signed, epochs, signal);
   }
 
   async #send(signed: SignedCommand, epochs: EpochChain, signal: Signal | undefined): Promise<Outcome> {
@@ -183,7 +187,7 @@ class VerifyingClient implements Client {
     const log = parseOutcomeOrigin(signed.log);
     const json = JSON.stringify(signed);
     const attempt = async (source: Source): Promise<ProvenOutcome> => {
-      const answer = await this.#post(source, json);
+      const answer = await this.#lists.post(source, json);
       const claim = { ...claimOf(answer), ...eventsOf(answer) };
       const check = (crypto: ProofCrypto): VerifiedOutcome =>
         verifyOutcomeWith(crypto, answer.receipt, { ...signed, ...claim, epochs, machine });

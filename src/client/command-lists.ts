@@ -1,12 +1,14 @@
 import { onAbort, Trigger } from '../base/signal.ts';
 import { type Endpoint, HttpError } from './requests/endpoint.ts';
-import { ANSWER_BYTES_MAX, Miss, posting, type Source } from './source.ts';
+import { Miss, posting, type Source } from './source.ts';
 
 /** The most requests with commands that are open at one member. */
 export const LISTS_MAX = 8;
 /** A list of this many UTF-16 code units fits into a listener's longest body. */
 const LIST_LENGTH_MAX = 80_000;
-/** While a request is open, a new command waits at most this long for others to join it. */
+/** Members limit the response to a list to 4 Mi code units, of up to three bytes each, and add problems to that. */
+const LIST_ANSWER_BYTES_MAX = 13_000_000;
+/** The longest time that a command waits for concurrent ones to join it. */
 const GATHER_MS = 10;
 
 type Answer = Awaited<ReturnType<Source['proven']>>;
@@ -21,84 +23,99 @@ interface Entry {
   isAlone?: true;
 }
 
+/** The commands for one member that are not sent yet, and the number of open requests there. */
+interface Outbox {
+  waiting: Entry[];
+  open: number;
+  timer?: ReturnType<typeof setTimeout> | undefined;
+}
+
 /**
- * Sends commands to one member, and lets concurrent ones share a request. The first command goes at once.
+ * Sends signed commands, and lets concurrent ones share a request. A command waits only while another call is in
+ * progress that might join it.
  *
  * A list only saves work: each command gets the response that a request of its own would have got. If a list is declined,
  * or a command in it is, the command is therefore sent again alone, unless the member is busy or did not respond.
  */
 export class CommandLists {
   readonly #path: string;
-  #waiting: Entry[] = [];
-  #open = 0;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #outboxes = new Map<Endpoint, Outbox>();
+  #calls = 0;
 
-  private constructor(path: string) {
+  /** `path` is that of the route for one command. */
+  constructor(path: string) {
     this.#path = path;
   }
 
-  /** Returns a function that posts a signed command's JSON to this path at the member of `source`. */
-  static at(path: string): (source: Source, json: string) => Promise<Answer> {
-    const members = new Map<Endpoint, CommandLists>();
-    return (source, json) =>
-      new Promise((resolve, reject) => {
-        const lists = members.get(source.endpoint) ?? new CommandLists(path);
-        members.set(source.endpoint, lists);
-        lists.#waiting.push({ source, json, resolve, reject });
-        lists.#flush(lists.#open === 0 ? 1 : source.listMax);
-      });
-  }
-
-  /** Sends requests while at least `least` commands wait. */
-  #flush(least: number): void {
-    this.#waiting = this.#waiting.filter(({ source }) => !source.signal.aborted);
-    while (this.#waiting.length >= least && this.#open < LISTS_MAX) {
-      this.#open += 1;
-      void this.#send(this.#take()).then(() => {
-        this.#open -= 1;
-        this.#flush(1);
-      });
-    }
-    if (this.#waiting.length === 0 || this.#open === LISTS_MAX) {
-      clearTimeout(this.#timer);
-      this.#timer = undefined;
-    } else {
-      this.#timer ??= setTimeout(() => this.#flush(1), GATHER_MS);
+  /** Runs a call that is going to `post` a command. */
+  async during<Value>(call: () => Promise<Value>): Promise<Value> {
+    this.#calls += 1;
+    try {
+      return await call();
+    } finally {
+      this.#calls -= 1;
     }
   }
 
-  #take(): Entry[] {
-    let length = 0;
-    const end = this.#waiting.findIndex(({ source, json, isAlone }, at) => {
-      length += isAlone ? LIST_LENGTH_MAX : json.length;
-      return at >= source.listMax || (at > 0 && length > LIST_LENGTH_MAX);
+  /** Sends the JSON of a signed command to the member of `source`. */
+  post(source: Source, json: string): Promise<Answer> {
+    const outbox = this.#outboxes.get(source.endpoint) ?? { waiting: [], open: 0 };
+    this.#outboxes.set(source.endpoint, outbox);
+    return new Promise((resolve, reject) => {
+      outbox.waiting.push({ source, json, resolve, reject });
+      this.#flush(outbox, Math.max(1, Math.min(this.#calls, source.listMax)));
     });
-    return this.#waiting.splice(0, end < 0 ? this.#waiting.length : end);
   }
 
-  async #send(entries: readonly Entry[]): Promise<void> {
-    const [{ source, json, resolve, reject }] = entries as [Entry];
-    if (entries.length === 1) return source.proven(this.#path, {}, posting(json)).then(resolve, reject);
-    const outcomes = await this.#outcomes(entries).catch((error: unknown) => {
-      const status = error instanceof HttpError ? (error.response?.status ?? 500) : 500;
-      if (status >= 300 && !isTransient(status)) return [];
-      for (const entry of entries) entry.reject(error);
-      return undefined;
-    });
-    if (outcomes === undefined) return;
-    const again = entries.filter((entry, at) => {
+  /** Sends requests while at least `least` commands wait, and leaves the rest to a timer or to the next response. */
+  #flush(outbox: Outbox, least: number): void {
+    outbox.waiting = outbox.waiting.filter(({ source }) => !source.signal.aborted);
+    while (outbox.waiting.length >= least && outbox.open < LISTS_MAX) {
+      outbox.open += 1;
+      void this.#send(takeList(outbox.waiting)).then((again) => {
+        outbox.open -= 1;
+        outbox.waiting.unshift(...again);
+        if (outbox.timer === undefined) this.#flush(outbox, 1);
+      });
+    }
+    if (outbox.waiting.length > 0 && outbox.open < LISTS_MAX)
+      outbox.timer ??= setTimeout(() => this.#flush(outbox, 1), GATHER_MS);
+    else {
+      clearTimeout(outbox.timer);
+      outbox.timer = undefined;
+    }
+  }
+
+  /** Resolves to the commands that must be sent again alone. */
+  async #send(entries: readonly Entry[]): Promise<Entry[]> {
+    let outcomes: readonly unknown[] = [];
+    try {
+      const [{ source, json, resolve }] = entries as [Entry];
+      if (entries.length > 1) outcomes = await this.#postList(source, entries);
+      else {
+        resolve(await source.proven(this.#path, {}, posting(json)));
+        return [];
+      }
+    } catch (error) {
+      const status = (error instanceof HttpError && error.response?.status) || 0;
+      if (entries.length === 1 || status < 300 || isTransient(status)) {
+        for (const { reject } of entries) reject(error);
+        return [];
+      }
+    }
+    return entries.filter((entry, at) => {
       const outcome = Object(outcomes[at]);
       const { status, detail } = Object(outcome.problem);
       if (typeof outcome.receipt === 'string') entry.resolve(outcome);
-      else if (isTransient(status)) entry.reject(new Miss(status === 504 ? 'withheld' : 'busy', `${detail}`));
+      else if (Number.isInteger(status) && typeof detail === 'string' && isTransient(status))
+        entry.reject(new Miss(status === 504 ? 'withheld' : 'busy', detail));
       else entry.isAlone = true;
       return entry.isAlone;
     });
-    this.#waiting.unshift(...again);
   }
 
   /** The request is cancelled once all of its commands are. */
-  async #outcomes(entries: readonly Entry[]): Promise<readonly unknown[]> {
+  async #postList(first: Source, entries: readonly Entry[]): Promise<readonly unknown[]> {
     const signal = new Trigger();
     let wanted = entries.length;
     for (const { source } of entries)
@@ -107,10 +124,20 @@ export class CommandLists {
         if (wanted === 0) signal.fire(undefined);
       });
     const body = posting(`{"commands":[${entries.map(({ json }) => json).join()}]}`);
-    const request = { ...body, signal, bytesMax: entries.length * ANSWER_BYTES_MAX };
-    const { outcomes } = await (entries[0] as Entry).source.held(`${this.#path}/list`, {}, request);
+    const request = { ...body, signal, bytesMax: LIST_ANSWER_BYTES_MAX };
+    const { outcomes } = await first.held(`${this.#path}/list`, {}, request);
     return Array.isArray(outcomes) ? outcomes : [];
   }
+}
+
+/** Removes the commands for the next request. */
+function takeList(waiting: Entry[]): Entry[] {
+  let length = 0;
+  const end = waiting.findIndex(({ source, json, isAlone }, at) => {
+    length += isAlone ? LIST_LENGTH_MAX : json.length;
+    return at >= source.listMax || (at > 0 && length > LIST_LENGTH_MAX);
+  });
+  return waiting.splice(0, end < 0 ? waiting.length : end);
 }
 
 function isTransient(status: number): boolean {

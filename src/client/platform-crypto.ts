@@ -1,7 +1,6 @@
 // The client's cryptography. It uses the platform's Ed25519, which is many times faster than the portable code: WebCrypto
 // in browsers, and in Node the synchronous functions, which cost a third less than its WebCrypto. The portable code takes
 // over where the platform has no Ed25519, as on pages without HTTPS.
-import type * as NodeCrypto from 'node:crypto';
 import { concatBytes, fromHex, toHex } from '../base/bytes.ts';
 import { portableSha256, type Sha256, type Sign } from '../base/crypto/digest.ts';
 import { isWeakKey, isWeakSignature, portableCrypto } from '../base/crypto/ed25519.ts';
@@ -17,7 +16,7 @@ const KEYS_MAX = 256;
 const verifiers = new Map<string, Promise<Verifier>>();
 
 /** Undefined outside Node. An import would make bundlers for browsers look for the module. */
-const node: typeof NodeCrypto | undefined = globalThis.process?.getBuiltinModule?.('crypto');
+const node = globalThis.process?.getBuiltinModule?.('crypto');
 
 export const sha256: Sha256 =
   node?.hash === undefined

@@ -10,7 +10,7 @@ import type { FaultKind } from './types.ts';
 
 const DETAIL_MAX = 300;
 /** The size limit of a response: a command and its result have at most 64 KiB each, and proofs are shorter. */
-export const ANSWER_BYTES_MAX = 1_048_576;
+const ANSWER_BYTES_MAX = 1_048_576;
 /**
  * The longest time for which a member is asked to hold a request. Members allow a minute, but many proxies time out at
  * exactly that.
@@ -21,7 +21,8 @@ const TRAVEL_MS = 10_000;
 
 /** A listener accepts as many commands in a list as its rate per second, and at least `LIST_MIN`. */
 const LIST_MIN = 16;
-const LIST_MAX = 64;
+/** Longer lists save little more, and leave the members idle while the client works on one. */
+const LIST_MAX = 32;
 
 /** The rate limit that each member last stated. */
 const rates = new WeakMap<Endpoint, number>();
