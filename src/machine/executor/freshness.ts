@@ -35,6 +35,8 @@ export class Freshness {
   readonly #reports: Map<string, Report>;
   /** Set after `interrupt`: the members whose first report since then has arrived and was ignored. */
   #heard: Set<string> | undefined;
+  /** The cached result of `#countAwake`, which is needed for every command and changes only with the reports. */
+  #awake: number | undefined;
 
   constructor({ freshness }: SavedFreshness = {}) {
     this.#epoch = freshness?.epoch ?? 0;
@@ -54,6 +56,7 @@ export class Freshness {
    */
   interrupt(): void {
     this.#reports.clear();
+    this.#awake = undefined;
     this.#heard = new Set();
   }
 
@@ -67,6 +70,7 @@ export class Freshness {
       this.#heard.add(from);
       return;
     }
+    this.#awake = undefined;
     const earlier = this.#reports.get(from)?.ticks ?? [];
     this.#reports.set(from, { ms, ticks: isTicking ? [...earlier, index].slice(-TICKS_KEPT) : [] });
   }
@@ -93,14 +97,18 @@ export class Freshness {
    * by the clock readings or, if clocks are wrong, by the positions of the ticks in the order.
    */
   isAwake({ number, f }: EpochMembers): boolean {
-    if (number !== this.#epoch) return false;
+    this.#awake ??= this.#countAwake();
+    return number === this.#epoch && this.#awake > 2 * f;
+  }
+
+  #countAwake(): number {
     const ticking = [...this.#reports.values()].filter(({ ticks }) => ticks.length > 0);
-    if (largestOverlap(ticking.map(({ ms }) => [ms, ms + SPREAD_MS])) > 2 * f) return true;
-    // The clocks may be wrong, so compare the ticks' indexes in the total order instead. Each member was online between
+    const byClock = largestOverlap(ticking.map(({ ms }) => [ms, ms + SPREAD_MS]));
+    // The clocks may be wrong, so compare the ticks' indexes in the total order too. Each member was online between
     // its first remembered tick and its second-to-last. The last tick may have been delayed, but was sent only after
     // the one before it had been ordered.
     const spans = ticking.map(({ ticks }): Interval => [ticks[0] as number, ticks.at(-2) ?? -1]);
-    return largestOverlap(spans) > 2 * f;
+    return Math.max(byClock, largestOverlap(spans));
   }
 }
 

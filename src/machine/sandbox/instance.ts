@@ -1,4 +1,5 @@
 import type { CommandFacts } from '../../node/loaded-rules.ts';
+import { toByteString } from '../../proof/trie/byte-string.ts';
 import { KEY_BYTES_MAX } from '../../proof/trie/key.ts';
 import { Heap, STACK_TOP } from './heap.ts';
 import { HOST_FUNCTIONS, type HostFunction, PRELUDE, QUERY_RESULT_MAX } from './prelude.ts';
@@ -437,6 +438,8 @@ export class Instance {
     }
     const { bytes } = this.#heap;
     const isWide = this.#word(this.#word(value) + LENGTH_AT) < 0;
+    if (!isWide && length <= SHORT_TEXT_MAX && content >= 0 && content + length <= bytes.length)
+      return toByteString(bytes.subarray(content, content + length));
     let text = '';
     for (let done = 0; done < length; done += 4_096) {
       const units = new Array<number>(Math.min(4_096, length - done));
