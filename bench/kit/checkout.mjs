@@ -1,5 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdtemp, rm, symlink, unlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -19,8 +19,7 @@ export async function withCheckout(commit, work) {
   try {
     worktree('add', '--quiet', '--detach', '--', other, commit);
     try {
-      await symlink(join(ROOT, 'node_modules'), join(other, 'node_modules'));
-      execFileSync('npm', ['run', '--silent', 'build'], { cwd: other, stdio: 'inherit' });
+      await build(other);
       return await work(other);
     } finally {
       worktree('remove', '--force', other);
@@ -28,6 +27,19 @@ export async function withCheckout(commit, work) {
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
+}
+
+/** Builds a checkout with the packages of this one, or with its own if it needs others. @param {string} folder */
+async function build(folder) {
+  const packages = join(folder, 'node_modules');
+  await symlink(join(ROOT, 'node_modules'), packages);
+  if (spawnSync('npm', ['run', '--silent', 'build'], { cwd: folder, stdio: 'ignore' }).status === 0) return;
+  await unlink(packages);
+  for (const words of [
+    ['ci', '--ignore-scripts'],
+    ['run', '--silent', 'build'],
+  ])
+    execFileSync('npm', words, { cwd: folder, stdio: ['ignore', 2, 2] });
 }
 
 /** Imports a module from the folder dist/ of a built checkout. @param {string} checkout @param {string} path */

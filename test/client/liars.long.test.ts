@@ -296,14 +296,14 @@ test('calls that begin together share the first requests, and one that is aborte
   end.abort();
   expect((await first).definite).toBe(true);
   expect(Math.max(...(await others).map(({ result }) => result))).toBe(20);
-  expect(liar.asked.filter((route) => route !== 'commands' && route !== '')).toEqual([
+  expect(liar.asked.filter((route) => !['commands', 'list', ''].includes(route))).toEqual([
     'record.json',
     'cluster.json',
     'seal',
   ]);
 });
 
-test('at most 16 calls are under way at once', async () => {
+test('at most 16 reads are under way at once', async () => {
   let [open, most] = [0, 0];
   const counting = async (url, init) => {
     if (!url.includes('/proof')) return patientFetch(url, init);
@@ -316,6 +316,25 @@ test('at most 16 calls are under way at once', async () => {
   const { client, own } = user({ digest: stage.digest, urls: stage.urls, fetch: counting });
   await Promise.all(Array.from({ length: 40 }, () => client.get(own)));
   expect(most).toBe(16);
+});
+
+test('many concurrent commands share few requests, and each is applied once', async () => {
+  let [requests, open, most] = [0, 0, 0];
+  const counting = async (url, init) => {
+    if (!url.includes('/commands')) return patientFetch(url, init);
+    requests += 1;
+    open += 1;
+    most = Math.max(most, open);
+    return patientFetch(url, init).finally(() => {
+      open -= 1;
+    });
+  };
+  const { client, faults } = user({ digest: stage.digest, urls: stage.urls, fetch: counting });
+  const outcomes = await Promise.all(Array.from({ length: 200 }, () => client.submit({ add: 1 })));
+  const sums = outcomes.map(({ result }) => result).sort((a, b) => a - b);
+  expect([sums, faults]).toEqual([outcomes.map((_, at) => at + 1), []]);
+  expect(requests).toBeLessThan(40);
+  expect(most).toBeLessThanOrEqual(8);
 });
 
 test("it follows a real member's order", async () => {

@@ -62,6 +62,9 @@ test.each([
 ])('a member that %s is passed over', async (_, path, kind) => {
   const a = inFirst(300);
   if (kind === 'withheld') a.delete(path);
+  // A flipped bit could also leave the alphabet of base64, so the checkpoint gets another size.
+  else if (path === 'checkpoint')
+    a.set(path, Buffer.from(`${Buffer.from(a.get(path))}`.replace('\n300\n', '\n299\n')));
   else a.set(path, flipped(a.get(path), a.get(path).length - 9));
   const { client, named } = clientOf({ a, others: inFirst(300) });
   expect(await take(client.ordered({ pollMs: 1 }), 300)).toEqual(expected(1, 300));

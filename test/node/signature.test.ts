@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
+import { ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
@@ -20,44 +20,24 @@ import {
 import { makeCard, parseCard, serializeCard } from '../../src/host/membership/identity/card.ts';
 import { Identity } from '../../src/host/membership/identity/identity.ts';
 import { hasPrimeOrder } from '../../src/host/membership/identity/prime-order.ts';
-import { nativeCrypto, verifyInPool } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
 import { createNode } from '../../src/index.ts';
 import { temporaryFolder } from '../kit/cli.ts';
+import {
+  cancelling,
+  KEY,
+  L,
+  MESSAGE,
+  NONCE,
+  NONCE_POINT,
+  Point,
+  SEED,
+  SMALL,
+  signed,
+  TORSION,
+} from '../kit/ed25519-vectors.ts';
 
-// The vectors are of the kinds in "Taming the many EdDSAs" (Chalkias, Garillot and Nikolaenko, 2020).
-
-const { Point } = ed25519;
-const L = Point.Fn.ORDER;
-const P = Point.Fp.ORDER;
-const SEED = new Uint8Array(32).fill(7);
-const { scalar: SECRET, point: KEY } = ed25519.utils.getExtendedPublicKey(SEED);
-const TORSION = ED25519_TORSION_SUBGROUP.map((hex) => Point.fromHex(hex));
 const NEUTRAL = Point.ZERO.toBytes();
-const MESSAGE = Buffer.from('pay 10');
-const NONCE = 12_345n;
-const NONCE_POINT = Point.BASE.multiply(NONCE);
-/** The encodings of small-order points whose y is not reduced, or whose x is a negative zero. */
-const NOT_CANONICAL = [P, P + 1n, ...[P, P + 1n, 1n, P - 1n].map((y) => y | (1n << 255n))].map((y) =>
-  numberToBytesLE(y, 32),
-);
-const SMALL = [...ED25519_TORSION_SUBGROUP.map((hex) => hexToBytes(hex)), ...NOT_CANONICAL];
-
-function challenge(r, key, message) {
-  return bytesToNumberLE(createHash('sha512').update(r).update(key).update(message).digest()) % L;
-}
-
-/** Signs with any R, whose part of prime order is `nonce` times the base point. */
-function signed(r, nonce, key = KEY.toBytes(), message = MESSAGE, secret = SECRET) {
-  return Buffer.concat([r, numberToBytesLE((nonce + challenge(r, key, message) * secret) % L, 32)]);
-}
-
-/** Finds a message for which the torsion of a key drops out of the equation, so that a plain verifier accepts. */
-function cancelling(r, key) {
-  for (let count = 0; ; count += 1) {
-    const message = Buffer.from(`message ${count}`);
-    if (challenge(r, key, message) % 8n === 0n) return message;
-  }
-}
 
 describe.each([
   ['every version of Node', nativeCrypto],
@@ -114,8 +94,7 @@ describe.each([
   });
 });
 
-test("Node's pool of threads gives the same verdicts, for any bytes as a key", async () => {
-  const r = NONCE_POINT.toBytes();
+test('the check of keys by X25519 gives the same verdicts, for any bytes', () => {
   const random = Array.from({ length: 64 }, (_, at) => createHash('sha256').update(`key ${at}`).digest());
   const keys = [
     ...SMALL,
@@ -124,13 +103,6 @@ test("Node's pool of threads gives the same verdicts, for any bytes as a key", a
     ...random,
   ];
   expect(keys.map(hasPrimeOrder)).toEqual(keys.map((key) => !isWeakKey(key)));
-  const cases = [
-    ...keys.map((key) => [key, cancelling(r, key), signed(r, NONCE, key, cancelling(r, key))]),
-    ...SMALL.map((point) => [KEY.toBytes(), MESSAGE, signed(point, 0n)]),
-  ];
-  const verdicts = await Promise.all(cases.map((one) => verifyInPool(...one)));
-  expect(verdicts).toEqual(cases.map((one) => portableCrypto.verify(...one)));
-  expect(verdicts.filter(Boolean)).toHaveLength(1);
 });
 
 describe('cards and definitions', () => {
