@@ -34,7 +34,7 @@ export interface NodePlatform extends Platform {
   readonly textHash: TextHash;
   /** Signs and verifies checkpoints. */
   readonly crypto: CosigningCrypto;
-  /** Runs `crypto.verify` on another thread. Absent in virtual time. */
+  /** Runs `crypto.verify` without holding up the event loop. Absent in virtual time. */
   readonly verifyInPool?: (...signed: Parameters<CosigningCrypto['verify']>) => Promise<boolean>;
   /**
    * Loads a file of agreed rules (application code that the members voted on); the first call also loads the sandbox

@@ -3,6 +3,7 @@
 // Every connection and request passes the `Gate`, which limits rate and memory per address, per key and in total. Only data
 // that the rules or the operator have made public is served. The listener speaks plain HTTP; TLS is left to a proxy.
 
+import { findSodium } from '../../../host/membership/identity/sodium.ts';
 import type { Logger, QuorumcastNode } from '../../../host/options/api.ts';
 import { formatAddress } from '../../../host/platform/address.ts';
 import type { NodeMetrics } from '../../metrics/metrics.ts';
@@ -75,10 +76,12 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
     },
   });
   const address = formatAddress(await bind(server, listen));
+  const sodium = findSodium();
   logger.info('http.public', {
     address,
     values: String(options.values ?? 'as declared'),
     record: String(settings.record),
+    signatures: sodium.library === undefined ? `node:crypto (${sodium.missing})` : 'libsodium',
   });
   let closed: Promise<void> | undefined;
   return { address, close: () => (closed ??= shut(server, closing, api.limits.closeTimeoutMs)) };
