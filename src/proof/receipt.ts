@@ -31,8 +31,8 @@ export function formatReceipt(
 }
 
 /**
- * Reads a receipt, also amid the text of a mail, and verifies nothing. With `known`, the input is only the part before
- * that checkpoint.
+ * Reads a receipt, also amid the text of a mail, and verifies nothing. `known` is a checkpoint that the caller has cut
+ * off the end of the input. It counts only if it directly follows the proof, so the result is that of the whole text.
  * @throws ProofError
  */
 export function parseReceipt(input: TextInput, known?: SignedCheckpoint): ReceiptParts {
@@ -60,7 +60,7 @@ export function parseReceipt(input: TextInput, known?: SignedCheckpoint): Receip
     if (hash === undefined) throw lines.wrong('should be a hash, 44 characters of base64');
     proof.push(hash);
   }
-  const checkpoint = known ?? readCheckpoint(lines);
+  const checkpoint = known && lines.peek() === undefined ? known : readCheckpoint(lines);
   if (lines.seek(ANY_HEADER)) {
     lines.take('a second receipt');
     throw lines.wrong('begins a second receipt, which needs a file of its own');

@@ -1,6 +1,7 @@
 // The client's checks assume at first that new signatures are valid, and remember checkpoints. A liar must gain nothing by either.
 import { expect, test } from 'vitest';
 import { ProofChecks } from '../../src/client/proof-checks.ts';
+import { formatCheckpoint } from '../../src/proof/checkpoint.ts';
 import { EpochChain, newestEpoch } from '../../src/proof/epochs.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';
 import { formatReceipt, parseReceipt } from '../../src/proof/receipt.ts';
@@ -99,4 +100,14 @@ test('text and lines that a member adds are never remembered or returned', async
     await verify(receipt);
     expect(clean(receipt)).toBe(RECEIPTS[0]);
   }
+});
+
+test('a known checkpoint that follows a whole receipt does not take the place of its checkpoint', async () => {
+  const { verify, clean } = client();
+  const earlier = log.receipt(0, log.checkpoint({ record: { origin } }, 2, namesOf(first).slice(0, 3)));
+  const spliced = `${earlier.replaceAll('\n\n', '\n')}\n${formatCheckpoint(checkpoint)}`;
+  await verify(spliced);
+  // The second checkpoint becomes known between the verification of the receipt and its cleaning.
+  await verify(RECEIPTS[0]);
+  expect(clean(spliced)).toBe(earlier);
 });
