@@ -33,6 +33,8 @@ const SURVEY_MS = 60_000;
 export class Trust {
   readonly #checks = new ProofChecks();
   readonly crypto = this.#checks.crypto;
+  /** For each member, the verification of its last answer with unknown keys. */
+  readonly #catchUps = new Map<Source['endpoint'], Promise<unknown>>();
   readonly #members: Members;
   readonly #digest: string;
   readonly #remembered: KnownEpoch | undefined;
@@ -117,9 +119,9 @@ export class Trust {
   }
 
   /**
-   * Verifies a member's answer with `check`, which must have no side effects. If too few signatures are from known keys, later epochs are first fetched
-   * from that member. Only the keys of the newest epoch count, because nobody protects retired keys. Call this only
-   * after `current`.
+   * Verifies a member's answer with `check`, which must have no side effects. If too few signatures are from known
+   * keys, later epochs are first fetched from that member. Only the keys of the newest epoch count, because nobody
+   * protects retired keys. Call this only after `current`.
    */
   async verify<Proven>(
     source: Source,
@@ -127,16 +129,25 @@ export class Trust {
     epochOf: (proven: Proven) => number,
   ): Promise<Proven> {
     const branch = this.#branch as Branch;
-    let proven: Proven;
-    try {
-      proven = await this.#checks.run(check);
-    } catch (error) {
-      if (!(error instanceof ProofError) || error.reason !== 'too-few-signatures') throw error;
+    const checkOr = (onUnknownKeys: () => Promise<Proven>): Promise<Proven> =>
+      this.#checks.run(check).catch((error: unknown) => {
+        if (error instanceof ProofError && error.reason === 'too-few-signatures') return onUnknownKeys();
+        throw error;
+      });
+    const catchUp = async (): Promise<Proven> => {
       const claimed = await source.epoch();
       await this.#follow(source, branch, claimed);
       if (claimed < branch.epoch) throw behind(claimed, branch.epoch);
-      proven = await this.#checks.run(check);
-    }
+      return this.#checks.run(check);
+    };
+    // Hundreds of answers in lists can show new keys at once, and a member would refuse that many requests. They take
+    // turns, so that only the first one fetches the epochs.
+    const proven = await checkOr(() => {
+      const retry = (): Promise<Proven> => checkOr(catchUp);
+      const turn = Promise.resolve(this.#catchUps.get(source.endpoint)).then(retry, retry);
+      this.#catchUps.set(source.endpoint, turn);
+      return turn;
+    });
     // An epoch that one member has shown counts only once the others have had the chance to contradict it.
     while (this.#surveyedEpoch < branch.epoch) await this.#refresh.join(source.signal);
     if (epochOf(proven) < branch.epoch) throw behind(epochOf(proven), branch.epoch);

@@ -2,24 +2,25 @@
 import { expect, test } from 'vitest';
 import { InquiryQueue } from '../../src/client/inquiry-queue.ts';
 import { rejection } from '../kit/client.ts';
+import { nextEpoch } from '../kit/proof.ts';
 import { until } from '../kit/until.ts';
-import { clientOf, down, except, member, type Scripted } from './scripted.ts';
+import { clientOf, down, except, first, member, type Scripted } from './scripted.ts';
 
 const honest = member();
 const NUMBERS = [0, 1, 2, 3, 4];
 
-/** A member whose lists have the outcomes of `honest`, unless `instead` returns another one for a command. */
-function listing(instead = (_signed, _outcome) => undefined) {
+/** A member whose lists have the outcomes of `single`, unless `instead` returns another one for a command. */
+function listing(instead = (_signed, _outcome) => undefined, single = honest) {
   const requests: number[][] = [];
   const answer: Scripted = async (url, init) => {
-    if (!url.pathname.includes('/commands')) return honest(url, init);
+    if (!url.pathname.includes('/commands')) return single(url, init);
     const body = JSON.parse(init.body);
     requests.push((body.commands ?? [body]).map(({ command }) => command.add));
-    if (body.commands === undefined) return honest(url, init);
+    if (body.commands === undefined) return single(url, init);
     const outcomes = [];
     for (const signed of body.commands) {
       const alone = new URL(url.href.replace('/list', ''));
-      const outcome = await (await honest(alone, { body: JSON.stringify(signed) })).json();
+      const outcome = await (await single(alone, { body: JSON.stringify(signed) })).json();
       outcomes.push(instead(signed, outcome) ?? outcome);
     }
     return Response.json({ outcomes });
@@ -82,6 +83,18 @@ test('outcomes that are swapped within a list are lies', async () => {
 test('the commands of a list that fails go to the next member', async () => {
   const { client, named } = clientOf({ a: except('/list', down), others: listing().answer });
   expect([membersOf(await submitAll(client)), named()]).toEqual(['bbbbb', ['a unreachable']]);
+});
+
+test('if a list is answered with the keys of a new epoch, that epoch is fetched only once', async () => {
+  const second = nextEpoch(first, { add: ['vandelay', 'wayne'], without: ['acme', 'globex'] });
+  const members = { others: member() };
+  const { client, asked, faults } = clientOf(members);
+  await client.submit({ add: 9 });
+  asked.length = 0;
+  members.others = listing(undefined, member({ epochs: [first, second] })).answer;
+  const outcomes = await submitAll(client);
+  const handovers = asked.filter(({ pathname }) => pathname.endsWith('handover.json'));
+  expect([outcomes.map(({ epoch }) => epoch), handovers.length, faults]).toEqual([[2, 2, 2, 2, 2], 1, []]);
 });
 
 test('a list is cancelled only once all of its calls are', async () => {
