@@ -1,4 +1,5 @@
 import { fromHex, toHex } from '../base/bytes.ts';
+import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
 import { KEY_BYTES, portableCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { parseObject } from '../proof/lines.ts';
@@ -22,9 +23,11 @@ export interface LocalKey extends ClientKey {
 /** For the `sign` of each local key, which is synchronous and slow, a function that signs with the platform's Ed25519. */
 const fastSigners = new WeakMap<ClientKey['sign'], ClientKey['sign']>();
 
-/** Signs with a user's key. Resolves to the signature in hexadecimal. */
+/** Signs with a user's key. Resolves to the signature in hexadecimal. @throws QuorumcastError ERR_USAGE */
 export async function signWith(key: ClientKey, bytes: Uint8Array): Promise<string> {
-  return toHex(await (fastSigners.get(key.sign)?.(bytes) ?? key.sign(bytes)));
+  const signature = await (fastSigners.get(key.sign)?.(bytes) ?? key.sign(bytes));
+  if (signature?.length === SIGNATURE_BYTES) return toHex(signature);
+  throw new QuorumcastError('ERR_USAGE', '`sign` of the key must return a Uint8Array of 64 bytes');
 }
 
 /** Makes a new key from the platform's random bytes. */

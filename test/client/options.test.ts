@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
 import { createClient, generateKey, loadKey } from '../../src/client.ts';
 import { rejection } from '../kit/client.ts';
+import { clientOf, member } from './scripted.ts';
 
 const OPTIONS = {
   digest: 'ab'.repeat(32),
@@ -20,6 +21,15 @@ test('a key that was saved signs the same, also after an editor has saved it aga
   }
   expect(generateKey().publicKey).not.toBe(key.publicKey);
 });
+
+test.each([new ArrayBuffer(64), 'ab'.repeat(64), undefined])(
+  'a key that returns %o as its signature is refused',
+  async (signature) => {
+    const key = { publicKey: generateKey().publicKey, sign: async () => signature };
+    const { client } = clientOf({ others: member() }, { key });
+    expect(await rejection(client.sign({ add: 1 }))).toEqual(usage('must return a Uint8Array of 64 bytes'));
+  },
+);
 
 test('the secret of a key shows in no log and no error', () => {
   const key = generateKey();
