@@ -16,7 +16,14 @@ const KEYS_MAX = 256;
 const verifiers = new Map<string, Promise<Verifier>>();
 
 /** Undefined outside Node. An import would make bundlers for browsers look for the module. */
-const node = globalThis.process?.getBuiltinModule?.('crypto');
+const node = (() => {
+  try {
+    return globalThis.process?.getBuiltinModule?.('crypto');
+  } catch {
+    // Some edge runtimes have a `process` whose functions throw.
+    return undefined;
+  }
+})();
 
 export const sha256: Sha256 =
   node?.hash === undefined

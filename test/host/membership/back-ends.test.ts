@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { describe, expect, test } from 'vitest';
 import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
+import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
 import { findSodium } from '../../../src/host/membership/identity/sodium.ts';
 import { VerifierPool } from '../../../src/host/membership/identity/verifier-pool.ts';
 import { MESSAGE, SEED, vectors } from '../../kit/ed25519-vectors.ts';
@@ -65,6 +66,25 @@ describe('a member', () => {
   );
 });
 
+describe('data that libsodium cannot read', () => {
+  const { publicKey, sign } = nativeCrypto.keyPair(SEED);
+
+  test('is verified if it is in shared memory', () => {
+    const signed = [publicKey, MESSAGE, sign(MESSAGE)];
+    const verdicts = signed.map((part, at) => {
+      const shared = new Uint8Array(new SharedArrayBuffer(part.length));
+      shared.set(part);
+      return nativeCrypto.verify(...signed.with(at, shared));
+    });
+    expect(verdicts).toEqual([true, true, true]);
+  });
+
+  test('is signed as `node:crypto` signs it', () => {
+    const bytes = new TextEncoder().encode('a text');
+    for (const message of ['a text', new DataView(bytes.buffer)]) expect(sign(message)).toEqual(sign(bytes));
+  });
+});
+
 describe('a client', () => {
   const CLIENT = `
     const { signerOf, verifySignature: verify } = await import(${built('client/platform-crypto.js')});
@@ -80,6 +100,7 @@ describe('a client', () => {
   test.each([
     ['in Node', NO_WEB_CRYPTO, 'platform'],
     ['with WebCrypto', NOT_NODE, 'platform'],
+    ['where `process` only throws', 'process.getBuiltinModule = () => { throw new Error() };', 'platform'],
     ['with neither', NOT_NODE + NO_WEB_CRYPTO, 'portable'],
   ])('%s', (_, surroundings, used) => {
     expect(inProcess(surroundings + CLIENT)).toBe(used);

@@ -1,9 +1,11 @@
 // Ed25519 in Node: with libsodium if that is installed, and otherwise with `node:crypto`. Both give the same signatures
 // and the same verdicts.
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
+import { isSharedArrayBuffer } from 'node:util/types';
 import { assert } from '../../../base/assert.ts';
 import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
 import { isWeakSignature, KEY_BYTES, type KeyPair, type ProofCrypto } from '../../../base/crypto/ed25519.ts';
+import { isBytes } from '../../../base/realm.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 import { hasPrimeOrder } from './prime-order.ts';
 import { findSodium } from './sodium.ts';
@@ -28,7 +30,7 @@ export const importedKey = cachedByKey((key): KeyObject | undefined => {
 export function verifyBytes(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (isWeakSignature(signature)) return false;
   const { library } = findSodium();
-  if (library !== undefined)
+  if (library !== undefined && isPlain(publicKey) && isPlain(message) && isPlain(signature))
     return (
       isStrongKey(publicKey) === true && library.crypto_sign_verify_detached(signature, message, publicKey)
     );
@@ -58,11 +60,22 @@ export function keyPairOf(seed: Uint8Array): KeyPair {
   return {
     publicKey,
     sign(message) {
+      // The secret key of libsodium begins with the seed.
+      if (!isPlain(message))
+        return new Uint8Array(sign(null, message, secretKeyOf(secretKey.subarray(0, KEY_BYTES))));
       const signature = new Uint8Array(SIGNATURE_BYTES);
       library.crypto_sign_detached(signature, message, secretKey);
       return signature;
     },
   };
+}
+
+/**
+ * Whether `sodium-native` can read this value. It rejects every signature in shared memory, and signs other bytes than
+ * those of a `DataView`, so such values go to `node:crypto`.
+ */
+function isPlain(value: unknown): boolean {
+  return isBytes(value) && !isSharedArrayBuffer(value.buffer);
 }
 
 /** The cryptographic functions that proofs need. */
