@@ -1,5 +1,5 @@
 // Clients with their own keys at four durable members, each a process: signed transfers beside verifying alone, a proven read beside
-// a plain one, and the latency of others while one client floods their member. docs/reference/performance.md says what the figures mean.
+// a plain one, and the latency of others while one client floods their member.
 // npm run bench -- clients [--quick] [--json] [--only transfers|reads|flood|idle] [--dir FOLDER] [--profile FOLDER]
 import { mkdtemp, rm } from 'node:fs/promises';
 import { Agent } from 'node:http';

@@ -1,5 +1,5 @@
 // The tutorial's application as its users meet it: the template's rules at four `quorumcast run` members, signed payments over HTTP,
-// and `quorumcast/client`. docs/reference/performance.md says what the figures mean. Processor times need Linux.
+// and `quorumcast/client`. Processor times need Linux.
 // npm run bench -- queries [--quick] [--json] [--only query|watch|watches] [--users COUNT] [--dir FOLDER] [--profile FOLDER]
 //   query     a payment and then a query of the balance ÷ a payment alone
 //   watch     the time until another user's watch shows a payment ÷ the time until its receipt

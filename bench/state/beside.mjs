@@ -1,4 +1,4 @@
-// Transfers beside those of other systems. docs/reference/performance.md says how the set-ups differ.
+// Transfers beside those of other systems. etcd has three members without TLS, signs nothing and only puts two keys.
 import { cometbft } from '../cluster/cometbft.mjs';
 import { Bank } from './bank.mjs';
 import { buildEtcd, Etcd } from './etcd.mjs';

@@ -1,4 +1,4 @@
-// How the cost of a state grows with its size. docs/reference/performance.md says what the figures mean.
+// How the cost of a state grows with its size.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { spread } from '../kit/numbers.mjs';
