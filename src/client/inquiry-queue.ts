@@ -31,8 +31,8 @@ export class InquiryQueue {
 
   /**
    * Lets one more command run after each prompt response, and few again after a late one or a failure. Otherwise
-   * retries would use up the rate limit of the client's address, and a backlog of its own making would exhaust the
-   * client's patience with a correct member.
+   * retries would use up the rate limit of the client's address, and the client's own backlog would make a correct
+   * member look slow.
    */
   adapt(isPrompt: boolean): void {
     this.#commandsMax = isPrompt ? Math.min(this.#commandsMax + 1, COMMANDS_MAX) : REQUESTS_MAX;

@@ -6,6 +6,7 @@ import { assert } from '../../../base/assert.ts';
 import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
 import { isWeakSignature, KEY_BYTES, type KeyPair, type ProofCrypto } from '../../../base/crypto/ed25519.ts';
 import { isBytes } from '../../../base/realm.ts';
+import { toByteString } from '../../../proof/trie/byte-string.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 import { hasPrimeOrder } from './prime-order.ts';
 import { findSodium } from './sodium.ts';
@@ -89,7 +90,7 @@ function cachedByKey<Value>(compute: (key: Uint8Array) => Value): (key: Uint8Arr
   const cache = new Map<string, Value>();
   return (key) => {
     if (key.length !== KEY_BYTES) return undefined;
-    const name: string = Reflect.apply(String.fromCharCode, undefined, key);
+    const name = toByteString(key);
     if (!cache.has(name)) {
       if (cache.size >= KEYS_MAX) cache.clear();
       cache.set(name, compute(key));
