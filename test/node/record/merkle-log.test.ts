@@ -113,6 +113,13 @@ test('after a truncation other entries take the place of the old ones', async ()
   expect(await proves(again, 600, 'other ')).toBe(true);
 });
 
+test('a proof after a truncation has no hash of an earlier tree of the same size', async () => {
+  const { log } = await stored(1_100);
+  expect(await proves(log, 600)).toBe(true);
+  await log.truncate(300);
+  expect(await proves(grow(log, 1_100, 'other '), 600, 'other ')).toBe(true);
+});
+
 test('a damaged table or head is derived again', async () => {
   const { log: whole, folder } = await stored(1_100);
   spoil(folder, 'tile-1-0.qct', 0, 24_504);
