@@ -1,7 +1,6 @@
 import { fromHex, toHex } from '../base/bytes.ts';
 import type { Signal } from '../base/signal.ts';
-import { newestEpoch, type RecordEpoch } from '../proof/epochs.ts';
-import { ProofError } from '../proof/error.ts';
+import { newestEpoch } from '../proof/epochs.ts';
 import { hexDigestWith } from '../proof/events.ts';
 import {
   type QueryCall,
@@ -117,19 +116,7 @@ export class QueryReader {
         throw new Miss('stale', "its clock differs from this device's by minutes");
       }
       const statement = statementIn(response);
-      let hasFollowed = false;
-      const epochOf = (): RecordEpoch => {
-        const found = epochs.epochs.find(({ number }) => number === statement.epoch);
-        if (found !== undefined) return found;
-        if (statement.epoch < epochs.newest.epoch)
-          throw new Miss('stale', 'its response is from an earlier epoch');
-        const message = `it does not prove its epoch ${statement.epoch}`;
-        if (hasFollowed) throw new Miss('withheld', message);
-        hasFollowed = true;
-        // This reason makes `verify` fetch the member's later epochs, and call again.
-        throw new ProofError('too-few-signatures', message);
-      };
-      const { policy } = await trust.verify(source, epochOf, ({ number }) => number);
+      const { policy } = await trust.named(source, statement.epoch);
       const signer = policy.members.find(({ name }) => name === member);
       const bytes = statementBytes(trust.crypto.sha256, target, request, nonce, statement);
       const signed = typeof signature === 'string' ? fromHex(signature) : undefined;

@@ -23,8 +23,8 @@ const SURVEY_MS = 60_000;
  * Decides whose signatures count, by following the chain of definitions from the user's digest to the newest one that
  * any member has shown.
  *
- * Call `current` before a request, and `verify` on each answer. `current` periodically *surveys* the members: it asks
- * all of them for their epochs.
+ * Call `current` before a request, and `verify` or `named` on each answer. `current` periodically *surveys* the members:
+ * it asks all of them for their epochs.
  *
  * A quorum of retired keys can sign a second successor of their epoch, and a client cannot tell which successor is
  * genuine. Every member's chain is therefore compared with the known one, and two conflicting chains that both verify
@@ -33,7 +33,7 @@ const SURVEY_MS = 60_000;
 export class Trust {
   readonly #checks = new ProofChecks();
   readonly crypto = this.#checks.crypto;
-  /** For each member, the verification of its last answer with unknown keys. */
+  /** For each member, the verification of its last answer from an unknown epoch. */
   readonly #catchUps = new Map<Source['endpoint'], Promise<unknown>>();
   readonly #members: Members;
   readonly #digest: string;
@@ -128,30 +128,30 @@ export class Trust {
     check: (crypto: ProofCrypto) => Proven,
     epochOf: (proven: Proven) => number,
   ): Promise<Proven> {
-    const branch = this.#branch as Branch;
     const checkOr = (onUnknownKeys: () => Promise<Proven>): Promise<Proven> =>
       this.#checks.run(check).catch((error: unknown) => {
         if (error instanceof ProofError && error.reason === 'too-few-signatures') return onUnknownKeys();
         throw error;
       });
-    const catchUp = async (): Promise<Proven> => {
-      const claimed = await source.epoch();
-      await this.#follow(source, branch, claimed);
-      if (claimed < branch.epoch) throw behind(claimed, branch.epoch);
-      return this.#checks.run(check);
-    };
-    // Hundreds of answers in lists can show new keys at once, and a member would refuse that many requests. They take
-    // turns, so that only the first one fetches the epochs.
-    const proven = await checkOr(() => {
-      const retry = (): Promise<Proven> => checkOr(catchUp);
-      const turn = Promise.resolve(this.#catchUps.get(source.endpoint)).then(retry, retry);
-      this.#catchUps.set(source.endpoint, turn);
-      return turn;
-    });
-    // An epoch that one member has shown counts only once the others have had the chance to contradict it.
-    while (this.#surveyedEpoch < branch.epoch) await this.#refresh.join(source.signal);
-    if (epochOf(proven) < branch.epoch) throw behind(epochOf(proven), branch.epoch);
+    const proven = await checkOr(() =>
+      this.#inTurn(source, () => checkOr(() => this.#catchUp(source).then(() => this.#checks.run(check)))),
+    );
+    await this.#requireNewest(source, epochOf(proven));
     return proven;
+  }
+
+  /**
+   * Returns the epoch that a member's answer names, which must be the newest. An unknown epoch is first fetched from that
+   * member. Call this only after `current`.
+   */
+  async named(source: Source, epoch: number): Promise<RecordEpoch> {
+    const branch = this.#branch as Branch;
+    if (epoch > branch.epoch)
+      await this.#inTurn(source, async () => epoch > branch.epoch && this.#catchUp(source));
+    await this.#requireNewest(source, epoch);
+    const found = branch.chain.epochs.find(({ number }) => number === epoch);
+    if (found === undefined) throw new Miss('withheld', `it does not prove its epoch ${epoch}`);
+    return found;
   }
 
   /** Rebuilds a verified receipt from the parts that were verified. */
@@ -159,6 +159,30 @@ export class Trust {
     const { epochs } = (this.#branch as Branch).chain;
     const { policy } = epochs.find(({ number }) => number === epoch) as RecordEpoch;
     return this.#checks.clean(receipt, policy);
+  }
+
+  /**
+   * Hundreds of answers can show a new epoch at once, and a member would refuse that many requests. The answers of one
+   * member take turns, so that only the first one fetches the epochs.
+   */
+  #inTurn<Value>({ endpoint }: Source, work: () => Promise<Value>): Promise<Value> {
+    const turn = Promise.resolve(this.#catchUps.get(endpoint)).then(work, work);
+    this.#catchUps.set(endpoint, turn);
+    return turn;
+  }
+
+  async #catchUp(source: Source): Promise<void> {
+    const branch = this.#branch as Branch;
+    const claimed = await source.epoch();
+    await this.#follow(source, branch, claimed);
+    if (claimed < branch.epoch) throw behind(claimed, branch.epoch);
+  }
+
+  async #requireNewest(source: Source, epoch: number): Promise<void> {
+    const branch = this.#branch as Branch;
+    // An epoch that one member has shown counts only once the others have had the chance to contradict it.
+    while (this.#surveyedEpoch < branch.epoch) await this.#refresh.join(source.signal);
+    if (epoch < branch.epoch) throw behind(epoch, branch.epoch);
   }
 
   async #learn(signal: Signal): Promise<Branch> {

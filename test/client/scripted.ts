@@ -2,11 +2,12 @@
 import { toBase64 } from '../../src/base/base64.ts';
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeSealEntry, sortedJson } from '../../src/proof/outcome.ts';
+import { statementBytes } from '../../src/proof/query.ts';
 import { hashBytesWith } from '../../src/proof/trie/byte-string.ts';
 import { encodeKey } from '../../src/proof/trie/key.ts';
 import { MemoryStates } from '../../src/proof/trie/memory.ts';
 import { notFound, user } from '../kit/client.ts';
-import { firstEpoch, namesOf, SampleRecord, sha256 } from '../kit/proof.ts';
+import { firstEpoch, identity, namesOf, SampleRecord, sha256 } from '../kit/proof.ts';
 
 export const first = firstEpoch();
 export const KEY = ['price'];
@@ -26,6 +27,8 @@ export interface Shown {
   readonly standsStill?: boolean;
   /** Replace or add fields of the answer to a command. */
   readonly outcome?: { readonly refused?: string; readonly message?: unknown };
+  /** The epoch that its answers to queries name, if that is not its newest. */
+  readonly queryEpoch?: number;
 }
 
 export type Scripted = (url: URL, init: RequestInit) => Response | Promise<Response>;
@@ -42,7 +45,7 @@ export function member(shown: Shown = {}): Scripted {
     log.entries.push(entry);
     return log.receipt(0, log.checkpoint({ record: { origin } }, 1, namesOf(newest).slice(0, 3)));
   };
-  return async ({ pathname, searchParams }, { body }) => {
+  return async ({ hostname, pathname, searchParams }, { body }) => {
     if (pathname === '/') return Response.json({ epoch: newest.epoch });
     const file = files.get(pathname.replace('/v1/record/', ''));
     if (!pathname.startsWith('/v1/machines/counter/')) return file ? new Response(file) : notFound();
@@ -55,6 +58,14 @@ export function member(shown: Shown = {}): Scripted {
         result !== undefined,
       );
       return Response.json({ result, ...outcome, receipt: receiptOf(entry) });
+    }
+    if (pathname.endsWith('/query')) {
+      const [call, name] = [JSON.parse(body), namesOf(newest)['abcd'.indexOf(hostname)]];
+      const target = { record: newest.record.origin, machine: 'counter' };
+      const epoch = shown.queryEpoch ?? newest.epoch;
+      const statement = { epoch, beginning, index, version, answer: JSON.stringify({ result: value }) };
+      const signature = identity(name).cosign(statementBytes(sha256, target, call, call.nonce, statement));
+      return Response.json({ ...statement, member: name, signature: toHex(signature) });
     }
     const isLater = Number(searchParams.get('time')) > now;
     if (isLater && shown.standsStill) return Response.json({ code: 'ERR_TIMEOUT' }, { status: 504 });

@@ -233,3 +233,29 @@ describe('a machine that was begun anew', () => {
     expect((await read(19, toHex(second.digest))).value).toBe(0);
   });
 });
+
+describe('the epoch that the answer to a query names', () => {
+  // A vote on new rules keeps all keys, so the answers to other calls do not reveal its epoch.
+  test.each([
+    ['the same members', nextEpoch(first)],
+    ['other members', second],
+  ])('is fetched at once, and once for all queries, if it has %s', async (_, next) => {
+    const members = { others: member() };
+    const { client, asked, faults } = clientOf(members);
+    expect(await client.query('price')).toMatchObject({ result: 30, epoch: 1 });
+    members.others = member({ epochs: [first, next], value: 31 });
+    const answers = await Promise.all([1, 2, 3].map(() => client.query('price')));
+    expect(answers).toMatchObject(Array(3).fill({ result: 31, epoch: 2 }));
+    const fetchers = asked
+      .filter(({ pathname }) => pathname.endsWith('handover.json'))
+      .map(({ host }) => host);
+    expect([fetchers, faults]).toEqual([[...new Set(fetchers)], []]);
+  });
+
+  test.each([1, 3])('does not count if it is %i, and the newest is 2', async (queryEpoch) => {
+    const wrong = member({ epochs: [first, second], queryEpoch, value: 99 });
+    const { client, faults } = clientOf({ a: wrong, b: wrong, others: correct });
+    expect(await client.query('price')).toMatchObject({ result: 30, epoch: 2 });
+    expect(faults).toEqual([]);
+  });
+});
