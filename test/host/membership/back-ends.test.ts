@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ed25519 } from '@noble/curves/ed25519.js';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
 import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
 import { findSodium } from '../../../src/host/membership/identity/sodium.ts';
@@ -119,14 +119,23 @@ describe('the pool of verifiers', () => {
     ['on the event loop', () => new VerifierPool(findSodium().worker, 0)],
     ['in its own threads', () => new VerifierPool(findSodium().worker, 2)],
     ["in Node's threads", () => new VerifierPool(undefined, 0)],
-    ['if its threads cannot start', () => new VerifierPool(join(ROOT, 'no-such-file.js'), 2)],
-    [
-      'if its threads die',
-      () => new VerifierPool(scriptOf("parentPort.on('message', () => process.exit(1))"), 2),
-    ],
   ])('gives the same verdicts %s', async (_, create) => {
     const pool = create();
     for (let round = 0; round < 2; round += 1) expect(accepted(await verdictsOf(pool))).toEqual(VALID);
+  });
+
+  test.each([
+    ['cannot start', () => 'no path', /script or module filename/],
+    ['lack their script', () => join(ROOT, 'no-such-file.js'), /Cannot find module/],
+    ['die', () => scriptOf("parentPort.on('message', () => process.exit(7))"), /exit code 7/],
+  ])('gives the same verdicts, and a warning for each thread, if its threads %s', async (_, script, why) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    const pool = new VerifierPool(script(), 2);
+    for (let round = 0; round < 2; round += 1) expect(accepted(await verdictsOf(pool))).toEqual(VALID);
+    expect(warn.mock.calls).toMatchObject(
+      Array(2).fill([expect.stringMatching(why), { code: 'QUORUMCAST_VERIFIER' }]),
+    );
   });
 
   test('hands batches to its threads, and verifies a single signature itself', async () => {

@@ -4,6 +4,7 @@ import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers';
 import { Worker } from 'node:worker_threads';
 import { isWeakSignature, type VerifyBytes } from '../../../base/crypto/ed25519.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import { importedKey, verifyBytes } from './signature.ts';
 import { findSodium } from './sodium.ts';
 import { packBatch, type Signed } from './verifier-batch.ts';
@@ -89,14 +90,13 @@ export class VerifierPool {
     thread.postMessage(packBatch(jobs.map(({ signed }) => signed)));
   }
 
-  /** A thread that fails or cannot start is not replaced. Its work goes to the other threads, or to the event loop. */
   #start(script: string): Worker | undefined {
     let thread: Worker;
     try {
       // Inherit no flags: some, such as `--input-type`, keep a thread from starting.
       thread = new Worker(script, { execArgv: [] });
-    } catch {
-      this.#threadsMax -= 1;
+    } catch (error) {
+      this.#loseThread(reasonOf(error));
       return undefined;
     }
     const takeJobs = (): readonly Job[] => {
@@ -111,14 +111,27 @@ export class VerifierPool {
       this.#schedule();
     });
     // An error is followed by `exit`.
-    thread.on('error', () => undefined);
-    thread.on('exit', () => {
-      this.#threadsMax -= 1;
+    let reason: string | undefined;
+    thread.on('error', (error) => {
+      reason = reasonOf(error);
+    });
+    thread.on('exit', (code) => {
+      this.#loseThread(reason ?? `exit code ${code}`);
       if (this.#idle.includes(thread)) this.#idle.splice(this.#idle.indexOf(thread), 1);
       this.#waiting.unshift(...takeJobs());
       this.#schedule();
     });
     return thread;
+  }
+
+  /** A thread that fails or cannot start is not replaced, because its successor would probably fail too. */
+  #loseThread(reason: string): void {
+    this.#threadsMax -= 1;
+    process.emitWarning(`a thread that verifies signatures has failed: ${reason}`, {
+      code: 'QUORUMCAST_VERIFIER',
+      detail:
+        'The other threads or the event loop do its work, which is slower. A restart replaces the thread.',
+    });
   }
 
   #verifyInNodePool({ signed: [publicKey, message, signature], resolve, reject }: Job): void {
