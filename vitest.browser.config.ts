@@ -7,6 +7,8 @@ export default defineConfig({
     reporters: ['./scripts/check/closing-line.mjs', 'default'],
     include: ['test/system/browser/**/*.test.ts'],
     fileParallelism: false,
+    // A failure then quotes enough of a page's text to show the cause.
+    chaiConfig: { truncateThreshold: 300 },
     testTimeout: 180_000,
     hookTimeout: 60_000,
   },

@@ -19,6 +19,9 @@ test.each(['all', 'quorum'] as const)(
     const watch = client.watch('mine');
     expect((await watch.next()).value).toMatchObject({ result: 1, epoch: 1 });
     const changed = watch.next();
+    // This client only reads, so no receipt tells it of the change.
+    const reader = user({ ...options, key, clock: () => now, patienceMs: 500 }).client;
+    expect(await reader.query('mine')).toMatchObject({ result: 1, epoch: 1 });
     const early = await client.sign({ add: 10 });
 
     const ports = await freePorts(2);
@@ -32,6 +35,7 @@ test.each(['all', 'quorum'] as const)(
     expect(await client.send(early)).toMatchObject({ result: 11, epoch: 2 });
     expect((await changed).value).toMatchObject({ result: 11, epoch: 2 });
     await watch.return();
+    expect(await reader.query('mine')).toMatchObject({ result: 11, epoch: 2 });
     expect(await client.get(own)).toMatchObject({ value: 11, epoch: 2 });
     expect(faults.filter(({ kind }) => kind === 'lied')).toEqual([]);
     const late = user({ ...options, urls: listeners.slice(2).map(({ url }) => url), key });
