@@ -137,7 +137,9 @@ export class EventReader {
           lost = lostCursor(code, this.#topic, from);
           round.abort();
         }
-        throw error;
+        throw code === 'ERR_CURSOR'
+          ? new Miss('stale', 'it lacks the last event that was read', true)
+          : error;
       });
     const question = {
       what: `the next events of "${this.#topic}"`,

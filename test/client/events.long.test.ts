@@ -141,7 +141,7 @@ describe('a client', () => {
     [
       'says that the cursor is void',
       ({ response }) => void response.writeHead(400).end('{"code":"ERR_CURSOR","detail":"no"}'),
-      'withheld',
+      'stale',
     ],
   ])('gets the newest event from the others if a member %s', async (_, lie, kind) => {
     const { client, named } = await deceived(lie, { patienceMs: kind === 'silent' ? 100 : 60_000 });
