@@ -116,7 +116,7 @@ class VerifyingClient implements Client {
     this.#limit = new CommandLimit(this.#settings, this.#members);
     this.#trust = new Trust(this.#members, digest, memory?.epoch, clock);
     this.#recency = new Recency(this.#settings, this.#members, this.#trust, memory);
-    this.#lists = new CommandLists(`/v1/machines/${machine}/commands`);
+    this.#lists = new CommandLists(`/v1/machines/${machine}/commands`, () => this.#members.listsMax);
     this.#changes = new ChangeListener(this.#settings, this.#members);
     this.#queries = new QueryReader({
       settings: this.#settings,

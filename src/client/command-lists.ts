@@ -2,8 +2,6 @@ import { onAbort, Trigger } from '../base/signal.ts';
 import { type Endpoint, HttpError } from './requests/endpoint.ts';
 import { Miss, posting, type Source } from './source.ts';
 
-/** The most requests with commands that are open at one member. */
-export const LISTS_MAX = 8;
 /** A list of this many UTF-16 code units fits into a listener's longest body. */
 const LIST_LENGTH_MAX = 80_000;
 /** Members limit the response to a list to 4 Mi code units, of up to three bytes each, and add problems to that. */
@@ -39,12 +37,14 @@ interface Outbox {
  */
 export class CommandLists {
   readonly #path: string;
+  readonly #openMax: () => number;
   readonly #outboxes = new Map<Endpoint, Outbox>();
   #calls = 0;
 
-  /** `path` is that of the route for one command. */
-  constructor(path: string) {
+  /** `path` is that of the route for one command. `openMax` returns how many requests may be open at one member. */
+  constructor(path: string, openMax: () => number) {
     this.#path = path;
+    this.#openMax = openMax;
   }
 
   /** Runs a call that is going to `post` a command. */
@@ -70,7 +70,7 @@ export class CommandLists {
   /** Sends requests while at least `least` commands wait, and leaves the rest to a timer or to the next response. */
   #flush(outbox: Outbox, least: number): void {
     outbox.waiting = outbox.waiting.filter(({ source }) => !source.signal.aborted);
-    while (outbox.waiting.length >= least && outbox.open < LISTS_MAX) {
+    while (outbox.waiting.length >= least && outbox.open < this.#openMax()) {
       outbox.open += 1;
       void this.#send(takeList(outbox.waiting)).then((again) => {
         outbox.open -= 1;
@@ -78,7 +78,7 @@ export class CommandLists {
         if (outbox.timer === undefined) this.#flush(outbox, 1);
       });
     }
-    if (outbox.waiting.length > 0 && outbox.open < LISTS_MAX)
+    if (outbox.waiting.length > 0 && outbox.open < this.#openMax())
       outbox.timer ??= setTimeout(() => this.#flush(outbox, 1), GATHER_MS);
     else {
       clearTimeout(outbox.timer);

@@ -66,6 +66,11 @@ export class Members {
     return this.#members;
   }
 
+  /** The most requests with commands that may be open at one member now. */
+  get listsMax(): number {
+    return this.#queue.listsMax;
+  }
+
   get count(): number {
     return this.#members.length;
   }

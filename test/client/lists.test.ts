@@ -130,7 +130,8 @@ test.each([
     except('/list', refusing),
   );
   const { client } = clientOf({ others: offering });
-  await submitAll(client, Array(most - 15).fill(0));
+  // Calls that have to wait raise the limit on concurrent commands above `most`.
+  await submitAll(client, Array(2 * most).fill(0));
   await submitAll(client, Array(most + 1).fill(0));
   expect(Math.max(...lengths)).toBe(most);
 });
@@ -166,4 +167,37 @@ test('more commands run at once after prompt responses, and few again after a la
   for (const count of [16, 32, 64, 128, 256]) sizes.push(await finish(count, true));
   sizes.push(await finish(256, false));
   expect(sizes).toEqual([16, 32, 64, 128, 256, 256, 16]);
+});
+
+test('prompt responses to single commands do not enlarge the next burst', async () => {
+  const queue = new InquiryQueue();
+  for (let count = 0; count < 100; count += 1) queue.adapt(true);
+  let running = 0;
+  for (let count = 0; count < 100; count += 1)
+    void queue.admit({ question: { signed: {} } }).then(() => (running += 1));
+  await Promise.resolve();
+  expect(running).toBe(16);
+});
+
+test('commands may use all requests that reads leave, and at least eight', () => {
+  const queue = new InquiryQueue();
+  const admit = (count, question) => {
+    for (let at = 0; at < count; at += 1) void queue.admit({ question });
+    return queue.listsMax;
+  };
+  expect([admit(12, { signed: {} }), admit(3, {}), admit(100, {})]).toEqual([16, 13, 8]);
+});
+
+test('16 commands that come one after another do not wait for a slow member', async () => {
+  let open = 0;
+  const hanging: Scripted = () => new Promise(() => (open += 1));
+  const { client } = clientOf({ others: except('/commands', hanging) });
+  const end = new AbortController();
+  const errors = [];
+  for (let add = 0; add < 16; add += 1) {
+    errors.push(rejection(client.submit({ add }, { signal: end.signal })));
+    await until(() => open > add);
+  }
+  end.abort();
+  expect(await Promise.all(errors)).toMatchObject(Array(16).fill({ code: 'ERR_ABORTED' }));
 });
