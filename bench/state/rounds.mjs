@@ -13,7 +13,8 @@ export async function inRounds({ rounds, inFolder, signal, say }, accounts, tria
   const runs = {};
   for (let round = 1; round <= rounds; round += 1) {
     console.error(`${whole(accounts)} accounts: round ${round} of ${rounds}`);
-    for (const trial of trials) {
+    // Every other round has the reverse order, so that a drift of the machine's speed favours no system.
+    for (const trial of round % 2 === 1 ? trials : trials.toReversed()) {
       signal.throwIfAborted();
       for (const [name, result] of Object.entries(await inFolder((dir) => runTrial(trial, dir))))
         runs[name] = [...(runs[name] ?? []), result];
