@@ -244,12 +244,19 @@ describe('the epoch that the answer to a query names', () => {
     const { client, asked, faults } = clientOf(members);
     expect(await client.query('price')).toMatchObject({ result: 30, epoch: 1 });
     members.others = member({ epochs: [first, next], value: 31 });
-    const answers = await Promise.all([1, 2, 3].map(() => client.query('price')));
-    expect(answers).toMatchObject(Array(3).fill({ result: 31, epoch: 2 }));
-    const fetchers = asked
-      .filter(({ pathname }) => pathname.endsWith('handover.json'))
-      .map(({ host }) => host);
-    expect([fetchers, faults]).toEqual([[...new Set(fetchers)], []]);
+    asked.length = 0;
+    const answers = await Promise.all(Array.from({ length: 16 }, () => client.query('price')));
+    expect(answers).toMatchObject(Array(16).fill({ result: 31, epoch: 2 }));
+    expect(asked.filter(({ pathname }) => pathname === '/').length).toBeLessThan(16);
+    expect(faults).toEqual([]);
+  });
+
+  test('is compared with those of the other members before the answer counts', async () => {
+    const members = { others: member() };
+    const { client } = clientOf(members);
+    await client.query('price');
+    Object.assign(members, { a: usurper, b: usurper, others: correct });
+    expect((await rejection(client.query('price'))).cause.reason).toBe('fork');
   });
 
   test.each([1, 3])('does not count if it is %i, and the newest is 2', async (queryEpoch) => {
