@@ -5,7 +5,7 @@ import type { Inquiry } from './inquiry.ts';
  * address, which would look like their fault.
  */
 const REQUESTS_MAX = 16;
-/** The requests that other inquiries leave to the running commands, which share them in lists. */
+/** How many of those requests are reserved for the running commands, which share them in lists. */
 const LISTS_MIN = 8;
 const COMMANDS_MAX = 256;
 

@@ -133,9 +133,12 @@ export class Trust {
         if (error instanceof ProofError && error.reason === 'too-few-signatures') return onUnknownKeys();
         throw error;
       });
-    const proven = await checkOr(() =>
-      this.#inTurn(source, () => checkOr(() => this.#catchUp(source).then(() => this.#checks.run(check)))),
-    );
+    const catchUpAndCheck = async (): Promise<Proven> => {
+      await this.#catchUp(source);
+      return this.#checks.run(check);
+    };
+    // The second `checkOr` succeeds if an answer with an earlier turn has fetched the epoch meanwhile.
+    const proven = await checkOr(() => this.#inTurn(source, () => checkOr(catchUpAndCheck)));
     await this.#requireNewest(source, epochOf(proven));
     return proven;
   }
