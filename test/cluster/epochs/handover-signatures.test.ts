@@ -13,7 +13,7 @@ const streams = new Map(names.map((name) => [name, 1]));
 const END = { next: next.digest, size: 4, root: new Uint8Array(32).fill(1), ordered: 4, streams };
 
 function signer(name: string, end = END, machines = []) {
-  const signatures = new HandoverSignatures(cluster, kit.key(name));
+  const signatures = new HandoverSignatures(cluster, kit.key(name), () => false);
   signatures.sign(end, machines);
   return signatures;
 }
@@ -31,6 +31,15 @@ test('a handover needs a quorum of signatures on the same end', () => {
   expect(handoverCounts(verifyBytes, handover, cluster, next)).toBe(true);
   expect(handoverCounts(verifyBytes, handover, cluster, kit.signed({ limits: { window: 33 } }))).toBe(false);
   expect(handoverCounts(verifyBytes, { ...handover, machines: new Map() }, cluster, next)).toBe(false);
+});
+
+test('the signatures of others count only once their end is known to lead to a successor', () => {
+  let isKnown = false;
+  const own = new HandoverSignatures(cluster, kit.key('p0'), () => isKnown);
+  for (const name of ['p1', 'p2', 'p3']) own.receive(name, formatHandover(signer(name).own));
+  expect(own.signedBy(1)).toBeUndefined();
+  isKnown = true;
+  expect([...own.signedBy(3).signatures.keys()]).toEqual(['p1', 'p2', 'p3']);
 });
 
 test('a member signs only one end', () => {

@@ -85,6 +85,25 @@ test('a member cannot start a change by saying that the new members are running'
   await cluster.expectOrder(['p0'], ['first', 'meanwhile', 'after']);
 });
 
+test('the handovers of earlier epochs, sent again, do not end the present one', async () => {
+  const cluster = await running();
+  for (const _ of [1, 2]) await cluster.change(cluster.retuning, THREE);
+  await cluster.until(() => cluster.hasChain('p3'));
+  await cluster.ready();
+  await cluster.pass(1_000);
+  const epoch = toHex(cluster.cluster.digest);
+  for (const [at, { handover }] of cluster.node('p3').chain().slice(0, 2).entries())
+    cluster.network.inject(changeFrame(cluster, { epoch, handover }), 'p3', THREE[at]);
+  await cluster.pass(200);
+  cluster.kill('p3');
+  for (const name of THREE) {
+    expect(cluster.node(name).status().reasons.join()).not.toContain('handover');
+    await cluster.order(name, [name]);
+  }
+  await cluster.change(cluster.retuning, THREE);
+  await cluster.expectOrder(THREE, ['first', ...THREE]);
+});
+
 test('a new member is not admitted by a definition that has votes but no handover', async () => {
   const cluster = new QuorumEpochs(4);
   const carried = cluster.signed({ cards: [cluster.card('p4')] });

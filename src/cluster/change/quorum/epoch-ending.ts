@@ -147,7 +147,9 @@ export class EpochEnding {
     this.#options = options;
     this.#epoch = node.current;
     this.#cluster = node.current.definition;
-    this.#signatures = new HandoverSignatures(this.#cluster, identity);
+    this.#signatures = new HandoverSignatures(this.#cluster, identity, (next) =>
+      this.#carried.has(toHex(next)),
+    );
     this.#alarm = new Alarm(node.ports.clock, () => this.#step());
     this.#channel = node.channels.open('change', {
       linked: (peer) => this.#onLinked(peer),

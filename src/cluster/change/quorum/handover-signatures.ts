@@ -3,14 +3,22 @@ import type { Identity } from '../../../host/membership/identity/identity.ts';
 import { type EpochEnd, epochEndBytes, type Handover, sameEnd } from '../../../proof/handover.ts';
 import { handoverIn, withValidSignatures } from '../../sync/chain-download.ts';
 
-/** Collects the signatures of one epoch's members on the end of that epoch. It keeps one handover for each member. */
+/**
+ * Collects the signatures of one epoch's members on the end of that epoch. It keeps one handover for each member.
+ *
+ * Members keep their keys across epochs, so valid signatures may be those of another epoch's end. Only `next` ties an end
+ * to its epoch: it is the digest of a definition that names its predecessor.
+ */
 export class HandoverSignatures {
   readonly #cluster: ClusterDefinition;
   readonly #identity: Identity;
+  readonly #isSuccessor: (digest: Uint8Array) => boolean;
   /** By member: the last handover (statement of where the epoch ends) from that member, without invalid signatures. */
   readonly #offers = new Map<string, Handover>();
 
-  constructor(cluster: ClusterDefinition, identity: Identity) {
+  /** `isSuccessor` says whether a digest is known to be that of a definition that follows `cluster`. */
+  constructor(cluster: ClusterDefinition, identity: Identity, isSuccessor: (digest: Uint8Array) => boolean) {
+    this.#isSuccessor = isSuccessor;
     this.#cluster = cluster;
     this.#identity = identity;
   }
@@ -42,10 +50,13 @@ export class HandoverSignatures {
 
   /**
    * Returns an end of the epoch that at least `count` members have signed, with all known signatures on that end;
-   * undefined if there is none.
+   * undefined if there is none. An end counts only if it leads to a known successor, or this member has signed it.
    */
   signedBy(count: number): Handover | undefined {
-    const offers = [...this.#offers.values()];
+    const { own } = this;
+    const offers = [...this.#offers.values()].filter(
+      (offer) => this.#isSuccessor(offer.next) || (own !== undefined && sameEnd(offer, own)),
+    );
     for (const offer of offers) {
       const signatures = new Map<string, Uint8Array>();
       const machines = new Map<string, readonly string[]>();
