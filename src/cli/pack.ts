@@ -8,25 +8,38 @@ const BLOCK_BYTES = 512;
 /** Never pack these: somebody may have run a member inside a checkout, and the archive is meant to be shared. */
 const LEFT_OUT = /^\.|^(?:node_modules|token|coins)$|\.(?:key|coin)(?:\.|$)/;
 
-/** Returns a gzipped tar archive of the manifest and of the `files` that it names. The same files give the same archive. */
+/**
+ * Returns a gzipped tar archive of the manifest and of the `files` that it names. These may contain the wildcards `*` and `**`.
+ * The same files give the same archive.
+ */
 export function packPackage(root: string, manifest: { readonly files: readonly string[] }): Uint8Array {
-  const entriesOf = (path: string): Uint8Array[] => {
+  const filesIn = (path: string): string[] => {
     const status = statSync(join(root, path), { throwIfNoEntry: false });
     if (status === undefined || manifest.files.includes(`!${path}`)) return [];
-    if (status.isFile()) return entry(path, readFileSync(join(root, path)));
+    if (status.isFile()) return [path];
     const names = readdirSync(join(root, path)).filter((name) => !LEFT_OUT.test(name));
-    return names.sort().flatMap((name) => entriesOf(`${path}/${name}`));
+    return names.sort().flatMap((name) => filesIn(`${path}/${name}`));
   };
+  const matching = (pattern: string): string[] =>
+    pattern.includes('*')
+      ? filesIn(pattern.slice(0, pattern.indexOf('/'))).filter((path) => wildcards(pattern).test(path))
+      : filesIn(pattern);
+  const paths = new Set(manifest.files.filter((pattern) => !pattern.startsWith('!')).flatMap(matching));
   return gzipSync(
     Buffer.concat([
       ...entry(
         'package.json',
         Buffer.from(JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)),
       ),
-      ...manifest.files.filter((path) => !path.startsWith('!')).flatMap(entriesOf),
+      ...[...paths].flatMap((path) => entry(path, readFileSync(join(root, path)))),
       Buffer.alloc(2 * BLOCK_BYTES),
     ]),
   );
+}
+
+function wildcards(pattern: string): RegExp {
+  const sources: Record<string, string> = { '**/': '(?:.*/)?', '*': '[^/]*', '.': '\\.' };
+  return new RegExp(`^${pattern.replace(/\*\*\/|[*.]/g, (special) => sources[special] ?? special)}$`);
 }
 
 /** Returns one file in the ustar format of POSIX: its header, its bytes, and the padding to a whole block. */
