@@ -6,6 +6,7 @@ import { EXIT } from '../exit.ts';
 import { awaitRules } from '../rules/await-rules.ts';
 import { type RulesInput, readAllRules } from '../rules/input.ts';
 import { listMachines } from '../state/client.ts';
+import { SourceHistory } from './source-history.ts';
 import { SourceWatch } from './source-watch.ts';
 import { awaitEarlierVotes, voteFor } from './vote.ts';
 import { askEach, VoteWait } from './vote-wait.ts';
@@ -36,6 +37,7 @@ type Deployment = 'unchanged' | 'reloaded' | 'failed';
 export class RulesReloader {
   readonly #cli: Cli;
   readonly #files: readonly string[];
+  readonly #history = new SourceHistory();
   #watch = new SourceWatch();
   /** The message of the last build if it has failed, and when to repeat that build. */
   #failure: { readonly message: string; readonly retryMs: number } | undefined;
@@ -59,14 +61,17 @@ export class RulesReloader {
 
   /**
    * Deploys the rules that were built at startup, and returns whether they are in force. A failure is printed, and the
-   * next save of a source file tries again. `members` must be the members that are not faulty.
+   * next save of a source file tries again. `dir` is the cluster's folder, and `members` must be the members that
+   * are not faulty.
    */
   async deployFirst(
+    dir: string,
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
   ): Promise<boolean> {
     try {
+      await this.#history.open(dir);
       return (await this.#deploy(members, rules, signal)) !== 'failed';
     } catch (error) {
       if (!signal.aborted) this.#tellFailure(error, VOTE_FAILED);
@@ -98,10 +103,7 @@ export class RulesReloader {
     const { terminal } = this.#cli;
     const newWait = (): VoteWait => new VoteWait(terminal, members, this.#watch, signal);
     await awaitEarlierVotes(members, rules, newWait(), performance.now() + DEPLOY_MS);
-    const [machines = []] = await askEach(members, listMachines);
-    const changed = rules.filter(({ machine, digest }) =>
-      machines.every(({ name, rules: inForce }) => name !== machine || inForce?.digest !== digest),
-    );
+    const changed = await this.#changedAmong(members, rules);
     if (changed.length === 0) return 'unchanged';
     let deployment: Deployment = 'reloaded';
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
@@ -119,6 +121,7 @@ export class RulesReloader {
         deployment = 'failed';
         continue;
       }
+      for (const one of changed) if (one.machine === machine) await this.#history.record(one, digest);
       const [statuses = []] = await askEach(members, listMachines);
       const { migrated = changed.some((one) => one.machine === machine && one.hasMigrate) } =
         statuses.find(({ name }) => name === machine)?.rules ?? {};
@@ -131,6 +134,27 @@ export class RulesReloader {
         terminal.warn('without a `stateVersion`, `migrate` may run again: remove it before your next save');
     }
     return deployment;
+  }
+
+  /** Returns the rules that need a vote, and records the sources of the others. */
+  async #changedAmong(
+    members: readonly MemberProcess[],
+    rules: readonly RulesInput[],
+  ): Promise<RulesInput[]> {
+    const [machines = []] = await askEach(members, listMachines);
+    const { terminal } = this.#cli;
+    const changed: RulesInput[] = [];
+    for (const built of rules) {
+      const inForce = machines.find(({ name }) => name === built.machine)?.rules?.digest;
+      if (inForce === built.digest) await this.#history.record(built, inForce);
+      else if (inForce !== undefined && (await this.#history.wouldRepeatMigration(members, built, inForce))) {
+        await this.#history.record(built, inForce);
+        if (terminal.json)
+          terminal.emit({ event: 'rules-kept', machine: built.machine, digest: inForce }, '');
+        terminal.warn(keptText(built.machine));
+      } else changed.push(built);
+    }
+    return changed;
   }
 
   /** Reloads after every save, until the signal fires. */
@@ -179,6 +203,13 @@ export class RulesReloader {
     const { message: reason } = terminal.error(error);
     terminal.emit({ event: 'not-reloaded', reason }, text);
   }
+}
+
+function keptText(machine: string): string {
+  return (
+    `${machine} keeps the rules in force: the sources now build to another file, as they do after an upgrade, and a vote would run their \`migrate\` again\n` +
+    '  -> the next edit is voted on: remove `migrate` if it has run; if it is new, make any other edit'
+  );
 }
 
 const STATE_TEXT = {

@@ -20,6 +20,8 @@ export interface RulesInput {
   readonly file: Uint8Array;
   readonly hasMigrate: boolean;
   readonly stateVersion: number | undefined;
+  /** A digest of the author's source files; undefined if the rules were given as a built file. */
+  readonly sourcesDigest: string | undefined;
 }
 
 /** Called with each path that the rules depend on, before the path is read. */
@@ -51,9 +53,18 @@ export async function readRules(cli: Cli, word: string, onPath?: OnPath): Promis
   onPath?.(path);
   const bytes = await readBytes(path);
   const isSource = !isRulesFile(bytes) && loaderOf(path) !== undefined;
-  const { file, rules } = isSource ? await build(cli, path, onPath) : await load(path, bytes);
+  return describe(isSource ? await build(cli, path, onPath) : await load(path, bytes));
+}
+
+/** Loads a built file. `origin` names it in an error. @throws CommandError */
+export async function loadRulesFile(origin: string, file: Uint8Array): Promise<RulesInput> {
+  return describe(await load(origin, file));
+}
+
+function describe({ file, rules, sourcesDigest }: Loaded): RulesInput {
   const { digest, stateVersion } = factsOf(rules, MACHINE_PLATFORM);
-  return { machine: rules.name ?? 'state', digest, file, hasMigrate: rules.hasMigrate, stateVersion };
+  const { name: machine = 'state', hasMigrate } = rules;
+  return { machine, digest, file, hasMigrate, stateVersion, sourcesDigest };
 }
 
 /**
@@ -89,6 +100,7 @@ export function inFile(path: string, cause: unknown): unknown {
 interface Loaded {
   readonly file: Uint8Array;
   readonly rules: LoadedRules;
+  readonly sourcesDigest?: string;
 }
 
 // Bundler and engine are large, so only commands that were given rules import them.

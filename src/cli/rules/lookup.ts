@@ -134,7 +134,8 @@ async function withFile(
   });
 }
 
-async function download(node: NodeClient, digest: string): Promise<Uint8Array | undefined> {
+/** Fetches a rules file from a node; undefined if no member has it. @throws CommandError */
+export async function download(node: NodeClient, digest: string): Promise<Uint8Array | undefined> {
   const patience = { signal: interruptSignal(), timeoutMs: 2 * DOWNLOAD_MS };
   const file = await node.bytesIfFound(`/v1/rules/${digest}?timeout=${DOWNLOAD_MS}ms`, patience);
   if (file === undefined || rulesDigest(file, nativeSha256) === digest) return file;

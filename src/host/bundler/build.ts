@@ -1,6 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Metafile } from 'esbuild-wasm';
+import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { RULES_BYTES_MAX } from '../../machine/executor/engine-version.ts';
@@ -24,6 +25,11 @@ import { BUNDLE_END, usesIn } from './uses.ts';
 export interface Build {
   readonly file: Uint8Array;
   readonly rules: LoadedRules;
+  /**
+   * A digest of the author's own files. `dev` stores it to recognise unedited sources after an upgrade, so it must not
+   * depend on the release, unlike the digest of the rules.
+   */
+  readonly sourcesDigest: string;
   readonly warnings: readonly { readonly message: string; readonly hint: string }[];
 }
 
@@ -98,7 +104,11 @@ export async function buildRulesFile(
     ...differences(uses),
     ...(await ignoredSettings(bundler, uses)),
   );
-  return { ...loaded, warnings: remarks.map((one) => ({ message: remarkText(one, cwd), hint: one.hint })) };
+  return {
+    ...loaded,
+    sourcesDigest: toHex(nativeSha256(Buffer.from(JSON.stringify(graph.sourceTexts)))),
+    warnings: remarks.map((one) => ({ message: remarkText(one, cwd), hint: one.hint })),
+  };
 }
 
 /** Assembles the rules file and loads it in the engine. Returns the error as a `Remark` if that fails. */
@@ -107,7 +117,7 @@ function load(
   { code: own, sources, mappings, metafile, graph }: Bundle,
   supplement: Supplement,
   limits: Partial<RulesLimits>,
-): Omit<Build, 'warnings'> | Remark {
+): Pick<Build, 'file' | 'rules'> | Remark {
   const packages = sizesIn(metafile).flatMap(([id]) => graph.get(id)?.package ?? []);
   const notices = new Map(Object.entries(supplement.notices));
   for (const one of packages) if (!notices.has(one.title)) notices.set(one.title, licenseNotice(one));
