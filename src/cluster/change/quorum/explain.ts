@@ -46,6 +46,16 @@ export function divergedFromHandover(epoch: number): QuorumcastError {
   );
 }
 
+export function numberUsedBefore(epoch: number, seq: number): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STATE_LOST',
+    `epoch ${epoch} has ordered another message of this member as number ${seq}: this data directory is not the one that it used last`,
+    {
+      hint: 'the messages that were accepted with this directory are ordered nowhere. Start with the right directory, or see docs/guides/operations.md, "A member lost its disk"',
+    },
+  );
+}
+
 /** The error for a definition that is handed in after the epoch has ended with another one. */
 export function endedWith(winner: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
   return new QuorumcastError(

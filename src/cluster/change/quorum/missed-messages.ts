@@ -1,5 +1,6 @@
 // Completes the order of an epoch that has ended without this member: docs/design/changes.md#absent-new-and-removed-members.
 import { assert } from '../../../base/assert.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
 import { encodeBatch } from '../../../base/codec/batch.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { PayloadHasher } from '../../../base/crypto/digest.ts';
@@ -12,7 +13,9 @@ import type { Handover } from '../../../proof/handover.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from '../../sync/history-messages.ts';
 import { checkMessages, checkPiece, PIECE_BYTES_MAX } from '../../sync/record-pieces.ts';
-import { ownMessagesIn } from './own-messages.ts';
+import { numberUsedBefore } from './explain.ts';
+import { NO_RESEND } from './files.ts';
+import { ownMessagesIn, unorderedIn } from './own-messages.ts';
 import type { RecordSource } from './record-source.ts';
 
 type Epoch = ClusterNode['current'];
@@ -21,13 +24,14 @@ type Epoch = ClusterNode['current'];
 interface Wanted {
   readonly sender: NodeId;
   readonly seq: number;
+  readonly digest: Uint8Array;
 }
 
 /**
  * Completes this member's total order for an epoch that has ended without it, up to the end that the handover states.
  * Messages that the epoch's log lacks are fetched and appended to that log. Returns early if the peers lack some, or if
  * this member has skipped some. The call can be repeated after a crash.
- * @throws QuorumcastError ERR_STORAGE_FAILED
+ * @throws QuorumcastError ERR_STORAGE_FAILED; ERR_STATE_LOST if the order has another message under one of this member's numbers
  */
 export async function orderMissed(
   node: ClusterNode,
@@ -40,18 +44,38 @@ export async function orderMissed(
   if (orderer === undefined || log?.begun !== true || log.length >= handover.ordered) return;
   await orderer.saveFrozen();
   const { size, ordered } = handover;
-  while (log.length < ordered) {
-    const range = { from: log.length - (ordered - size), until: size };
-    const entries = await fetchEntries(source, handover, range);
+  const unchecked = await undeliveredOwn(epoch, handover);
+  let hasGap = false;
+  // After a gap the entries are read only to check this member's own messages, which would otherwise count as ordered.
+  for (let leaf = log.length - (ordered - size); leaf < size && (!hasGap || unchecked.size > 0); ) {
+    const entries = await fetchEntries(source, handover, { from: leaf, until: size });
     if (entries === undefined) return;
     const wanted = wantedIn(definition, entries);
-    await deliverOwn(epoch, wanted.findLast(({ sender }) => sender === epoch.id)?.seq ?? 0);
-    if (!(await logAll(epoch, entries, range.from, source))) return;
+    const own = wanted.filter(({ sender }) => sender === epoch.id);
+    for (const { seq, digest } of own) {
+      if (!bytesEqual(unchecked.get(seq) ?? digest, digest)) throw numberUsedBefore(definition.epoch, seq);
+      unchecked.delete(seq);
+    }
+    if (!hasGap) await deliverOwn(epoch, own.at(-1)?.seq ?? 0);
+    hasGap ||= !(await logAll(epoch, entries, leaf, source));
     await store.sync();
-    const batches = batchesOf(epoch, wanted);
-    if (batches === undefined) return;
-    orderer.adopt(batches);
+    const batches = hasGap ? undefined : batchesOf(epoch, wanted);
+    if (batches === undefined) hasGap = true;
+    else orderer.adopt(batches);
+    leaf = hasGap ? leaf + entries.length : log.length - (ordered - size);
   }
+}
+
+/**
+ * By number: the digests of this member's messages that its log has not delivered, and whose numbers the epoch has ordered. A
+ * member that was started with an empty or old data directory may have given those numbers a second time.
+ */
+async function undeliveredOwn(epoch: Epoch, { streams }: Handover): Promise<Map<number, Uint8Array>> {
+  const delivered = epoch.store.messageCount(epoch.id);
+  const count = (streams?.get(epoch.name) ?? 0) - delivered;
+  if (count <= 0) return new Map();
+  const { messages } = await unorderedIn(epoch, delivered, Number.POSITIVE_INFINITY, NO_RESEND);
+  return new Map(messages.slice(0, count).map((message, at) => [delivered + 1 + at, nativeSha256(message)]));
 }
 
 /**
@@ -89,7 +113,7 @@ function wantedIn(definition: ClusterDefinition, entries: readonly Uint8Array[])
     const decoded = decodeEntry(entry);
     const sender = decoded.ok ? definition.memberNamed(decoded.value.from)?.id : undefined;
     assert(decoded.ok && sender !== undefined, 'the record of an epoch has only messages of its members');
-    return { sender, seq: decoded.value.seq };
+    return { sender, seq: decoded.value.seq, digest: decoded.value.digest };
   });
 }
 

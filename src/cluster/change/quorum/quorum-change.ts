@@ -58,6 +58,8 @@ const USUAL_MS = 3_000;
  */
 const UNVIABLE_MS = 2_000;
 const DROPPED_MAX = 64;
+/** The errors of a step that no retry can mend. */
+const FATAL: readonly string[] = ['ERR_DIVERGED', 'ERR_STATE_LOST'];
 
 /** Options of `QuorumChange`. */
 export interface QuorumChangeOptions extends ChangeContext {
@@ -500,7 +502,7 @@ export class QuorumChange implements EpochChange {
     if (this.#isStopped) return;
     // A frozen epoch has no ticks, which would otherwise notice a log that accepts no more writes.
     const failed = node.current.store.failed ?? node.readers.order?.store.log.failed;
-    if (failed !== undefined || !(error instanceof QuorumcastError) || error.code === 'ERR_DIVERGED') {
+    if (failed !== undefined || !(error instanceof QuorumcastError) || FATAL.includes(error.code)) {
       node.fail(failed ?? error);
       return;
     }

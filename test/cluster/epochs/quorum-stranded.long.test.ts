@@ -1,0 +1,40 @@
+// No change with a quorum strands a member, or lets it show something false.
+import { expect, test } from 'vitest';
+import { QuorumEpochs } from '../../kit/quorum.ts';
+
+const ALL = Number.POSITIVE_INFINITY;
+const SHORT = {
+  sizes: { segmentBytes: 65_536, retention: { bytes: ALL, messages: 8, ageMs: ALL, laggardBytes: ALL } },
+};
+const THREE = ['p0', 'p1', 'p2'];
+
+/** Lets p0 send so much that logs of eight messages drop all that came before. */
+async function outrun(cluster: QuorumEpochs) {
+  for (let round = 0; round < 2; round += 1) {
+    for (let batch = 0; batch < 3; batch += 1) await cluster.order('p0', Array(4).fill('x'.repeat(16_000)));
+    await cluster.pass(11_000);
+  }
+}
+
+test.each(['keep', 'have dropped'])(
+  'a member with an empty directory confirms no message under a used number, if the peers %s the old one',
+  async (kept) => {
+    const cluster = new QuorumEpochs(4);
+    await cluster.run(cluster.names, undefined, kept === 'keep' ? undefined : SHORT);
+    await cluster.order('p0', ['first']);
+    await cluster.order('p3', ['old']);
+    if (kept !== 'keep') await outrun(cluster);
+    await cluster.change(cluster.retuning, THREE);
+    cluster.kill('p3');
+    cluster.start('p3', { dataDir: '/empty' });
+    await cluster.until(() => cluster.node('p3') !== undefined);
+    const node = cluster.node('p3');
+    await expect(cluster.settle(node.broadcast('new', { waitFor: 'ordered' }))).rejects.toThrow();
+    await cluster.until(() => cluster.events('process.ended').length > 0);
+    expect(cluster.events('process.ended')).toMatchObject([{ by: 'p3', code: 'ERR_STATE_LOST' }]);
+    expect(node.status().order.ordered).toBe(0);
+
+    await cluster.run(['p3'], {});
+    expect(await cluster.order('p3', ['new'])).toMatchObject({ firstSeq: 2 });
+  },
+);
