@@ -105,6 +105,8 @@ export interface LinkEvents {
   readonly onDrain?: (peer: NodeId) => void;
   /** A peer floods this member with pings. */
   readonly onPings?: (peer: NodeId) => void;
+  /** If true, the member only listens for visits. It makes and accepts no links. */
+  readonly isVisitsOnly?: boolean;
 }
 
 /**

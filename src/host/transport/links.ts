@@ -148,14 +148,14 @@ export class Links {
   }
 
   async #open(): Promise<void> {
-    const { cluster, identity, listen } = this.#options;
+    const { cluster, identity, listen, isVisitsOnly = false } = this.#options;
     this.#acceptor = await Acceptor.open(listen, identity, this.#context, {
-      onMember: (socket, peer) => this.#onMember(socket, peer),
+      onMember: (socket, peer) => (isVisitsOnly ? socket.destroy() : this.#onMember(socket, peer)),
       onRefused: (refusal) => this.#onRefused(refusal),
       onVisit: this.#options.onVisit,
     });
     for (const { id } of cluster.members) {
-      if (id <= this.#context.self) continue;
+      if (isVisitsOnly || id <= this.#context.self) continue;
       const dialler = new Dialler(id, identity, this.#context, {
         onConnected: (socket, peer) => this.#connect(socket, peer, 'dialler'),
         onFailed: (peer, address, ending) => this.#onDialFailed(peer, address, ending),

@@ -104,6 +104,8 @@ export interface LinksOptions {
   readonly identity: Identity;
   /** Where to listen; it may differ from the address in the cluster definition. Port 0: any free one. */
   readonly listen: Address;
+  /** If true, only visits are answered: no link is dialled or accepted. */
+  readonly isVisitsOnly?: boolean;
   /** Returns this member's log id and durable position, which are sent in every hello and ping. */
   readonly claim: () => LogPosition;
   /** Checks the log id and position in a peer's hello or ping, to detect a peer whose log was lost or rolled back. */

@@ -15,6 +15,7 @@ const DELAY_MS_MAX = 20;
 interface Listener {
   readonly cluster: ClusterDefinition;
   readonly endpoint: VirtualEndpoint;
+  readonly isVisitsOnly: boolean;
   /** By peer: the bytes in flight to it, while the link is up. */
   readonly wires: Map<NodeId, Wire>;
 }
@@ -81,7 +82,7 @@ export class VirtualNetwork {
           pause: () => undefined,
           close: () => undefined,
         });
-        this.#listeners.set(name, { cluster, endpoint, wires });
+        this.#listeners.set(name, { cluster, endpoint, wires, isVisitsOnly: events.isVisitsOnly === true });
         return endpoint;
       },
     };
@@ -158,9 +159,9 @@ export class VirtualNetwork {
   dial(): void {
     for (const [name, here] of this.#listeners) {
       for (const { id: peer, name: called } of here.cluster.members) {
-        if (called === name || here.wires.has(peer) || !here.endpoint.isOpen) continue;
+        if (called === name || here.wires.has(peer) || !here.endpoint.isOpen || here.isVisitsOnly) continue;
         const there = this.#listeners.get(called);
-        if (there?.endpoint.isOpen !== true || !this.#reaches(name, called))
+        if (there?.endpoint.isOpen !== true || there.isVisitsOnly || !this.#reaches(name, called))
           here.endpoint.down(peer, 'connection-refused');
         else if (there.cluster.memberNamed(name) === undefined)
           here.endpoint.refused(peer, 'not-a-member', true);

@@ -38,3 +38,29 @@ test.each(['keep', 'have dropped'])(
     expect(await cluster.order('p3', ['new'])).toMatchObject({ firstSeq: 2 });
   },
 );
+
+test('two members that return together do not wait for each other while two others are down', async () => {
+  const cluster = new QuorumEpochs(7);
+  await cluster.run(cluster.names, undefined, SHORT);
+  await cluster.order('p0', ['first']);
+  for (const name of ['p5', 'p6']) cluster.kill(name);
+  await outrun(cluster);
+  await cluster.change(cluster.retuning, [...THREE, 'p3', 'p4']);
+  for (const name of ['p3', 'p4']) cluster.kill(name);
+  await cluster.run(['p5', 'p6']);
+  await cluster.order('p5', ['back']);
+  expect(cluster.node('p5').status().order.first).toBeGreaterThan(2);
+});
+
+test('two new members that fetch what is left of the history do not wait for each other', async () => {
+  const cluster = new QuorumEpochs(4);
+  await cluster.run(cluster.names, undefined, SHORT);
+  await outrun(cluster);
+  const joining = ['p4', 'p5'];
+  await cluster.propose({ cards: joining.map((name) => cluster.card(name)), without: ['p2', 'p3'] });
+  for (const name of joining) cluster.start(name, { history: 'available' });
+  await cluster.until(() => cluster.node('p1').cluster.epoch === 2);
+  cluster.kill('p1');
+  await cluster.ready(['p0', ...joining]);
+  await cluster.order('p4', ['joined']);
+});

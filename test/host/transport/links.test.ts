@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { visit } from '../../../src/host/transport/visit.ts';
 import { frame, type ListeningNode, makeWorld, openAll, openStation, until, upCount } from './harness.ts';
 
 function pair(stations: readonly ListeningNode[]): [ListeningNode, ListeningNode] {
@@ -25,6 +26,17 @@ describe('links', () => {
       );
     }
     expect(stations.flatMap(({ refusals }) => refusals)).toEqual([]);
+  });
+
+  test('a member that listens only for visits answers them, and gets no link', async () => {
+    const world = makeWorld({ members: 3 });
+    await openStation(world, 2);
+    const quiet = await openStation(world, 1, { isVisitsOnly: true, onVisit: (_key, question) => question });
+    const dialling = await openStation(world, 0);
+    const answer = await visit(quiet.links.listening, world.identities[0], Uint8Array.of(7), undefined);
+    expect([...answer]).toEqual([7]);
+    await until(() => dialling.up.length > 0 && dialling.links.peers()[0].lastFailure !== undefined);
+    expect([dialling.up, quiet.up]).toEqual([[2], []]);
   });
 
   test('frames of all sizes arrive complete and in order, each in its own array', async () => {

@@ -35,6 +35,7 @@ import {
   writeDeliveryOffset,
   writeResend,
 } from './files.ts';
+import { answerVisitsDuring } from './frozen-port.ts';
 import { Lookout } from './lookout.ts';
 import { orderMissed } from './missed-messages.ts';
 import { unorderedIn } from './own-messages.ts';
@@ -124,6 +125,7 @@ export class QuorumChange implements EpochChange {
       records,
       pending: () => this.#link,
       successor: () => this.accepted,
+      newest: () => this.#lookout.newest,
       isExpected: (key) => this.#isExpected(key),
     });
   }
@@ -267,9 +269,12 @@ export class QuorumChange implements EpochChange {
 
   /** Answers the visit of a member that is in another epoch. Returns undefined for any other request. */
   visit(key: Uint8Array, body: Uint8Array, network: string): Promise<Uint8Array | undefined> | undefined {
-    const { node, logger } = this.#options;
+    const { node, cluster, logger } = this.#options;
     const question = visitQuestionIn(body);
     if (question === undefined) return undefined;
+    // A joining member says that it lacks the record. Otherwise two that fetch the history would wait for each other.
+    if (!node.hasBegun && 'record' in question && cluster().memberWithKey(key) !== undefined)
+      return Promise.resolve(encodeChangeVisit({ epoch: 0 }));
     if (!node.hasBegun || this.#isStopped || node.current.definition.changes !== 'quorum')
       return Promise.resolve(undefined);
     const isNew = node.current.definition.memberWithKey(key) === undefined;
@@ -540,7 +545,7 @@ export class QuorumChange implements EpochChange {
     const epoch = node.current;
     await keys.require(next);
     await epoch.freeze();
-    await orderMissed(node, handover, this.#source);
+    await answerVisitsDuring(orderMissed(node, handover, this.#source), node, this.#lookout);
     if (this.#isStopped) return;
     await epoch.orderer?.finishAt(handover);
     const head = node.record?.headAt(handover.ordered);

@@ -36,6 +36,8 @@ export interface VisitServerOptions {
   readonly pending: () => Link | undefined;
   /** The definition with which the present epoch has ended. This member may still lack the handover. */
   readonly successor: () => ClusterDefinition | undefined;
+  /** The newest definition that is known to have taken effect. */
+  readonly newest: () => ClusterDefinition;
   /** Whether this key belongs to a member of a proposed definition that has a quorum's votes or approvals. */
   readonly isExpected: (key: Uint8Array) => boolean;
 }
@@ -65,9 +67,12 @@ export class VisitServer {
 
   /** Returns undefined if the visitor must try again later. @throws QuorumcastError if the disk fails */
   async answer(key: Uint8Array, question: VisitQuestion, network: string): Promise<VisitAnswer | undefined> {
-    const { node, successor, isExpected } = this.#options;
+    const { node, successor, newest, isExpected } = this.#options;
     const { definition } = node.current;
-    const member = successor()?.memberWithKey(key) ?? definition.memberWithKey(key);
+    // A member that is catching up knows that the keys of its own epoch may be retired.
+    const member = node.current.isRetired
+      ? newest().memberWithKey(key)
+      : (successor()?.memberWithKey(key) ?? definition.memberWithKey(key));
     const isKnown = member !== undefined || isExpected(key);
     const nowMs = node.ports.clock.nowMs();
     if (!(isKnown ? this.#memberRate.admits(toHex(key), nowMs) : this.#otherRate.admits(network, nowMs)))
