@@ -47,11 +47,6 @@ export function judgeHello(
       detail: `${theirs} speaks wire version ${spoken}, ${mine} ${WIRE_VERSION}`,
     };
   }
-  if (hello.member !== peer) {
-    const claimed = cluster.committee.node(hello.member);
-    const name = claimed === undefined ? `member ${hello.member}` : cluster.member(claimed).name;
-    return { reason: 'wrong-member', detail: `the key belongs to ${theirs}, but the hello names ${name}` };
-  }
   if (hello.epoch !== cluster.epoch) {
     return {
       reason: 'wrong-epoch',
@@ -64,6 +59,12 @@ export function judgeHello(
       reason: 'wrong-cluster',
       detail: `${theirs} has cluster ${other}, ${mine} ${cluster.shortDigest}`,
     };
+  }
+  // Members have other numbers in other definitions, so this check comes after those two.
+  if (hello.member !== peer) {
+    const claimed = cluster.committee.node(hello.member);
+    const name = claimed === undefined ? `member ${hello.member}` : cluster.member(claimed).name;
+    return { reason: 'wrong-member', detail: `the key belongs to ${theirs}, but the hello names ${name}` };
   }
   return judgeClaim(cluster, self, peer, admit(peer, hello.logId, hello.position));
 }

@@ -132,6 +132,11 @@ describe('refused by the hello', () => {
     ['one of nobody', 'wrong-member', () => ({ member: 4 })],
     ["another cluster's", 'wrong-cluster', () => ({ clusterDigest: otherWorld.cluster.digest })],
     ["another epoch's", 'wrong-epoch', () => ({ epoch: 2 })],
+    [
+      "another epoch's, in which the member has another number",
+      'wrong-epoch',
+      () => ({ epoch: 2, member: 1 }),
+    ],
     ['one in a later version only', 'wrong-version', () => ({ versionMin: WIRE_VERSION + 1, versionMax: 9 })],
     [
       'one in an earlier version only',
