@@ -24,6 +24,8 @@ import { Voting } from './voting.ts';
 
 /** How long a vote waits for a proposal that may still be on its way to this member. */
 const PROPOSAL_WAIT_MS = 2_000;
+/** How long a call waits for the vote of an epoch that the node has just begun. */
+const OPENING_WAIT_MS = 30_000;
 
 /** Options of `Governance`. */
 export interface GovernanceOptions {
@@ -192,10 +194,25 @@ export class Governance implements Votes, EpochListener {
     await this.cast(signBallot({ ...ballot, definition: JSON.stringify(next) }, identity));
   }
 
-  /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_CLOSED */
+  /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_NOT_READY, ERR_CLOSED */
   async #present(): Promise<Voting> {
-    await this.#opening;
     const { node } = this.#options;
+    const { clock } = node.ports;
+    // The node shows its next epoch before `beginEpoch` is called. What the old vote took meanwhile would be lost.
+    const isOutdated = (): boolean =>
+      this.#voting !== undefined && this.#voting.cluster.epoch < node.cluster.epoch;
+    await this.#opening;
+    for (
+      const untilMs = clock.nowMs() + OPENING_WAIT_MS;
+      isOutdated() && !this.#isStopped;
+      await this.#opening
+    ) {
+      if (clock.nowMs() >= untilMs)
+        throw new QuorumcastError('ERR_NOT_READY', 'this node is still beginning its epoch', {
+          retryable: true,
+        });
+      await within(clock, this.#changed.wait(), untilMs - clock.nowMs(), undefined);
+    }
     if (this.#isStopped) throw new QuorumcastError('ERR_CLOSED', 'this node is closed');
     if (this.#voting !== undefined) return this.#voting;
     if (!node.current.definition.ordered) {

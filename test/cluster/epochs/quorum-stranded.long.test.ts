@@ -1,6 +1,7 @@
 // No change with a quorum strands a member, or lets it show something false.
 import { expect, test } from 'vitest';
 import { QuorumEpochs } from '../../kit/quorum.ts';
+import { inForce, vote } from '../../kit/votes.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {
@@ -63,4 +64,20 @@ test('two new members that fetch what is left of the history do not wait for eac
   cluster.kill('p1');
   await cluster.ready(['p0', ...joining]);
   await cluster.order('p4', ['joined']);
+});
+
+test('a proposal that is made as soon as an epoch has begun is one for the epoch after it', async () => {
+  const cluster = new QuorumEpochs(4);
+  let second: Promise<{ digest: string; epoch: number }> | undefined;
+  const info = (event: string) => {
+    if (event === 'epoch.begun') second ??= cluster.node('p0').propose({ limits: { window: 100 } });
+  };
+  const ignore = () => undefined;
+  cluster.start('p0', { logger: { debug: ignore, info, warn: ignore, error: ignore } });
+  await cluster.run(['p1', 'p2', 'p3']);
+  await cluster.change(cluster.retuning, THREE);
+  const { digest, epoch } = await cluster.settle(second);
+  expect(epoch).toBe(3);
+  await vote(cluster, ['p1', 'p2'], digest);
+  await inForce(cluster, THREE, digest);
 });
