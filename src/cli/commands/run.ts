@@ -119,6 +119,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
         const stop = (): void => void joining.close();
         if (signal.aborted) stop();
         signal.addEventListener('abort', stop, { signal: waiting.signal });
+        await early.http?.close();
         early.http = await openHttp(loaded, joining, parts);
       },
     },

@@ -36,6 +36,7 @@ import { AllChange } from './all/all-change.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import type { ChangeContext, EpochChange, NextStart } from './epoch-change.ts';
 import type { JoiningNode } from './joining-node.ts';
+import { AdoptionWatch } from './quorum/adoption-watch.ts';
 import { QuorumChange, type QuorumChangeOptions } from './quorum/quorum-change.ts';
 
 /** Options of `EpochManager`. */
@@ -111,7 +112,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       beginNext: (next, start, reset) => this.#beginNext(next, start, reset),
       onAccepted: () => this.#listener?.onAccepted(),
     };
-    this.#all = new AllChange({ ...context, recordSync, openBootstrap: (next) => this.openBootstrap(next) });
+    this.#all = new AllChange({
+      ...context,
+      recordSync,
+      openBootstrap: (next) => this.openBootstrap(next),
+      watchAdoption: (next) => new AdoptionWatch(next, options.quorum.given, this.quorum.visitor),
+    });
     this.quorum = new QuorumChange({ ...context, ...options.quorum });
     this.#change = this.#changeOf(options.cluster);
   }

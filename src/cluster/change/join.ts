@@ -22,6 +22,7 @@ import type { RecordSync } from '../sync/record-sync.ts';
 import type { EpochManager } from './epoch-manager.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import { mayLearnLater } from './legacy/missing-handover.ts';
+import { AdoptionWatch } from './quorum/adoption-watch.ts';
 import { JoinAfterCut } from './quorum/join-after-cut.ts';
 import { RecordedHistory } from './quorum/recorded-history.ts';
 
@@ -38,6 +39,22 @@ const HANDOVER_POLL_MS = 50;
 const HANDOVER_PATIENCE_MS = 5_000;
 /** How often a member that downloads the history asks whether its epoch has ended meanwhile. */
 const OVER_POLL_MS = 5_000;
+
+/** How often a member that joins at the adoption of `changes: 'quorum'` asks whether that epoch has ended. */
+const ADOPTION_POLL_MS = 2_000;
+
+/**
+ * Says that the member cannot join its epoch, since nobody connects in it any more and no handover states where its streams
+ * begin. It can join `successor` instead.
+ */
+export class EpochIsOver extends Error {
+  readonly successor: ClusterDefinition;
+
+  constructor(successor: ClusterDefinition) {
+    super(`epoch ${successor.epoch - 1} is over`);
+    this.successor = successor;
+  }
+}
 
 interface Joining {
   readonly manager: EpochManager;
@@ -59,11 +76,18 @@ interface Joining {
 /**
  * Joins a new member to a running cluster. It learns from peers where the streams, the order and the record stand at
  * the start of the epoch, downloads earlier epochs if requested, and then begins the epoch.
+ * @throws EpochIsOver
  */
 export async function join(parts: Joining): Promise<void> {
-  const { manager, node, recordSync, directory, pastLogs, cluster, keys, options, onJoining, check } = parts;
+  const { manager, node, recordSync, directory, pastLogs, cluster, keys, options, onJoining } = parts;
   const { host, dir } = directory;
   const identity = await keys.require(cluster);
+  const isAdoption = cluster.changes === 'quorum' && cluster.newKeys === undefined;
+  const adoption = isAdoption ? new AdoptionWatch(cluster, cluster, manager.quorum.visitor) : undefined;
+  const check = (): void => {
+    parts.check();
+    if (adoption?.successor !== undefined) throw new EpochIsOver(adoption.successor);
+  };
   const self = requireMember(cluster, identity).id;
   const record = await directory.add(cluster);
   const { epoch } = cluster;
@@ -82,6 +106,7 @@ export async function join(parts: Joining): Promise<void> {
   let starts: readonly number[] | undefined;
   let past: readonly ClosedEpoch[] = [];
   let stopAsking: (() => void) | undefined;
+  const stopWatching = adoption && host.clock.every(ADOPTION_POLL_MS, () => adoption.ask(identity));
   try {
     const wantsHistory = (options.history ?? false) !== false || (await hasHistory(dir, host.disk));
     if (wantsHistory) starts = await readStarts(dir, cluster, host.disk);
@@ -158,6 +183,7 @@ export async function join(parts: Joining): Promise<void> {
     }
   } finally {
     stopAsking?.();
+    stopWatching?.();
     await bootstrap.close();
   }
   await pastLogs.load(record, past);

@@ -1,3 +1,4 @@
+import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireSignatures } from '../../host/membership/definition/signatures.ts';
 import { verifyInPool } from '../../host/membership/identity/verifier-pool.ts';
@@ -17,7 +18,7 @@ import { follows } from '../../proof/definition.ts';
 import { FolderArchive } from '../backup/folder-archive.ts';
 import { startFromBackup } from '../backup/from-backup.ts';
 import { EpochManager } from '../change/epoch-manager.ts';
-import { beginRecovered, join } from '../change/join.ts';
+import { beginRecovered, EpochIsOver, join } from '../change/join.ts';
 import type { ChangingNode } from '../epochs/changing-node.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { EpochEvidence } from '../epochs/epoch-evidence.ts';
@@ -31,10 +32,11 @@ import {
 } from '../epochs/internals.ts';
 import { openAndRepair } from '../epochs/missing-files.ts';
 import { PastLogStore, SHORT_LOG_BYTES } from '../epochs/past-log-store.ts';
-import { givenUpError, refuseJoiningInMemory } from '../epochs/refusals.ts';
+import { givenUpError, overBeforeDownload, refuseJoiningInMemory } from '../epochs/refusals.ts';
 import { isSameDefinition, startPointOf } from '../epochs/start-point.ts';
 import { hostAgreedMachines } from '../replicate.ts';
 import type { ChainStore } from '../sync/chain-store.ts';
+import { hasHistory } from '../sync/history-download.ts';
 import { HistoryServer, type HistoryServerOptions } from '../sync/history-server.ts';
 import { RecordKeyExchange } from '../sync/record-keys.ts';
 import { RecordServer } from '../sync/record-server.ts';
@@ -78,7 +80,7 @@ export function createNode(options: NodeOptions): Promise<QuorumcastNode & Chang
 
 /** Hooks for programs that run a node, called while it starts. */
 export interface StartHooks {
-  /** The node must wait for others before its epoch begins. Until then it can report its status and be closed. */
+  /** The node must wait for others before its epoch begins. Until then it can report its status and be closed. Called again, with another node, if that epoch turns out to be over. */
   readonly onJoining?: (node: ClusterNode) => Promise<void>;
   /** This epoch is about to begin here: the first one, or a later one. */
   readonly onEpoch?: (cluster: ClusterDefinition) => void;
@@ -116,6 +118,15 @@ export async function startNode(
     dataDir === false ? undefined : await openAndRepair(dataDir, host, keys.present.name, given);
   if (directory !== undefined) await refuseOtherMember(directory);
   await directory?.correctSignatures(given);
+  // An earlier start has found that the given epoch is over, and has gone on to join the next one.
+  const first = directory?.records[0];
+  if (
+    first?.cluster.newKeys &&
+    follows(given, first.cluster) &&
+    !(await directory?.hasBegun(first)) &&
+    directory?.records.length === 1
+  )
+    return startNode({ ...options, cluster: first.cluster }, internals, hooks);
   const place = directory && (await startPointOf(directory, given, directory.dir));
   const now = place?.now.cluster ?? given;
   const { name } = keys.present;
@@ -179,7 +190,19 @@ export async function startNode(
     // The node may have been closed while its epoch was still opening.
     if (node.hasBegun) await node.current.close(0);
     await pastLogs?.close();
-    throw error;
+    if (!(error instanceof EpochIsOver) || directory === undefined) throw error;
+    const { successor } = error;
+    if (isRemovedBy(successor, name))
+      throw new QuorumcastError(
+        'ERR_NOT_A_MEMBER',
+        `epoch ${successor.epoch} has removed ${name} before it joined`,
+        {
+          hint: 'have this member proposed again, and start it with that definition and an empty data directory',
+        },
+      );
+    if (await hasHistory(directory.dir, disk)) throw overBeforeDownload(given, directory.dir);
+    await directory.abandon(given);
+    return startNode({ ...options, cluster: successor }, internals, hooks);
   }
 }
 

@@ -259,6 +259,12 @@ export class EpochDirectory {
     return { cluster, dir: join(this.dir, folder), identity, member: this.#member, since };
   }
 
+  /** Removes the file of a member's first epoch, which it has not begun. Open the directory again afterwards. */
+  async abandon({ epoch }: ClusterDefinition): Promise<void> {
+    await this.host.disk.remove(join(this.dir, `${nameOf(epoch, 0)}.json`));
+    await this.host.disk.syncDirectory(this.dir);
+  }
+
   /** The record of this definition; undefined if there is none. */
   recordOf({ epoch, digest }: Pick<ClusterDefinition, 'epoch' | 'digest'>): EpochRecord | undefined {
     return this.inEpoch(epoch).find(({ cluster }) => bytesEqual(cluster.digest, digest));

@@ -43,8 +43,9 @@ export async function startPointOf(
   const taken = last !== undefined && !supersedes(given, last);
   // If epoch changes need only a quorum, a member learns the current epoch from its peers. The given definition may
   // then be that of any epoch of the same cluster.
+  const isAfterAdoption = last?.changes === 'quorum' && given.epoch > last.epoch;
   const findsItsWay =
-    now.cluster.changes === 'quorum' &&
+    (now.cluster.changes === 'quorum' || isAfterAdoption) &&
     given.recovered === undefined &&
     given.record?.origin === now.cluster.record?.origin;
   if (!known && !findsItsWay && (taken || !follows(now.cluster, given)))

@@ -81,3 +81,54 @@ test('a proposal that is made as soon as an epoch has begun is one for the epoch
   await vote(cluster, ['p1', 'p2'], digest);
   await inForce(cluster, THREE, digest);
 });
+
+test.each(['its old definition', 'the definition in force'])(
+  'a member that crashes in the switch to changes with a quorum returns after two more changes, with %s',
+  async (given) => {
+    const cluster = new QuorumEpochs(4, { changes: 'all' });
+    await cluster.run();
+    await cluster.order('p3', ['first']);
+    const server = cluster.server('p3');
+    server.onWrite = () => {
+      const isSwitching = cluster.node('p3')?.current.isRetired === true;
+      if (isSwitching) cluster.kill('p3');
+      return isSwitching;
+    };
+    await cluster.propose({ changes: 'quorum' });
+    await cluster.ready(THREE);
+    server.onWrite = undefined;
+    expect(server.isRunning).toBe(false);
+    for (const text of ['second', 'third']) {
+      await cluster.order('p0', [text]);
+      await cluster.change(cluster.retuning, THREE);
+    }
+    await cluster.run(['p3'], given === 'its old definition' ? {} : { cluster: cluster.cluster });
+    await cluster.order('p3', ['back']);
+    await cluster.expectOrder(cluster.names, ['first', 'second', 'third', 'back']);
+  },
+);
+
+test.each([{}, { history: 'available' }])(
+  'a member that is added at the switch to changes with a quorum can start after the next change, with %j',
+  async (options) => {
+    const cluster = new QuorumEpochs(4, { changes: 'all' });
+    await cluster.run();
+    await cluster.order('p3', ['first']);
+    const four = cluster.names;
+    const adopting = await cluster.propose({ changes: 'quorum', cards: [cluster.card('p4')] });
+    await cluster.ready(four);
+    await cluster.order('p3', ['second']);
+    await cluster.change(cluster.retuning, four);
+
+    // It is stopped once between the two epochs that it tries.
+    cluster.start('p4', { ...options, cluster: adopting });
+    await cluster.until(() => cluster.events('epoch.joining', 'p4').length === 2);
+    cluster.kill('p4');
+    await cluster.run(['p4']);
+    await cluster.order('p4', ['joined']);
+    cluster.kill('p4');
+    await cluster.run(['p4']);
+    await cluster.order('p4', ['again']);
+    await cluster.expectOrder(four, ['first', 'second', 'joined', 'again']);
+  },
+);

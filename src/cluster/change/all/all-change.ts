@@ -25,6 +25,7 @@ import {
   leavesWith,
   NO_DATA_DIRECTORY,
 } from '../epoch-change.ts';
+import type { AdoptionWatch } from '../quorum/adoption-watch.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { LateMembers } from './late-members.ts';
@@ -50,6 +51,8 @@ export interface AllChangeOptions extends ChangeContext {
   readonly recordSync: RecordSync;
   /** Opens the links of an epoch that has not begun here. */
   readonly openBootstrap: (next: EpochRecord) => Promise<BootstrapSession>;
+  /** Watches a next epoch that has `changes: 'quorum'`, and so may end without this member. */
+  readonly watchAdoption: (next: ClusterDefinition) => AdoptionWatch;
 }
 
 /**
@@ -85,6 +88,7 @@ export class AllChange implements EpochChange {
   /** When the first of `#transitions` began, on the monotonic clock. That may be before a restart. */
   #barredSinceMs = 0;
   readonly #drained = new Set<EpochTransition>();
+  readonly #adoptions = new Map<EpochTransition, AdoptionWatch>();
   /** Whether this process has already logged that this member left the cluster. */
   #hasLeft = false;
   /** Whether a switch is in progress: then no other one can begin. */
@@ -418,7 +422,9 @@ export class AllChange implements EpochChange {
       this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
       return;
     }
-    const due = dueOf(this.#transitions, node);
+    // An epoch that is over has begun, so nobody needs this member in the one before it.
+    const [over] = [...this.#adoptions].find(([, { successor }]) => successor !== undefined) ?? [];
+    const due = over ?? dueOf(this.#transitions, node);
     if (due !== undefined) await this.#switch(due);
     else await this.#alternateLinks();
   }
@@ -458,7 +464,12 @@ export class AllChange implements EpochChange {
     const { cluster } = transition.next;
     // A member that leaves keeps running for peers that need it, until it is stopped.
     if (cluster.memberNamed(this.#current.name) === undefined) return;
-    await keys.require(cluster);
+    const identity = await keys.require(cluster);
+    if (cluster.changes === 'quorum') {
+      const watch = this.#adoptions.get(transition) ?? this.#options.watchAdoption(cluster);
+      this.#adoptions.set(transition, watch);
+      watch.ask(identity, () => this.onProgress());
+    }
     this.#bootstrapAttempts += 1;
     await this.#current.unlink();
     const links = await this.#options.openBootstrap(transition.next);
@@ -495,6 +506,7 @@ export class AllChange implements EpochChange {
   #reset(): void {
     this.#transitions = [];
     this.#drained.clear();
+    this.#adoptions.clear();
     this.#isSwitching = false;
     this.#accepted = undefined;
     this.#endedFor = undefined;
