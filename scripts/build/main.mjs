@@ -49,7 +49,7 @@ function finish() {
   // For `require`: the same modules, with types that say so to older settings of TypeScript.
   for (const target of Object.values(manifest.exports)) {
     if (target.require === undefined) continue;
-    const entry = `./${basename(target.default)}`;
+    const entry = `./${basename(target.node ?? target.default)}`;
     emit(target.require.default, `module.exports = require('${entry}');\n`);
     emit(target.require.types, `// @ts-ignore: require() loads modules\nexport * from '${entry}';\n`);
   }
@@ -65,6 +65,7 @@ const typescript = compilerFolder();
 if (typescript !== undefined) {
   process.exitCode = compile(typescript);
   if (process.exitCode === 0) {
+    await (await import('./browser-group.mjs')).buildBrowserGroup();
     await (await import('./web.mjs')).buildWeb();
     await (await import('./prom-client.mjs')).buildPromClient();
     await (await import('./rules-engine.mjs')).buildRulesEngine();

@@ -47,17 +47,18 @@ async function tryMake(path: string, mode: number): Promise<NodeJS.ErrnoExceptio
   }
 }
 
-// Uses descriptors, because the file handles of Yarn's Plug'n'Play cannot sync.
+// Uses descriptors, because the file handles of Yarn's Plug'n'Play cannot sync. The annotations keep these functions out
+// of the bundle for browsers.
 
 /** Resolves when everything written to the file survives a power failure. */
-export const syncFile: (fd: number) => Promise<void> = promisify(fsync);
+export const syncFile: (fd: number) => Promise<void> = /* @__PURE__ */ promisify(fsync);
 
 /** Like `syncFile`, but only for the file's content and the metadata needed to read it. */
-export const syncData: (fd: number) => Promise<void> = promisify(fdatasync);
+export const syncData: (fd: number) => Promise<void> = /* @__PURE__ */ promisify(fdatasync);
 
-const openFile = promisify(openDescriptor);
-const closeFile = promisify(close);
-const writeWhole = promisify(writeFile);
+const openFile = /* @__PURE__ */ promisify(openDescriptor);
+const closeFile = /* @__PURE__ */ promisify(close);
+const writeWhole = /* @__PURE__ */ promisify(writeFile);
 
 /** Makes the entries of a folder durable. Windows cannot sync folders, and journals directory changes itself. */
 export async function syncFolder(path: string, platform: NodeJS.Platform = process.platform): Promise<void> {

@@ -96,9 +96,10 @@ export class FrameReader {
 
 /** Allocates a body. Long ones are not filled with zeros, since they are only used when complete. */
 function unfilled(length: number): Uint8Array {
-  return length < UNFILLED_BYTES_MIN
-    ? new Uint8Array(length)
-    : new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+  // Groups also read frames in browsers, which have no `Buffer`.
+  const buffer =
+    length < UNFILLED_BYTES_MIN ? undefined : globalThis.Buffer?.allocUnsafeSlow?.(length).buffer;
+  return buffer === undefined ? new Uint8Array(length) : new Uint8Array(buffer);
 }
 
 const UNFILLED_BYTES_MIN = 4_096;

@@ -41,6 +41,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
   ],
   cluster: [['epochs'], ['sync'], ['change', 'backup'], ['export', 'votes'], ['.'], ['create-node']],
   client: [['requests'], ['.', 'bridges']],
+  group: [['links'], ['platforms'], ['.']],
   server: [],
   lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns']],
   cli: [],
@@ -52,7 +53,13 @@ const ORDER = Object.keys(ROOMS);
 const CORE = /^src\/(?:base|protocol|proof|node|machine|lab\/(?:simulator|virtual-ports|testing))\//;
 
 /** The entry points that may reach beyond the core. */
-const SHELL_ENTRIES = new Set(['src/client.ts', 'src/index.ts', 'src/postgres.ts', 'src/protocols.ts']);
+const SHELL_ENTRIES = new Set([
+  'src/client.ts',
+  'src/group.ts',
+  'src/index.ts',
+  'src/postgres.ts',
+  'src/protocols.ts',
+]);
 
 /** These need `fetch` and timers and nothing of Node, so that they run in browsers too. */
 const WEB = /^src\/client\/(?!bridges\/)/;

@@ -1,0 +1,75 @@
+/**
+ * Writes `dist/bundled/group.mjs`, which is `quorumcast/group` outside Node. It has the same engine and the same log, with the
+ * files of `scripts/build/browser-group/` in the place of Node's modules and of the parts that groups do not use. Packages
+ * stay outside the bundle.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const output = join(root, 'dist/bundled/group.mjs');
+const [BUFFER, NODE, UNUSED] = ['buffer', 'node', 'unused'].map(
+  (name) => `scripts/build/browser-group/${name}.mjs`,
+);
+
+/** The replaced files of `dist/`. */
+const REPLACED = {
+  'base/crypto/erasure/code.js': UNUSED,
+  'group/platforms/node.js': 'dist/group/platforms/browser.js',
+  'host/platform/clock.js': NODE,
+  'host/platform/sha256.js': NODE,
+  'host/storage/disk.js': NODE,
+  'host/storage/legacy/unnamed-order.js': UNUSED,
+  'node/record/cosigning.js': UNUSED,
+  'node/record/recorder.js': UNUSED,
+  'protocol/agreement/mmr/binary-agreement.js': UNUSED,
+  'protocol/broadcast/code-word.js': UNUSED,
+  'protocol/broadcast/coded.js': UNUSED,
+};
+
+/** @param {{ path: string, resolveDir: string, importer: string }} wanted */
+function resolved({ path, resolveDir, importer }) {
+  // This file also has functions for the real file system, which the log does not call.
+  if (/^node:(?:fs|util)/.test(path) && importer.endsWith('durable-file.js'))
+    return { path, external: true, sideEffects: false };
+  if (path.startsWith('node:')) return { path: join(root, path === 'node:buffer' ? BUFFER : NODE) };
+  if (/^[\w@#][^:]*$/.test(path)) return { path, external: true };
+  const standIn = REPLACED[relative(join(root, 'dist'), resolve(resolveDir, path)).replaceAll(sep, '/')];
+  return standIn && { path: join(root, standIn) };
+}
+
+/** The first line of the bundle, which names its inputs and their digest. @param {readonly string[]} inputs */
+function bannerOf(inputs) {
+  const hash = createHash('sha256').update(readFileSync(fileURLToPath(import.meta.url)));
+  for (const input of inputs) if (existsSync(join(root, input))) hash.update(readFileSync(join(root, input)));
+  return `// ${hash.digest('hex')} ${inputs.join(' ')}`;
+}
+
+/** Brings it up to date. */
+export async function buildBrowserGroup() {
+  const [banner = ''] = existsSync(output) ? readFileSync(output, 'utf8').split('\n', 1) : [];
+  if (banner === bannerOf(banner.split(' ').slice(2))) return;
+  const { build } = await import('esbuild-wasm');
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    entryPoints: ['./dist/group.js'],
+    inject: [join(root, BUFFER)],
+    plugins: [{ name: 'stand-ins', setup: (bundler) => bundler.onResolve({ filter: /./ }, resolved) }],
+    bundle: true,
+    format: 'esm',
+    platform: 'neutral',
+    target: 'es2023',
+    minifySyntax: true,
+    metafile: true,
+    write: false,
+  });
+  const { text } = outputFiles[0];
+  if (/from "node:/.test(text)) throw new Error('the bundle of groups for browsers imports a module of Node');
+  mkdirSync(dirname(output), { recursive: true });
+  // Replaced at once: tests run beside each other.
+  const fresh = join(dirname(output), `.group.${process.pid}`);
+  writeFileSync(fresh, `${bannerOf(Object.keys(metafile.inputs))}\n${text}`);
+  renameSync(fresh, output);
+}

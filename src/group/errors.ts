@@ -1,0 +1,37 @@
+import { QuorumcastError, type QuorumcastErrorCode } from '../base/quorumcast-error.ts';
+
+const CANNOT_RETURN =
+  'this member has forgotten what it said, and would contradict itself: start it with the storage that it had, or begin a group ' +
+  "with a new name. A member with `storage: 'memory'` cannot start twice";
+
+/** A node's hints name commands and settings that a group does not have. */
+const HINTS: Partial<Record<QuorumcastErrorCode, string>> = {
+  ERR_STATE_LOST: CANNOT_RETURN,
+  ERR_STATE_ROLLED_BACK: CANNOT_RETURN,
+  ERR_STORAGE_CORRUPT:
+    'this member cannot go on: the others continue without it, or begin a group with a new name',
+  ERR_STORAGE_FAILED: 'free space, then join again with the same storage: all that was accepted is there',
+  ERR_DATA_DIR_LOCKED: 'this member is running in another process or tab: close that one first',
+  ERR_RETENTION: 'read faster, or raise the option `retentionBytes`',
+};
+
+/** Hints that suit a group unless they name a command or one of a node's limits. */
+const OF_NODES = /`quorumcast |limits\./;
+
+/** Returns the error with a hint for the user of a group. Other values are returned as they are. */
+export function forGroups<Thrown>(error: Thrown): Thrown | QuorumcastError {
+  if (!(error instanceof QuorumcastError)) return error;
+  const { code, message, definite, retryable, cause } = error;
+  const hint = HINTS[code] ?? (OF_NODES.test(error.hint) ? otherHint(error) : error.hint);
+  return hint === error.hint
+    ? error
+    : new QuorumcastError(code, message, { hint, definite, retryable, cause });
+}
+
+function otherHint({ code, retryable }: QuorumcastError): string {
+  if (code === 'ERR_BACKLOG_FULL')
+    return retryable
+      ? 'wait, and try again; `status()` says for whom the group waits'
+      : (HINTS.ERR_RETENTION ?? '');
+  return code === 'ERR_USAGE' ? 'broadcast the value, and agree on yes or no' : '';
+}

@@ -1,0 +1,177 @@
+import { copyBytes, toHex } from '../base/bytes.ts';
+import { checkCall } from '../base/call-options.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import { suggestName } from '../node/calls/events.ts';
+import type { CloseReport, Delivery } from '../node/calls/node.ts';
+import { checkBroadcast, messageBytes } from '../node/calls/publisher.ts';
+import { withSignal } from '../node/calls/wait.ts';
+import type { Node } from '../node/node.ts';
+import type { GroupPlan } from './definition.ts';
+import { forGroups } from './errors.ts';
+import type { LinkedMembers, PacketLinks } from './links/links.ts';
+import type { MessageKeys } from './message-keys.ts';
+import { isReserved, type PrivateMessages } from './private-messages.ts';
+import { SelectedReader } from './selected-reader.ts';
+import { statusOf } from './status.ts';
+import type { Group, PrivateMessage } from './types.ts';
+
+type SendOptions = NonNullable<Parameters<Group['broadcast']>[1]>;
+
+/** The running parts of one member. */
+export interface GroupParts {
+  readonly plan: GroupPlan;
+  readonly node: Node<LinkedMembers>;
+  readonly links: PacketLinks;
+  readonly keys: MessageKeys;
+  readonly privateMessages: PrivateMessages;
+  /** Returns the error with which the node has stopped by itself; undefined if it has not. */
+  readonly failure: () => QuorumcastError | undefined;
+  /** Resolves after the node has closed, once the storage is free. */
+  readonly closed: Promise<CloseReport>;
+}
+
+/** Gives a node the interface of a group. No method needs `this`, so all can be destructured. */
+export function groupOf(parts: GroupParts): Group {
+  const { plan, node, links, keys, privateMessages, failure, closed } = parts;
+  const { cluster, payloadBytes } = plan;
+  const members = Object.freeze(cluster.committee.ids.map((id) => cluster.member(id).name));
+  /** The calls of `sendPrivate` that wait for a key, each with its recipient. */
+  const waiting = new Set<{ readonly to: string }>();
+  node.addEventListener('state', () => keys.changed.notify());
+
+  /** Passes on a result, with errors in a group's words. As at a node, ERR_CLOSED is never reported as unhandled. */
+  function settled<Value>(work: Promise<Value>): Promise<Value> {
+    const told: Promise<Value> = work.catch((error: unknown) => {
+      const isClosed = error instanceof QuorumcastError && error.code === 'ERR_CLOSED';
+      const cause = isClosed ? failure() : undefined;
+      if (isClosed && cause === undefined) told.catch(() => undefined);
+      throw cause ?? forGroups(error);
+    });
+    return told;
+  }
+
+  function onReaderEnd(error?: unknown): void {
+    const thrown = error ?? failure();
+    if (thrown !== undefined) throw forGroups(thrown);
+  }
+
+  /** @throws QuorumcastError ERR_USAGE, ERR_PAYLOAD_TOO_LARGE */
+  function checked(message: Uint8Array): Uint8Array {
+    if (message.length <= payloadBytes) return message;
+    throw new QuorumcastError(
+      'ERR_PAYLOAD_TOO_LARGE',
+      `a message of ${message.length} bytes is over this group's limit of ${payloadBytes} bytes`,
+      { hint: 'split it, or begin a group with a higher `payloadBytes`' },
+    );
+  }
+
+  async function keyOf(to: string, id: NodeId, { signal }: SendOptions): Promise<Uint8Array> {
+    const call = { to };
+    waiting.add(call);
+    try {
+      for (;;) {
+        const key = keys.of(id);
+        const refusal = node.current.health.refusal();
+        if (refusal !== undefined) throw refusal;
+        if (key !== undefined) return key;
+        await withSignal(keys.changed.wait(), signal, `waiting for the first connection to ${to}`);
+      }
+    } finally {
+      waiting.delete(call);
+    }
+  }
+
+  /** For each recipient whose key is awaited: the last call, after which the next one sends. */
+  const queues = new Map<NodeId, Promise<unknown>>();
+
+  async function sendPrivate(
+    to: string,
+    payload: Uint8Array | string,
+    options: SendOptions,
+  ): Promise<{ seq: number }> {
+    checkCall('sendPrivate', options, ['idempotencyKey', 'waitFor', 'signal']);
+    checkBroadcast(options);
+    const id = cluster.memberNamed(to)?.id;
+    if (id === undefined)
+      throw new QuorumcastError('ERR_USAGE', `this group has no member ${JSON.stringify(to)}`, {
+        hint: suggestName(String(to), members),
+      });
+    let text = checked(isBytes(payload) ? payload : messageBytes(payload));
+    let key = queues.has(id) ? undefined : keys.of(id);
+    if (key === undefined) {
+      text = copyBytes(text);
+      const turn = Promise.all([keyOf(to, id, options), queues.get(id)]);
+      const done = Promise.allSettled([queues.get(id), turn]).then(() => {
+        if (queues.get(id) === done) queues.delete(id);
+      });
+      queues.set(id, done);
+      [key] = await turn;
+    }
+    const { seq } = await node.broadcast(
+      privateMessages.seal(id, key, text, options.idempotencyKey),
+      options,
+    );
+    return { seq };
+  }
+
+  function openPrivate({
+    sender,
+    senderName,
+    seq,
+    payload: sealed,
+    cursor,
+    ack,
+  }: Delivery): PrivateMessage | undefined {
+    const opened = privateMessages.open(sender, sealed);
+    if (opened === undefined) return undefined;
+    const payload = copyBytes(opened);
+    const text = (): string => node.ports.platform.textOf(payload);
+    const json = <Value>(): Value => JSON.parse(text().replace(/^\ufeff/, '')) as Value;
+    return { senderName, seq, payload, cursor, text, json, ack };
+  }
+
+  const ordinary = <Item extends Delivery>(delivery: Item): Item | undefined =>
+    isReserved(delivery.payload) ? undefined : delivery;
+
+  const close: Group['close'] = async (options) => {
+    await node.close(options);
+    return closed;
+  };
+
+  return {
+    name: node.name,
+    members,
+    digest: toHex(cluster.digest),
+    closed,
+    whenReady: (options) => settled(node.whenReady(options)),
+    broadcast(payload, options) {
+      try {
+        // A short text cannot be too long, and the node then need not copy its bytes.
+        const isShort = typeof payload === 'string' && 3 * payload.length <= payloadBytes;
+        return settled(node.broadcast(isShort ? payload : checked(messageBytes(payload)), options));
+      } catch (error) {
+        return Promise.reject(error);
+      }
+    },
+    deliveries: (options) => new SelectedReader(node.deliveries(options), ordinary, onReaderEnd),
+    ordered: (options) => new SelectedReader(node.ordered(options), ordinary, onReaderEnd),
+    agree: ((...call: Parameters<Group['agree']>) => settled(node.agree(...call))) as Group['agree'],
+    sendPrivate: (to, payload, options = {}) => settled(sendPrivate(to, payload, options)),
+    privateMessages: (options) => new SelectedReader(node.deliveries(options), openPrivate, onReaderEnd),
+    status() {
+      const status = statusOf(node, links, new Set(Array.from(waiting, ({ to }) => to)));
+      const error = failure();
+      return error === undefined
+        ? status
+        : { ...status, reasons: [`stopped with ${error.code}: ${error.message}`] };
+    },
+    evidence: () => node.evidence(),
+    addEventListener: (kind, listener, options) => node.addEventListener(kind, listener, options),
+    removeEventListener: (kind, listener) => node.removeEventListener(kind, listener),
+    drain: (options) => settled(node.drain(options)),
+    close,
+    [Symbol.asyncDispose]: async () => void (await close()),
+  };
+}

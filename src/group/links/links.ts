@@ -1,0 +1,253 @@
+/**
+ * The links of one member to all others, over a transport that is not trusted. They give the engine what TLS links give a
+ * node: frames from a known sender, in order and at most once.
+ *
+ * Invariants:
+ * - A packet that is not authentic changes nothing but a counter.
+ * - The transport is never called while a packet or a call of the engine is being handled, so it may deliver synchronously.
+ *
+ * Limits: a sealed packet costs at most one decryption, and `SignatureQueue` bounds the cost of handshake packets.
+ */
+
+import { bytesEqual, copyBytes, fromHex } from '../../base/bytes.ts';
+import { WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
+import { frameBytesMax } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { isBytes } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { type ClientKey, signWith } from '../../client/key.ts';
+import type { LinkState } from '../../node/calls/status.ts';
+import type { Cancel, NodeClock } from '../../node/clock.ts';
+import type { EpochDefinition } from '../../node/engine/assemble.ts';
+import type { LinkEvents, NodeLinks } from '../../node/ports.ts';
+import type { Cipher } from './cipher.ts';
+import { EXCHANGE_KEY_BYTES, exchangeKeyOf } from './noise.ts';
+import {
+  decodeHandshake,
+  encodeIntroduction,
+  HEAD,
+  PACKET_BYTES_MAX,
+  PACKET_KIND,
+  PACKET_VERSION,
+  readNumber,
+  SEALED_OVERHEAD_BYTES,
+} from './packet.ts';
+import { PeerLink, type PeerLinkContext } from './peer-link.ts';
+import { SignatureQueue } from './signature-queue.ts';
+
+/** How soon the signature queue is tried again while it has packets left. */
+const VERIFY_AGAIN_MS = 20;
+/** How long a failure of the transport is shown. */
+const TROUBLE_MS = 10_000;
+
+/** The members of a group, as its links need them. */
+export interface LinkedMembers extends EpochDefinition {
+  readonly members: readonly { readonly publicKey: Uint8Array }[];
+  /** The hashes of `SETTINGS`, joined. */
+  readonly settings: Uint8Array;
+}
+
+/** Options of `PacketLinks`. */
+export interface PacketLinksOptions extends Pick<PeerLinkContext, 'packetBytes' | 'random' | 'onMessageKey'> {
+  readonly cluster: LinkedMembers;
+  readonly self: NodeId;
+  readonly key: ClientKey;
+  /** This member's public key for private messages. */
+  readonly messageKey: Uint8Array;
+  readonly cipher: Cipher;
+  readonly clock: NodeClock;
+  /** Gives a packet to the transport. It may throw, or return a promise that rejects. */
+  readonly send: (to: string, packet: Uint8Array) => unknown;
+  /** Called for a violated invariant. */
+  readonly onError: (error: unknown) => void;
+}
+
+export class PacketLinks implements NodeLinks {
+  readonly listening = '';
+  /** Counts the packets that were addressed to this member and were not authentic, under `invalid-packet`. */
+  readonly refusals = new Map<string, number>();
+  readonly #options: PacketLinksOptions;
+  readonly #links = new Map<NodeId, PeerLink>();
+  readonly #routes: PeerLinkContext['routes'] = new Map();
+  readonly #signatures: SignatureQueue;
+  readonly #publicKey: Uint8Array;
+  #events: LinkEvents | undefined;
+  #isScheduled = false;
+  #timer: { readonly dueMs: number; readonly cancel: Cancel } | undefined;
+  #trouble: { readonly text: string; readonly atMs: number } | undefined;
+  /** Set while the links wait for their last acknowledgements. */
+  #closing: { readonly endMs: number; readonly resolve: () => void } | undefined;
+  #closed: Promise<void> | undefined;
+  #isStopped = false;
+
+  constructor(options: PacketLinksOptions, events: LinkEvents) {
+    const { cluster, self, key, messageKey, clock, random } = options;
+    this.#options = options;
+    this.#events = events;
+    this.#publicKey = fromHex(key.publicKey) as Uint8Array;
+    this.#signatures = new SignatureQueue(clock.nowMs, random, options.onError);
+    const { logId } = events.claim();
+    const context: PeerLinkContext = {
+      ...options,
+      digest: cluster.digest,
+      settings: cluster.settings,
+      publicKey: this.#publicKey,
+      staticKey: exchangeKeyOf(random(EXCHANGE_KEY_BYTES)),
+      introduction: encodeIntroduction({ wireVersion: WIRE_VERSION_MAX, logId, messageKey }),
+      sign: async (statement) => fromHex(await signWith(key, statement)) as Uint8Array,
+      frameBytesMax: frameBytesMax(cluster.limits),
+      nowMs: clock.nowMs,
+      wallMs: clock.wallMs,
+      position: () => events.claim().position,
+      transmit: (to, packet) => this.#transmit(to, packet),
+      routes: this.#routes,
+      events: () => this.#events,
+      wake: (link) => this.#wake(link),
+    };
+    for (const [id, { publicKey }] of cluster.members.entries()) {
+      const member = cluster.member(cluster.committee.member(id));
+      if (member.id !== self) this.#links.set(member.id, new PeerLink(context, member, publicKey));
+    }
+    this.#schedule();
+  }
+
+  /** What this member's own transport has done wrong lately; undefined if nothing. */
+  get trouble(): string | undefined {
+    const { text, atMs = 0 } = this.#trouble ?? {};
+    return this.#options.clock.nowMs() - atMs < TROUBLE_MS ? text : undefined;
+  }
+
+  send(peer: NodeId, frames: Uint8Array): boolean {
+    return this.#links.get(peer)?.send(frames) ?? false;
+  }
+
+  queuedBytes(peer: NodeId): number {
+    return this.#links.get(peer)?.queuedBytes ?? 0;
+  }
+
+  isReceiving(peer: NodeId): boolean {
+    return this.#links.get(peer)?.isReceiving ?? false;
+  }
+
+  drop(peer: NodeId, detail: string): void {
+    this.#links.get(peer)?.end('malformed-frame', detail);
+  }
+
+  pause(peer: NodeId, isPaused: boolean): void {
+    this.#links.get(peer)?.pause(isPaused);
+  }
+
+  peers(): readonly LinkState[] {
+    return Array.from(this.#links.values(), (link) => link.view());
+  }
+
+  close(timeoutMs = 1_000): Promise<void> {
+    this.#events = undefined;
+    this.#signatures.clear();
+    this.#closed ??= new Promise((resolve) => {
+      this.#closing = { endMs: this.#options.clock.nowMs() + timeoutMs, resolve };
+      this.#schedule();
+    });
+    return this.#closed;
+  }
+
+  /** Handles whatever the transport passes. Keeps no reference to it, and never throws. */
+  receive(given: unknown): void {
+    if (this.#isStopped) return;
+    if (!isBytes(given)) {
+      this.#noteTrouble('the transport passes packets that are not of the type Uint8Array');
+      return;
+    }
+    if (given[0] !== PACKET_VERSION || given.length > PACKET_BYTES_MAX) return;
+    try {
+      if (given[1] === PACKET_KIND.sealed) this.#onSealed(given);
+      else this.#onHandshake(given);
+    } catch (error) {
+      this.#options.onError(error);
+    }
+  }
+
+  #onSealed(packet: Uint8Array): void {
+    const route = this.#routes.get(readNumber(packet, HEAD.session));
+    if (route === undefined) return;
+    const [link, session] = route;
+    if (packet.length >= SEALED_OVERHEAD_BYTES && link.onSealed(session, packet)) this.#wake(link);
+    else this.refusals.set('invalid-packet', (this.refusals.get('invalid-packet') ?? 0) + 1);
+  }
+
+  #onHandshake(packet: Uint8Array): void {
+    const seen = decodeHandshake(packet);
+    if (seen === undefined || !bytesEqual(seen.to, this.#publicKey)) return;
+    const { members, committee } = this.#options.cluster;
+    const sender = committee.node(members.findIndex(({ publicKey }) => bytesEqual(publicKey, seen.from)));
+    const link = sender === undefined ? undefined : this.#links.get(sender);
+    if (link === undefined) return;
+    if (link.wants(seen)) this.#signatures.add(link, decodeHandshake(copyBytes(packet)) ?? seen);
+    this.#wake(link);
+  }
+
+  #transmit(to: string, packet: Uint8Array): void {
+    const failed = (error: unknown): void =>
+      this.#noteTrouble(`the transport cannot send: ${reasonOf(error)}`);
+    try {
+      const sent = this.#options.send(to, packet);
+      if (typeof sent === 'object') Promise.resolve(sent).catch(failed);
+    } catch (error) {
+      failed(error);
+    }
+  }
+
+  #noteTrouble(text: string): void {
+    this.#trouble = { text, atMs: this.#options.clock.nowMs() };
+  }
+
+  #wake(link: PeerLink): void {
+    link.dueMs = 0;
+    this.#schedule();
+  }
+
+  /** Flushes after the engine's next turn, so that its frames and the acknowledgements share packets. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#isStopped) return;
+    this.#isScheduled = true;
+    this.#options.clock.soon(() => {
+      this.#isScheduled = false;
+      try {
+        if (!this.#isStopped) this.#flush();
+      } catch (error) {
+        this.#options.onError(error);
+      }
+    });
+  }
+
+  #flush(): void {
+    const nowMs = this.#options.clock.nowMs();
+    this.#signatures.run();
+    let dueMs = this.#signatures.isEmpty ? Number.POSITIVE_INFINITY : nowMs + VERIFY_AGAIN_MS;
+    for (const link of this.#links.values()) {
+      if (link.dueMs <= nowMs) link.flush(nowMs);
+      dueMs = Math.min(dueMs, link.dueMs);
+    }
+    const closing = this.#closing;
+    const isSent = (): boolean => [...this.#links.values()].every((link) => link.queuedBytes === 0);
+    if (closing === undefined || (nowMs < closing.endMs && !isSent())) {
+      this.#flushAt(Math.min(dueMs, closing?.endMs ?? dueMs), nowMs);
+      return;
+    }
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    for (const link of this.#links.values()) link.shutDown();
+    closing.resolve();
+  }
+
+  /** An earlier timer stays: an idle flush costs less than a new timer for each packet. */
+  #flushAt(dueMs: number, nowMs: number): void {
+    if (dueMs >= (this.#timer?.dueMs ?? Number.POSITIVE_INFINITY)) return;
+    this.#timer?.cancel();
+    const cancel = this.#options.clock.after(dueMs - nowMs, () => {
+      this.#timer = undefined;
+      this.#schedule();
+    });
+    this.#timer = { dueMs, cancel };
+  }
+}

@@ -1,0 +1,219 @@
+/**
+ * The packets under the keys of one handshake: a session encrypts them, puts their segments back in order, acknowledges them,
+ * and notices when the other side falls silent.
+ *
+ * Invariants:
+ * - No counter is used twice, and each byte of the stream is read at most once, in order.
+ * - A repeated packet never counts as a sign of life, and causes no response.
+ *
+ * Limits: at most `WINDOW_SEGMENTS` segments wait to be read.
+ */
+
+import { type Cipher, TAG_BYTES } from './cipher.ts';
+import type { NoiseResult } from './noise.ts';
+import {
+  decodeIntroduction,
+  HEAD,
+  type Introduction,
+  PACKET_KIND,
+  PACKET_VERSION,
+  PLAIN,
+  readNumber,
+  SEALED_OVERHEAD_BYTES,
+  SESSION_STATES,
+  type SessionState,
+  WINDOW_SEGMENTS,
+  writeNumber,
+} from './packet.ts';
+import { ACK_DELAY_MS, type Segment, SendWindow } from './send-window.ts';
+
+/** An active session is probed after this much silence, and any session again after `PROBE_MS`. */
+const KEEPALIVE_MS = 2_000;
+const PROBE_MS = 250;
+/**
+ * A session is dead after this much silence, but only once this many probes are unanswered: a process that was suspended,
+ * or a hidden tab, has not asked in all that time.
+ */
+const SILENCE_MS_MAX = 10_000;
+const PROBES_MAX = 8;
+/** This many unacknowledged bytes or segments are acknowledged at once. */
+const ACK_BYTES = 32_768;
+const ACK_SEGMENTS = WINDOW_SEGMENTS / 8;
+
+/** What the sessions of a link share. */
+export interface SessionContext {
+  readonly cipher: Cipher;
+  readonly packetBytes: number;
+  /** The number of the last durable record in this member's log. */
+  readonly position: () => number;
+  readonly transmit: (packet: Uint8Array) => void;
+}
+
+/** An authentic packet. */
+export interface Opened {
+  readonly counter: number;
+  /** Whether it was sent after all packets that have arrived so far. Only then are `state` and `position` current. */
+  readonly isNewest: boolean;
+  readonly state: SessionState;
+  readonly position: number;
+  readonly plain: Uint8Array;
+}
+
+export class Session {
+  /** The number by which arriving packets name this session. */
+  readonly id: number;
+  readonly peer: Introduction;
+  readonly outgoing: SendWindow;
+  /** The highest log position that the peer is known to have had before its next report in this session. */
+  positionFloor: number;
+  /** When the last new packet arrived, or the session began. */
+  heardMs: number;
+  readonly #context: SessionContext;
+  readonly #keys: NoiseResult;
+  readonly #peerId: number;
+  #state: SessionState = 'opening';
+  #sentCounter = 0;
+  #heardCounter = 0;
+  #dataCounter = 0;
+  /** Segments that have arrived and are not read yet, by number. */
+  readonly #held = new Map<number, Uint8Array>();
+  #unread = 0;
+  #unacknowledged = { bytes: 0, segments: 0 };
+  /** When a packet must leave, with or without data. */
+  #packetDueMs = Number.POSITIVE_INFINITY;
+  #probeDueMs: number;
+  #probes = 0;
+
+  constructor(
+    context: SessionContext,
+    keys: NoiseResult,
+    isInitiator: boolean,
+    positionFloor: number,
+    nowMs: number,
+  ) {
+    this.#context = context;
+    this.#keys = keys;
+    this.id = readNumber(keys.hash, isInitiator ? 0 : 6);
+    this.#peerId = readNumber(keys.hash, isInitiator ? 6 : 0);
+    this.peer = decodeIntroduction(keys.payload);
+    this.outgoing = new SendWindow(context.packetBytes - SEALED_OVERHEAD_BYTES);
+    this.positionFloor = positionFloor;
+    this.heardMs = nowMs;
+    // A responder waits for the first packet, since the request may have been a repeated one.
+    this.#probeDueMs = isInitiator ? nowMs : Number.POSITIVE_INFINITY;
+  }
+
+  get state(): SessionState {
+    return this.#state;
+  }
+
+  /** The next `flush` tells the other side of a new state. */
+  set state(state: SessionState) {
+    if (state !== this.#state) this.#packetDueMs = 0;
+    this.#state = state;
+  }
+
+  /** Whether this side has ended the session. It then only repeats its reason when it is probed. */
+  get hasEnded(): boolean {
+    return this.#state !== 'opening' && this.#state !== 'admitted' && this.#state !== 'active';
+  }
+
+  isDead(nowMs: number): boolean {
+    return this.#probes > PROBES_MAX && nowMs - this.heardMs >= SILENCE_MS_MAX;
+  }
+
+  /** Decrypts a packet. Returns undefined if it is not authentic. */
+  open(packet: Uint8Array, nowMs: number): Opened | undefined {
+    const counter = readNumber(packet, HEAD.counter);
+    const [head, sealed] = [packet.subarray(0, HEAD.bytes), packet.subarray(HEAD.bytes)];
+    const plain = this.#context.cipher.open(this.#keys.receiveKey, counter, head, sealed);
+    if (plain === undefined) return undefined;
+    const isNewest = counter > this.#heardCounter;
+    const state = SESSION_STATES[plain[PLAIN.state] ?? 0] ?? 'reset';
+    if (isNewest) {
+      this.#heardCounter = counter;
+      this.heardMs = nowMs;
+      this.#probes = 0;
+      this.#probeDueMs = nowMs + (state === 'active' ? KEEPALIVE_MS : PROBE_MS);
+      if (plain[PLAIN.isProbe] === 1) this.#packetDueMs = 0;
+    }
+    return { counter, isNewest, state, position: readNumber(plain, PLAIN.position), plain };
+  }
+
+  /** Takes the acknowledgement and the data of a packet. Call it only while the session is active. */
+  accept({ counter, isNewest, plain }: Opened, nowMs: number): void {
+    const [unread, newest] = [readNumber(plain, PLAIN.unread), readNumber(plain, PLAIN.newest)];
+    this.outgoing.acknowledge({ unread, newest, held: plain.subarray(PLAIN.held, PLAIN.segment) }, nowMs);
+    if (plain.length === PLAIN.data) return;
+    const number = readNumber(plain, PLAIN.segment);
+    const isNew =
+      number >= this.#unread && number < this.#unread + WINDOW_SEGMENTS && !this.#held.has(number);
+    if (!isNew && !isNewest) return;
+    const isInOrder = number === this.#unread + this.#held.size;
+    this.#dataCounter = Math.max(this.#dataCounter, counter);
+    if (isNew) this.#held.set(number, plain.subarray(PLAIN.data));
+    const owed = this.#unacknowledged;
+    owed.bytes += plain.length;
+    owed.segments += 1;
+    const canWait = isInOrder && owed.bytes < ACK_BYTES && owed.segments < ACK_SEGMENTS;
+    this.#packetDueMs = Math.min(this.#packetDueMs, canWait ? nowMs + ACK_DELAY_MS : 0);
+  }
+
+  /** Returns the next bytes of the stream; undefined if they have not arrived. The sender stops while they are not read. */
+  read(): Uint8Array | undefined {
+    const data = this.#held.get(this.#unread);
+    if (data === undefined) return undefined;
+    this.#held.delete(this.#unread);
+    this.#unread += 1;
+    // These bytes were acknowledged while reading was paused, so the sender may be waiting for room.
+    if (this.#packetDueMs === Number.POSITIVE_INFINITY) this.#packetDueMs = 0;
+    return data;
+  }
+
+  /** Sends what is due, and returns the time for the next call. */
+  flush(nowMs: number): number {
+    const dataDueMs =
+      this.#state === 'active' ? this.outgoing.flush(nowMs, this.#send) : Number.POSITIVE_INFINITY;
+    if (this.hasEnded) this.#probeDueMs = Number.POSITIVE_INFINITY;
+    const isProbe = nowMs >= this.#probeDueMs;
+    if (isProbe) {
+      this.#probes += 1;
+      this.#probeDueMs = nowMs + PROBE_MS * Math.min(this.#probes, 4);
+    }
+    if (isProbe || nowMs >= this.#packetDueMs) this.#send(undefined, isProbe);
+    return Math.min(dataDueMs, this.#probeDueMs, this.#packetDueMs);
+  }
+
+  readonly #send = (segment: Segment | undefined, isProbe: boolean): number => {
+    const { cipher, position, transmit } = this.#context;
+    this.#sentCounter += 1;
+    const counter = this.#sentCounter;
+    const packet = new Uint8Array(SEALED_OVERHEAD_BYTES + (segment?.bytes ?? 0));
+    packet[0] = PACKET_VERSION;
+    packet[1] = PACKET_KIND.sealed;
+    writeNumber(packet, HEAD.session, this.#peerId);
+    writeNumber(packet, HEAD.counter, counter);
+    const plain = packet.subarray(HEAD.bytes);
+    plain[PLAIN.state] = SESSION_STATES.indexOf(this.#state);
+    plain[PLAIN.isProbe] = isProbe ? 1 : 0;
+    writeNumber(plain, PLAIN.position, position());
+    writeNumber(plain, PLAIN.unread, this.#unread);
+    writeNumber(plain, PLAIN.newest, this.#dataCounter);
+    for (const number of this.#held.keys()) {
+      const bit = number - this.#unread;
+      const at = PLAIN.held + (bit >> 3);
+      plain[at] = (plain[at] ?? 0) | (1 << (bit & 7));
+    }
+    writeNumber(plain, PLAIN.segment, segment?.number ?? 0);
+    let end = plain.length - TAG_BYTES - (segment?.bytes ?? 0);
+    for (const part of segment?.parts ?? []) {
+      plain.set(part, end);
+      end += part.length;
+    }
+    cipher.seal(this.#keys.sendKey, counter, packet.subarray(0, HEAD.bytes), plain);
+    this.#packetDueMs = Number.POSITIVE_INFINITY;
+    this.#unacknowledged = { bytes: 0, segments: 0 };
+    transmit(packet);
+    return counter;
+  };
+}

@@ -1,0 +1,87 @@
+import { verifySignature } from '../../client/platform-crypto.ts';
+import { TokenBucket } from '../../node/engine/token-bucket.ts';
+import { PACKET_KIND, type SignedHandshake, statementOf } from './packet.ts';
+
+/** Waiting packets that claim one sender. */
+const WAITING_MAX = 256;
+/** The milliseconds of each second that may go into invalid signatures. */
+const WASTED_MS_PER_SECOND = 200;
+/** The longest time for which the queue keeps the event loop from other work. */
+const SLICE_MS = 10;
+
+/** The link to the member that a handshake packet names as its sender. */
+export interface Claimant {
+  wants(handshake: SignedHandshake): boolean;
+  onHandshake(handshake: SignedHandshake): void;
+}
+
+/**
+ * Verifies the signatures of handshake packets, one at a time. Anybody can forge such packets, so they get a bounded share of
+ * memory and time. The claimed senders take turns. A full queue drops a packet at random, so that a true one, which is
+ * repeated, gets through in the end however the forged ones are timed.
+ */
+export class SignatureQueue {
+  readonly #waiting = new Map<Claimant, SignedHandshake[]>();
+  readonly #wasted = new TokenBucket(WASTED_MS_PER_SECOND);
+  readonly #nowMs: () => number;
+  readonly #random: (length: number) => Uint8Array;
+  readonly #onError: (error: unknown) => void;
+  #isRunning = false;
+  /** Random bytes that are not used yet. */
+  #chance: number[] = [];
+
+  constructor(
+    nowMs: () => number,
+    random: (length: number) => Uint8Array,
+    onError: (error: unknown) => void,
+  ) {
+    this.#nowMs = nowMs;
+    this.#random = random;
+    this.#onError = onError;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0;
+  }
+
+  add(claimant: Claimant, handshake: SignedHandshake): void {
+    const waiting = this.#waiting.get(claimant) ?? [];
+    this.#waiting.set(claimant, waiting);
+    if (waiting.length < WAITING_MAX) waiting.push(handshake);
+    else {
+      if (this.#chance.length === 0) this.#chance = [...this.#random(1_024)];
+      waiting[this.#chance.pop() ?? 0] = handshake;
+    }
+  }
+
+  clear(): void {
+    this.#waiting.clear();
+  }
+
+  /** Verifies waiting packets until none is left, or the share of time is used up. */
+  run(): void {
+    if (this.#isRunning || this.isEmpty) return;
+    this.#isRunning = true;
+    this.#verifyAll().catch(this.#onError);
+  }
+
+  async #verifyAll(): Promise<void> {
+    const endMs = this.#nowMs() + SLICE_MS;
+    for (const [claimant, waiting] of this.#waiting) {
+      const startedMs = this.#nowMs();
+      if (startedMs >= endMs || this.#wasted.isOver(startedMs)) break;
+      const handshake = waiting.shift();
+      // A map also iterates over the entries that are added meanwhile, so this claimant comes again after the others.
+      this.#waiting.delete(claimant);
+      if (waiting.length > 0) this.#waiting.set(claimant, waiting);
+      if (handshake === undefined || !claimant.wants(handshake)) continue;
+      const { from, unsigned, signature, kind } = handshake;
+      const isValid = await verifySignature(from, statementOf(unsigned), signature);
+      if (isValid && claimant.wants(handshake)) claimant.onHandshake(handshake);
+      // A valid `mismatch` can be repeated without end, too.
+      if (!isValid || kind === PACKET_KIND.mismatch)
+        this.#wasted.spend(this.#nowMs() - startedMs, this.#nowMs());
+    }
+    this.#isRunning = false;
+  }
+}

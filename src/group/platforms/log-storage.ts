@@ -1,0 +1,78 @@
+/** The storage of a group's member on any `Disk`: a node's log and order file, in their released formats. */
+
+import { storeRetention } from '../../host/options/store-notices.ts';
+import type { Disk } from '../../host/storage/disk.ts';
+import { FileStore } from '../../host/storage/file-store.ts';
+import { filesIn } from '../../host/storage/files.ts';
+import { newLogIdentity, type StoreNotice } from '../../host/storage/open-log.ts';
+import { openOrderLog } from '../../host/storage/order-file.ts';
+import { markStaleLog, refuseStaleLog } from '../../host/storage/stale-log.ts';
+import type { StorageNotices } from '../../node/ports.ts';
+import type { GroupPlatform, GroupStorage } from './platform.ts';
+
+/** A disk whose files are plain bytes. */
+export interface PlainDisk extends Omit<Disk, 'read' | 'readNow' | 'lock'> {
+  read(path: string): Promise<Uint8Array>;
+}
+
+/** Options of `logStorage`. */
+export interface LogStorageOptions extends Pick<GroupPlatform, 'clock' | 'random'> {
+  /** The member's directory, which the caller has made and locked. */
+  readonly dir: string;
+  readonly disk: PlainDisk;
+  readonly retentionBytes: number;
+}
+
+export function logStorage({
+  dir,
+  disk: plain,
+  retentionBytes,
+  clock,
+  random,
+}: LogStorageOptions): GroupStorage {
+  const disk = { ...plain, read: async (path) => asBuffer(await plain.read(path)) } as Disk;
+  const unlimited = Number.POSITIVE_INFINITY;
+  const limits = {
+    bytes: retentionBytes,
+    laggardBytes: retentionBytes,
+    messages: unlimited,
+    ageSeconds: unlimited,
+  };
+  return {
+    files: filesIn(dir, disk),
+    async openLog({ digest, committee }, { self, hasher, notices }) {
+      await refuseStaleLog(dir, disk);
+      return FileStore.open({
+        dir,
+        disk,
+        isLocked: true,
+        cluster: digest,
+        committee,
+        self,
+        hasher,
+        identity: newLogIdentity(random),
+        ...storeRetention(limits),
+        nowMs: clock.wallMs,
+        stopwatchMs: clock.nowMs,
+        onNotice: (notice) => passNotice(notice, notices),
+      });
+    },
+    openOrder: (cluster, _, { self, log }) =>
+      openOrderLog(dir, { cluster, member: cluster.member(self).name, logId: log.logId }, { disk }),
+    disown: (_, error) => markStaleLog(dir, error, disk, clock.wallMs()),
+  };
+}
+
+function passNotice(notice: StoreNotice, { dropped, warn }: StorageNotices): void {
+  if (notice.kind === 'dropped') dropped(notice.upTo);
+  if (notice.kind === 'held-back')
+    warn({
+      code: 'log-held-back',
+      message: `the log has ${notice.bytes} bytes, more than \`retentionBytes\`, and its oldest file is still needed`,
+      hint: '`status()` says for whom the group waits',
+    });
+}
+
+function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}

@@ -1,0 +1,37 @@
+import type { NodeClock } from '../../node/clock.ts';
+import type { EpochDefinition } from '../../node/engine/assemble.ts';
+import type { NodePlatform, StoragePort } from '../../node/ports.ts';
+import type { Cipher } from '../links/cipher.ts';
+
+/** The time of a platform. Its timers may be late by minutes. */
+export type PlatformClock = Omit<NodeClock, 'every'>;
+
+/** Names the data of one member of one group. */
+export interface StoragePlace {
+  /** The option `storage`. */
+  readonly storage: string;
+  /** A name for files and locks, made from the member's name and the group's digest. */
+  readonly id: string;
+}
+
+/** The parts of a node's storage that a group uses. */
+export interface GroupStorage
+  extends Pick<StoragePort<EpochDefinition>, 'files' | 'openLog' | 'openOrder' | 'disown'> {}
+
+/** Storage that no other process or tab can open until it is released. */
+export interface HeldStorage {
+  /** Undefined for storage in memory. */
+  readonly durable: GroupStorage | undefined;
+  release(): Promise<void>;
+}
+
+/** What a group needs from Node or from a browser. The bundle for browsers has `browser.ts` in the place of `node.ts`. */
+export interface GroupPlatform
+  extends Pick<NodePlatform, 'sha256' | 'digestOf' | 'random' | 'listenerThrew' | 'allowListeners'> {
+  readonly clock: PlatformClock;
+  readonly cipher: Cipher;
+  /** @throws QuorumcastError ERR_CONFIG, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
+  openStorage(place: StoragePlace, retentionBytes: number): Promise<HeldStorage>;
+  /** @throws QuorumcastError as `openStorage` */
+  deleteStorage(place: StoragePlace): Promise<void>;
+}

@@ -1,0 +1,219 @@
+/** Builds a member of a group: a `Node` with links over the user's transport, and storage from the platform. */
+
+import { assert } from '../base/assert.ts';
+import { fromHex } from '../base/bytes.ts';
+import { readU32 } from '../base/codec/byte-reader.ts';
+import { LOG_ID_BYTES } from '../base/codec/handshake.ts';
+import { PayloadHasher } from '../base/crypto/digest.ts';
+import { portableCrypto } from '../base/crypto/ed25519.ts';
+import { internalError, QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { type ClientKey, signWith } from '../client/key.ts';
+import { verifySignature } from '../client/platform-crypto.ts';
+import { OrderLog } from '../node/engine/ordering/order-log.ts';
+import { MemoryStore } from '../node/log/memory-store.ts';
+import { Node } from '../node/node.ts';
+import type { LinkEvents, NodePlatform, StoragePort } from '../node/ports.ts';
+import { textHashWith } from '../node/record/text-hash.ts';
+import type { EpochHooks } from '../node/running-epoch.ts';
+import { GroupClock } from './clock.ts';
+import { type GroupPlan, planOf } from './definition.ts';
+import { forGroups } from './errors.ts';
+import { type GroupParts, groupOf } from './group.ts';
+import { type LinkedMembers, PacketLinks } from './links/links.ts';
+import { QUEUED_BYTES_MAX } from './links/peer-link.ts';
+import { MessageKeys } from './message-keys.ts';
+import type { GroupPlatform, GroupStorage, StoragePlace } from './platforms/platform.ts';
+import { PrivateMessages } from './private-messages.ts';
+import type { Group, GroupOptions } from './types.ts';
+
+/** How many bytes of a member's own messages may wait for room in its send window. */
+const PENDING_BYTES = 16_777_216;
+/** What a message counts at least towards `retentionBytes` in memory, where its index entry may outweigh its payload. */
+const MESSAGE_BYTES_MIN = 128;
+
+/** Version 1 of a group sends every payload whole, which keeps the erasure code out of pages. */
+const NO_SHARDS = { membersMin: Number.POSITIVE_INFINITY };
+
+/** Lets the laboratory replace or watch parts of a member. */
+export interface GroupInternals {
+  readonly hooks?: (plan: GroupPlan) => EpochHooks;
+  /** Wraps the links, to see or change the frames that the engine sends and receives. */
+  readonly links?: (open: (events: LinkEvents) => PacketLinks, events: LinkEvents) => PacketLinks;
+  readonly onStarted?: (parts: GroupParts) => void;
+}
+
+export function placeOf({ storage, cluster, self }: GroupPlan): StoragePlace {
+  return { storage, id: `${cluster.member(self).name}-${cluster.shortDigest}` };
+}
+
+/** `joinGroup` on a given platform. */
+export async function startGroup(
+  options: GroupOptions,
+  platform: GroupPlatform,
+  internals: GroupInternals = {},
+): Promise<Group> {
+  const plan = planOf('joinGroup', options);
+  const { transport, key, validateValue } = options;
+  if (typeof transport?.send !== 'function' || typeof transport.listen !== 'function')
+    throw new QuorumcastError('ERR_CONFIG', '`transport` must have the functions `send` and `listen`');
+  await checkKey(key);
+  const { cluster, self, packetBytes, retentionBytes } = plan;
+  const { cipher, random } = platform;
+  const held = await platform.openStorage(placeOf(plan), retentionBytes).catch(rethrow);
+  const storage = held.durable ?? memoryStorage(retentionBytes, random);
+  const clock = new GroupClock(platform.clock);
+  let failure: QuorumcastError | undefined;
+  let opened: Pick<GroupParts, 'keys' | 'links'> | undefined;
+  let stopListening: (() => void) | undefined;
+  const onError = (error: unknown): void => node.fail(error);
+
+  const openLinks = async (_: LinkedMembers, events: LinkEvents): Promise<PacketLinks> => {
+    const { files } = storage;
+    const keys = await MessageKeys.open({ files, digest: cluster.digest, self, isNew, random, onError });
+    const open = (given: LinkEvents): PacketLinks =>
+      new PacketLinks(
+        {
+          cluster,
+          self,
+          key,
+          messageKey: keys.own.publicKey,
+          cipher,
+          clock,
+          random,
+          packetBytes,
+          send: (to, packet) => (stopListening === undefined ? undefined : transport.send(to, packet)),
+          onMessageKey: ({ id }, theirs) => keys.learn(id, theirs),
+          onError,
+        },
+        given,
+      );
+    opened = { keys, links: internals.links?.(open, events) ?? open(events) };
+    return opened.links;
+  };
+
+  let isNew = true;
+  const node: Node<LinkedMembers> = new Node({
+    ports: {
+      clock,
+      links: { busyBytes: QUEUED_BYTES_MAX / 4, open: openLinks },
+      storage: storagePort(storage, (position) => {
+        isNew = position === 0;
+      }),
+      platform: nodePlatform(platform),
+    },
+    limits: {
+      pendingBytes: PENDING_BYTES,
+      bufferedBytesPerPeer: QUEUED_BYTES_MAX,
+      backlogBytes: retentionBytes,
+      backlogMessages: retentionBytes / MESSAGE_BYTES_MIN,
+    },
+    validateValue,
+    onFatal: (cause) => {
+      failure ??= forGroups(cause instanceof QuorumcastError ? cause : internalError(cause));
+    },
+  });
+  const closed = node.closed.then(async (report) => {
+    try {
+      stopListening?.();
+    } catch (error) {
+      platform.listenerThrew(`the transport could not stop: ${reasonOf(error)}`, error);
+    }
+    stopListening = undefined;
+    clock.stop();
+    await opened?.keys.idle();
+    await held.release();
+    return { ...report, error: report.error && forGroups(report.error) };
+  });
+
+  try {
+    const hasher = new PayloadHasher(platform.sha256, cluster.digest, undefined, held.durable !== undefined);
+    await node.begin({
+      cluster,
+      self,
+      member: { hasher, coding: NO_SHARDS },
+      hooks: internals.hooks?.(plan) ?? {},
+    });
+    assert(opened !== undefined, 'a node that has begun must have opened its links');
+    const { links, keys } = opened;
+    const stop: unknown = transport.listen((packet) => {
+      clock.poke();
+      links.receive(packet);
+    }, node.name);
+    if (typeof stop !== 'function')
+      throw new QuorumcastError(
+        'ERR_CONFIG',
+        '`listen` of the transport must return a function that stops it',
+      );
+    stopListening = () => stop();
+    const privateMessages = new PrivateMessages({
+      digest: cluster.digest,
+      self,
+      key: keys.own,
+      cipher,
+      random,
+    });
+    const parts = { plan, node, links, keys, privateMessages, failure: () => failure, closed };
+    internals.onStarted?.(parts);
+    return groupOf(parts);
+  } catch (error) {
+    await node.close();
+    await closed;
+    return rethrow(error);
+  }
+}
+
+function rethrow(error: unknown): never {
+  throw forGroups(error);
+}
+
+/** A key that signs wrongly would otherwise look like peers that never answer. */
+async function checkKey(key: ClientKey): Promise<void> {
+  const statement = encodeUtf8('quorumcast/group-key-check/1\0');
+  const [publicKey, signature] = [key.publicKey, await signWith(key, statement.slice())].map(fromHex);
+  if (publicKey && signature && (await verifySignature(publicKey, statement, signature))) return;
+  throw new QuorumcastError('ERR_IDENTITY', 'the signatures of `key.sign` do not match `key.publicKey`');
+}
+
+function memoryStorage(retentionBytes: number, random: GroupPlatform['random']): GroupStorage {
+  const backlog = { bytes: retentionBytes, messages: retentionBytes / MESSAGE_BYTES_MIN };
+  const salt = (readU32(random(4), 0) | 1) >>> 0;
+  return {
+    files: undefined,
+    openLog: ({ committee }, { self }) =>
+      new MemoryStore({ committee, self, logId: random(LOG_ID_BYTES), salt, backlog }),
+    openOrder: () => new OrderLog(),
+  };
+}
+
+/** `onLog` is called with the position of the log as it was found. */
+function storagePort(storage: GroupStorage, onLog: (position: number) => void): StoragePort<LinkedMembers> {
+  return {
+    ...storage,
+    async openLog(cluster, options) {
+      const store = await storage.openLog(cluster, options);
+      onLog(store.position);
+      return store;
+    },
+    dataDir: undefined,
+    openState: onlyInClusters,
+    openFolder: onlyInClusters,
+    boundBytes: () => 0,
+  };
+}
+
+function nodePlatform(platform: GroupPlatform): NodePlatform {
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  return {
+    ...platform,
+    textOf: (payload) => decoder.decode(payload),
+    textHash: textHashWith(platform.sha256),
+    crypto: portableCrypto,
+    loadRules: onlyInClusters,
+  };
+}
+
+function onlyInClusters(): never {
+  throw internalError('a group has neither state machines nor a record');
+}

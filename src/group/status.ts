@@ -1,0 +1,104 @@
+import type { NodeId } from '../base/committee/committee.ts';
+import type { PeerView } from '../node/calls/node.ts';
+import type { Node } from '../node/node.ts';
+import type { LinkedMembers, PacketLinks } from './links/links.ts';
+import type { GroupStatus } from './types.ts';
+
+/** A message, the order or an agreement is reported once it has waited this long. */
+const WAITING_MS = 1_000;
+
+/** Something that cannot go on, and the members that it needs. */
+interface Wait {
+  readonly names: readonly string[];
+  readonly reason: string;
+}
+
+/** `recipients` are the members whose keys private messages wait for. */
+export function statusOf(
+  node: Node<LinkedMembers>,
+  links: PacketLinks,
+  recipients: Iterable<string>,
+): GroupStatus {
+  const { state, margin, pending } = node.status();
+  const peers = node.peers();
+  const views = peers.map((peer) => ({ name: peer.name, state: stateOf(peer), rttMs: peer.rttMs }));
+  if (state === 'closed') return { state, waitingFor: [], reasons: ['closed'], peers: views, pending };
+  const absent = peers.filter(({ connected }) => !connected).map(({ name }) => name);
+  const waits: Wait[] = [
+    ...(margin < 0
+      ? [{ names: absent, reason: `too few members are connected: ${-margin} more must come` }]
+      : [...messageWaits(node), ...agreementWaits(node)]),
+    ...Array.from(recipients, (name) => ({
+      names: [name],
+      reason: `a private message waits for the first connection to ${name}`,
+    })),
+  ];
+  const details = new Map(
+    links.peers().map(({ member, lastFailure }) => [member.name, lastFailure?.detail ?? '']),
+  );
+  return {
+    state,
+    waitingFor: [...new Set(waits.flatMap(({ names }) => names))].filter((name) => name !== node.name).sort(),
+    reasons: [
+      ...(links.trouble === undefined ? [] : [links.trouble]),
+      ...waits.map(({ reason }) => reason),
+      ...peers.flatMap((peer) => (peer.connected ? [] : whyAbsent(peer, details.get(peer.name) ?? ''))),
+    ],
+    peers: views,
+    pending,
+  };
+}
+
+function stateOf({ connected, reasonCode }: PeerView): GroupStatus['peers'][number]['state'] {
+  if (connected) return 'connected';
+  if (reasonCode === 'state-lost' || reasonCode === 'state-rolled-back') return 'state-lost';
+  return reasonCode === 'other-settings' ? reasonCode : 'absent';
+}
+
+function whyAbsent({ name, reasonCode }: PeerView, detail: string): string {
+  switch (reasonCode) {
+    case undefined:
+      return `${name} has not answered yet`;
+    case 'other-settings':
+      return `${name} has other settings: ${detail || 'its version of quorumcast'}`;
+    case 'state-lost':
+      return `${name} is refused: it has lost its storage`;
+    case 'state-rolled-back':
+      return `${name} is refused: it uses an old copy of its storage`;
+    case 'refused':
+      return `${name} refuses this member: it knows another state of this member's storage`;
+    case 'key-failed':
+      return `this member's key could not sign for the link to ${name}: ${detail}`;
+    case 'shutting-down':
+      return `${name} has closed`;
+    case 'idle':
+      return `${name} has stopped answering`;
+    default:
+      return `the link to ${name} was reset${detail === '' ? '' : `: ${detail}`}`;
+  }
+}
+
+function messageWaits(node: Node<LinkedMembers>): Wait[] {
+  const { streams, order } = node.status();
+  const waits = streams.flatMap(({ sender, name, delivered, waitingMs, beyond }): Wait[] => {
+    if (beyond)
+      return [
+        { names: [], reason: `peers no longer keep ${name}#${delivered + 1}, which this member has missed` },
+      ];
+    const view = waitingMs < WAITING_MS ? undefined : node.inspect({ sender, seq: delivered + 1 });
+    return view === undefined ? [] : [{ names: namesOf(node, view.waitingFor), reason: view.explain }];
+  });
+  if (order === undefined || order.waitingMs < WAITING_MS) return waits;
+  return [...waits, ...order.waitsFor.map(({ members, text }) => ({ names: members, reason: text }))];
+}
+
+function agreementWaits(node: Node<LinkedMembers>): Wait[] {
+  return node
+    .agreements(node.status().agreements.underWay)
+    .filter(({ state, quietMs }) => state === 'open' && quietMs >= WAITING_MS)
+    .map(({ waitingFor, explain }) => ({ names: namesOf(node, waitingFor), reason: explain }));
+}
+
+function namesOf(node: Node<LinkedMembers>, ids: readonly NodeId[]): string[] {
+  return ids.map((id) => node.current.definition.member(id).name);
+}

@@ -1,0 +1,148 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
+import type { Signal } from '../base/signal.ts';
+import type { ClientKey } from '../client/key.ts';
+import type { AgreeingNode } from '../node/calls/agreement.ts';
+import type {
+  Broadcast,
+  CloseReport,
+  DeliveriesOptions,
+  Delivery,
+  Evidence,
+  NodeEvents,
+  NodeState,
+  OrderedDelivery,
+} from '../node/calls/node.ts';
+import type { GroupTransport } from './transport.ts';
+
+/** Options of `joinGroup`. `name`, `members`, `f` and `payloadBytes` must be the same at every member. */
+export interface GroupOptions {
+  /** Any text of 1 to 256 bytes. Choose a new one for each run: with the same name and members it is the same group. */
+  readonly name: string;
+  /**
+   * The public key of each member, as in `key.publicKey`, by its name. The order does not matter. A name has up to 32
+   * lower-case letters, digits and hyphens. At most 64 members.
+   */
+  readonly members: Readonly<Record<string, string>>;
+  /** This member's key. It signs when a link is made, and its secret need not be readable. */
+  readonly key: ClientKey;
+  readonly transport: GroupTransport;
+  /**
+   * Where this member keeps its votes and messages: `'indexeddb'` in a browser, or a directory in Node, which several groups
+   * and members can share. With the default, `'memory'`, a member that stops cannot return to the group.
+   */
+  readonly storage?: string;
+  /** How many members may be faulty. Default: the most that n ≥ 3f+1 allows. Fewer than four members must say `f: 0`. */
+  readonly f?: number;
+  /** The longest message, from 1 KiB to 16 MiB. Default 1 MiB. */
+  readonly payloadBytes?: number;
+  /** The longest packet that this member gives to the transport, from 512 to 65,535. Default 16,384. */
+  readonly packetBytes?: number;
+  /** How many bytes of delivered messages this member keeps for readers and for peers that lag. At least 8 MiB, default 64 MiB. */
+  readonly retentionBytes?: number;
+  /** Which values `agree` may decide. It must give the same result at every member. Default: all. */
+  readonly validateValue?: (proposed: { readonly topic: string; readonly value: Uint8Array }) => boolean;
+}
+
+interface SendOptions {
+  /** Repeated calls with the same key and message send it once, also across restarts. At most 256 characters. */
+  readonly idempotencyKey?: string;
+  /**
+   * When the call resolves: once the message is stored here (`accepted`, the default), once it is `delivered` here, and so
+   * eventually at every correct member, or once it is also `ordered`.
+   */
+  readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
+  readonly signal?: Signal;
+}
+
+/** A message that only its sender and this member can read. */
+export type PrivateMessage = Pick<
+  Delivery,
+  'senderName' | 'seq' | 'payload' | 'cursor' | 'text' | 'json' | 'ack'
+>;
+
+/** The state of a group at one member. */
+export interface GroupStatus {
+  /** `joining` until a quorum has been connected; then `ready` with all members, and `degraded` without some. */
+  readonly state: NodeState;
+  /** The members without which something cannot go on at present: a quorum, a message, the order or an agreement. */
+  readonly waitingFor: readonly string[];
+  /** What is missing or wrong, one sentence each. Empty if all is well. */
+  readonly reasons: readonly string[];
+  readonly peers: readonly {
+    readonly name: string;
+    /**
+     * `absent`: no answer, or it has closed. `other-settings`: it runs a group with another name, or other members or
+     * options. `state-lost`: it has lost its storage, or uses an old copy, and is refused.
+     */
+    readonly state: 'connected' | 'absent' | 'other-settings' | 'state-lost';
+    /** The round trip time of the link; undefined until it is measured. */
+    readonly rttMs: number | undefined;
+  }[];
+  /** This member's messages that wait for room in its send window. */
+  readonly pending: { readonly messages: number; readonly bytes: number };
+}
+
+type GroupEvents = Pick<NodeEvents, 'state' | 'peer:connect' | 'peer:disconnect' | 'evidence' | 'warning'>;
+
+/**
+ * One member of a group, as `joinGroup` returns it. If it stops by itself, for example with ERR_STATE_LOST, its calls and
+ * readers fail with that error.
+ */
+export interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
+  /** The name of this member. */
+  readonly name: string;
+  /** The names of all members, sorted. The `sender` of a message is an index into this list. */
+  readonly members: readonly string[];
+  /** SHA-256 of the common settings, hexadecimal. Members are in the same group exactly if it is equal. */
+  readonly digest: string;
+  /** Resolves once a quorum is connected. Messages can be sent before that. */
+  whenReady(options?: { readonly signal?: Signal }): Promise<void>;
+  /**
+   * Sends a message to all members, this one included.
+   * @throws QuorumcastError ERR_PAYLOAD_TOO_LARGE, ERR_BACKLOG_FULL, ERR_IDEMPOTENCY_CONFLICT, ERR_USAGE, ERR_CLOSED,
+   * ERR_ABORTED, ERR_TIMEOUT
+   */
+  broadcast(payload: Uint8Array | string, options?: SendOptions): Promise<Omit<Broadcast, 'certified'>>;
+  /**
+   * Past and future broadcasts, in the order of each sender. Begins with the oldest that is kept, also after a restart, and
+   * ends when the group closes.
+   */
+  deliveries(options?: DeliveriesOptions): AsyncIterableIterator<Delivery> & AsyncDisposable;
+  /**
+   * Like `deliveries`, in one order that is the same at every correct member. Private messages take a `seq` and an `index`
+   * too, so these numbers can skip.
+   */
+  ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;
+  /**
+   * Sends a message that only the member named `to` can read. It is as reliable as a broadcast, and all members see its
+   * sender, recipient and length. The call waits if this member has never been connected to the recipient.
+   * @throws QuorumcastError as `broadcast`
+   */
+  sendPrivate(
+    to: string,
+    payload: Uint8Array | string,
+    options?: SendOptions,
+  ): Promise<{ readonly seq: number }>;
+  /** Like `deliveries`, for the private messages to this member. The two share their names of consumers. */
+  privateMessages(options?: DeliveriesOptions): AsyncIterableIterator<PrivateMessage> & AsyncDisposable;
+  status(): GroupStatus;
+  /** The violations of the protocol that this member has seen since it started. The transport cannot cause any. */
+  evidence(): readonly Evidence[];
+  /** Listens to an event, as at a node. */
+  addEventListener<Kind extends keyof GroupEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<GroupEvents[Kind]>) => void,
+    options?: { readonly signal?: Signal; readonly once?: boolean },
+  ): void;
+  removeEventListener<Kind extends keyof GroupEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<GroupEvents[Kind]>) => void,
+  ): void;
+  /** Refuses new messages, and waits until all accepted ones are delivered here. */
+  drain(options?: { readonly signal?: Signal }): Promise<void>;
+  /** Stops this member, within `timeoutMs` (default 5,000). Peers that lag may still need it. Idempotent. */
+  close(options?: { readonly timeoutMs?: number }): Promise<CloseReport>;
+  /** Resolves when this member has stopped. It never rejects: `error` says why, unless `close` was called. */
+  readonly closed: Promise<CloseReport>;
+}
