@@ -4,7 +4,7 @@ import type { Channel, Channels } from './channels.ts';
 
 const FORMAT = 1;
 /**
- * The maximum number of machine names in each of the two lists, so that both fit into one message. A member with more
+ * The maximum number of machine names in each list, so that all fit into one message. A member with more
  * sends no update.
  */
 const NAMES_MAX = 512;
@@ -15,6 +15,8 @@ export interface Holdings {
   readonly running: readonly string[];
   /** The machines for which the member has, or once had, a state that may have been in use. */
   readonly kept: readonly string[];
+  /** The machines for which the member still needs something from its peers. Absent if there are none, and in earlier releases. */
+  readonly fetching?: readonly string[];
 }
 
 /**
@@ -49,7 +51,7 @@ export class Inventory {
   /** Sends this member's holdings to all peers if they have changed, and otherwise to those that are `newlyLinked`. */
   update(newlyLinked: readonly string[] = []): void {
     const own = this.own();
-    if (own === undefined || Math.max(own.running.length, own.kept.length) > NAMES_MAX) return;
+    if (own === undefined || Object.values(own).some(({ length }) => length > NAMES_MAX)) return;
     const text = JSON.stringify({ format: FORMAT, ...own });
     const isChange = this.#sent !== '' && text !== this.#sent;
     this.#sent = text;
@@ -65,6 +67,11 @@ export class Inventory {
     return this.#channel.peers().includes(peer) ? this.#heard.get(peer) : undefined;
   }
 
+  /** Like `of`, but also for a peer that has disconnected since. */
+  lastOf(peer: string): Holdings | undefined {
+    return this.#heard.get(peer);
+  }
+
   /**
    * Whether the peer has listed its state machines since this member started. Releases that predate this message
    * never do.
@@ -77,8 +84,9 @@ export class Inventory {
 /** Returns undefined for a message that is malformed, or of a later format. */
 function decode(body: Uint8Array): Holdings | undefined {
   try {
-    const { format, running, kept } = JSON.parse(decodeUtf8(body));
-    return format === FORMAT && isNames(running) && isNames(kept) ? { running, kept } : undefined;
+    const { format, running, kept, fetching } = JSON.parse(decodeUtf8(body));
+    if (format !== FORMAT || !isNames(running) || !isNames(kept)) return undefined;
+    return { running, kept, ...(isNames(fetching) && { fetching }) };
   } catch {
     return undefined;
   }

@@ -37,6 +37,8 @@ export interface HostedMachine {
    * - `unknown`: it is not applying commands, and may have a state.
    */
   readonly holding: 'none' | 'unused' | 'used' | 'unknown';
+  /** Whether the machine still needs a state from peers, or the messages between that state and this member's log. */
+  readonly isFetching: boolean;
   /**
    * Whether a quorum has signed the machine's outcome log, or f+1 members have signed a seal (state
    * checkpoint). False is not conclusive: faulty members can complete a quorum for a client and withhold
@@ -147,7 +149,8 @@ export class Machines {
       const holding = this.get(name)?.holding;
       return isMachineName(name) && holding !== 'none' && holding !== 'unused';
     });
-    return { running: this.running, kept };
+    const fetching = this.all.flatMap(({ name, isFetching }) => (isFetching ? [name] : []));
+    return { running: this.running, kept, ...(fetching.length > 0 && { fetching }) };
   }
 
   /**

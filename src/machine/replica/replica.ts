@@ -151,7 +151,7 @@ export class Replica implements HostedMachine {
   /**
    * This member's last announcement to its peers of whether it has a state of this machine, and whether that is in use.
    */
-  #toldHolding: Replica['holding'] | undefined;
+  #toldHolding: string | undefined;
   /** The state that was last reported to the node's listeners. */
   #reported: MachineState = 'starting';
 
@@ -314,6 +314,12 @@ export class Replica implements HostedMachine {
     const phase = this.#phase;
     if (phase.kind === 'applying') return phase.applier.isUsed || this.isSigned ? 'used' : 'unused';
     return phase.kind === 'fetching' && phase.fetcher.isNewcomer ? 'none' : 'unknown';
+  }
+
+  get isFetching(): boolean {
+    const phase = this.#phase;
+    if (phase.kind !== 'applying') return phase.kind === 'fetching';
+    return phase.applier.index < (this.#parts.order.first ?? 1) - 1;
   }
 
   get isSigned(): boolean {
@@ -714,8 +720,9 @@ export class Replica implements HostedMachine {
 
   /** Reports a change of status, and rejects the pending calls if the replica has failed or diverged. */
   #review(): void {
-    if (this.holding !== this.#toldHolding) this.node.inventory.update();
-    this.#toldHolding = this.holding;
+    const holding = `${this.holding} ${this.isFetching}`;
+    if (holding !== this.#toldHolding) this.node.inventory.update();
+    this.#toldHolding = holding;
     const observed = this.#observed();
     const state = stateOf(observed);
     if (state === this.#reported || this.#isClosed) return;

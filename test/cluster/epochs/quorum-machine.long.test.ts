@@ -52,6 +52,33 @@ test('new members get a state that had no seal from the only member that stays a
   expect(cluster.machine('p4').state.total).toBe(11);
 });
 
+test('the holders of a state stay until the members that replace them have fetched it', async () => {
+  const cluster = await counting();
+  await cluster.pass(2_000);
+  for (const name of ['p2', 'p3'])
+    cluster.tamper.set(name, (bytes) => (Buffer.from(bytes).includes('pieces/') ? undefined : bytes));
+  await cluster.propose(
+    { cards: ['p4', 'p5'].map((name) => cluster.card(name)), without: ['p0', 'p1'] },
+    'p2',
+  );
+  for (const name of ['p4', 'p5']) cluster.start(name);
+  await cluster.ready();
+  await cluster.propose(
+    { cards: ['p6', 'p7'].map((name) => cluster.card(name)), without: ['p2', 'p3'] },
+    'p2',
+  );
+  for (const name of ['p6', 'p7']) cluster.start(name);
+  await cluster.pass(5_000);
+  await cluster.settle(cluster.machine('p2').submit(10));
+  for (const name of ['p2', 'p4'])
+    expect(cluster.node(name).status().reasons.join()).toContain(
+      'the change removes p2, p3, so it waits for p4, p5 to fetch the state',
+    );
+  cluster.tamper.clear();
+  await cluster.ready();
+  expect(await states(cluster)).toEqual([11, 11, 11, 11]);
+});
+
 test('a member that has missed deployments follows them without a warning', async () => {
   const bank = await AgreedBank.open(4, { changes: 'quorum', rules: { state: bankRules() } });
   await bank.inVersion(1);

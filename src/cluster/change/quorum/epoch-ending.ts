@@ -22,6 +22,7 @@ import type { ClusterNode } from '../../epochs/internals.ts';
 import { writeCarried } from './files.ts';
 import { HandoverSignatures } from './handover-signatures.ts';
 import { Readiness, type Statement } from './readiness.ts';
+import { type AwaitedCopy, awaitedCopy } from './state-copies.ts';
 
 /** The most definition digests in each list of a `Statement`, a member's report on the pending epoch changes. */
 const LISTED_MAX = 128;
@@ -199,6 +200,17 @@ export class EpochEnding {
     return this.readiness.unready(definition, this.#statement.ready.includes(digest), isPatient);
   }
 
+  /** A state that members which stay must fetch before this member supports the definition; undefined if there is none. */
+  awaitedCopy({ definition, sinceMs }: Carried): AwaitedCopy | undefined {
+    return awaitedCopy(
+      this.#options.node,
+      this.#cluster,
+      definition,
+      this.#nowMs - sinceMs,
+      this.#channel.peers(),
+    );
+  }
+
   get #nowMs(): number {
     return this.#options.node.ports.clock.nowMs();
   }
@@ -291,7 +303,8 @@ export class EpochEnding {
     const supported = carried.filter((one) => {
       const hasRules = this.#hasRules(one);
       return (
-        readiness.isSupported(one.definition) || (hasRules && readiness.awaited(one.definition).length === 0)
+        readiness.isSupported(one.definition) ||
+        (hasRules && readiness.awaited(one.definition).length === 0 && this.awaitedCopy(one) === undefined)
       );
     });
     const due = supported.filter((one) => readiness.isDue(one.definition) && this.#hasSeals(one));

@@ -1,11 +1,17 @@
 // Status texts and errors for epoch changes that need only a quorum of the members (`changes: 'quorum'`).
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { AwaitedCopy } from './state-copies.ts';
 
 /** Explains why a change waits for these members of the next epoch. */
 export function tooFewRunning({ epoch, committee }: ClusterDefinition, away: readonly string[]): string {
   const some = committee.f === 0 ? '' : `${away.length - committee.f} of `;
   return `epoch ${epoch} needs ${committee.quorums.correct} running members, so the change waits for ${some}${away.join(', ')}; commands continue meanwhile`;
+}
+
+/** Explains why a change waits for a state. */
+export function stillCopying({ machine, lacking, leaving }: AwaitedCopy): string {
+  return `the change removes ${leaving.join(', ')}, so it waits for ${lacking.join(', ')} to fetch the state "${machine}"; commands continue meanwhile`;
 }
 
 /** The error for calls that wait for messages from `from` on, which the change to `next` could not carry over. */

@@ -25,7 +25,14 @@ import {
   NO_DATA_DIRECTORY,
 } from '../epoch-change.ts';
 import { EpochEnding } from './epoch-ending.ts';
-import { divergedFromHandover, droppedError, endedWith, orderedElsewhere, tooFewRunning } from './explain.ts';
+import {
+  divergedFromHandover,
+  droppedError,
+  endedWith,
+  orderedElsewhere,
+  stillCopying,
+  tooFewRunning,
+} from './explain.ts';
 import {
   NO_RESEND,
   type Resend,
@@ -59,6 +66,7 @@ const USUAL_MS = 3_000;
  */
 const UNVIABLE_MS = 2_000;
 const DROPPED_MAX = 64;
+const START_THEM = 'start or reconnect those members';
 /** The errors of a step that no retry can mend. */
 const FATAL: readonly string[] = ['ERR_DIVERGED', 'ERR_STATE_LOST'];
 
@@ -239,13 +247,17 @@ export class QuorumChange implements EpochChange {
     const { next, sinceMs } = (one ? { ...one, next: one.definition } : isVoted ? unviable : undefined) ?? {};
     if (next === undefined || sinceMs === undefined) return undefined;
     const away = readiness.awaited(next, 'connected');
-    const { members, text } = one ? this.#obstacle(next) : { members: away, text: tooFewRunning(next, away) };
+    const {
+      members,
+      text,
+      remedy = START_THEM,
+    } = one ? this.#obstacle(next) : { members: away, text: tooFewRunning(next, away) };
     if (members.length === 0) return undefined;
     return {
       epoch: next.epoch,
       forMs: Math.round(this.#nowMs - sinceMs),
       waitsFor: members,
-      remedy: `${text}; start or reconnect those members`,
+      remedy: `${text}; ${remedy}`,
     };
   }
 
@@ -365,6 +377,7 @@ export class QuorumChange implements EpochChange {
   #obstacle(next: ClusterDefinition | undefined): {
     readonly members: readonly string[];
     readonly text: string;
+    readonly remedy?: string;
   } {
     const { node, cluster } = this.#options;
     const { anchor } = this.#lookout;
@@ -400,6 +413,13 @@ export class QuorumChange implements EpochChange {
     const away = readiness.awaited(one.definition);
     if (one.dueMs === undefined && away.length > 0)
       return { members: away, text: tooFewRunning(one.definition, away) };
+    const copy = one.dueMs === undefined ? this.#ending?.awaitedCopy(one) : undefined;
+    if (copy !== undefined)
+      return {
+        members: copy.lacking,
+        text: stillCopying(copy),
+        remedy: 'their status shows how far they are',
+      };
     const unready = this.#ending?.unready(one) ?? [];
     return waitsFor(
       unready.length > 0 ? unready : others,
@@ -443,7 +463,7 @@ export class QuorumChange implements EpochChange {
       epoch,
       forMs,
       waitsFor: members.length > 0 ? members : [node.name],
-      remedy: members.length > 0 ? `${text}; start or reconnect those members` : text,
+      remedy: members.length > 0 ? `${text}; ${START_THEM}` : text,
     };
   }
 

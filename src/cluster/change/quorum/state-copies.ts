@@ -1,0 +1,62 @@
+// Keeps the members that hold a state in the cluster until those that stay have it: docs/design/changes.md#states-are-copied-first.
+import { isRemovedBy } from '../../../host/membership/definition/approvals.ts';
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import type { Holdings, Inventory } from '../../../node/inventory.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
+
+/**
+ * How long a change waits for further copies of a state that a staying member reports already. That member may be lying, and so may
+ * those that say that they still fetch it.
+ */
+const MORE_COPIES_MS = 60_000;
+
+/** A state that is still being copied to members that stay. */
+export interface AwaitedCopy {
+  readonly machine: string;
+  /** The members that stay and lack it. */
+  readonly lacking: readonly string[];
+  /** The members that leave and have it. */
+  readonly leaving: readonly string[];
+}
+
+/** Returns a state for which the change to `next` must wait, after it has waited `waitedMs`; undefined if there is none. */
+export function awaitedCopy(
+  {
+    name: self,
+    inventory,
+  }: { readonly name: string; readonly inventory: Pick<Inventory, 'own' | 'of' | 'lastOf'> },
+  cluster: ClusterDefinition,
+  next: ClusterDefinition,
+  waitedMs: number,
+  connected: readonly string[],
+): AwaitedCopy | undefined {
+  const own = inventory.own();
+  const now = (name: string) => (name === self ? own : inventory.of(name));
+  const last = (name: string) => (name === self ? own : inventory.lastOf(name));
+  const names = cluster.members.map(({ name }) => name).filter((name) => !next.givenUp.includes(name));
+  const staying = names.filter(
+    (name) => !isRemovedBy(next, name) && (name === self || connected.includes(name)),
+  );
+  const removed = names.filter((name) => isRemovedBy(next, name));
+  const isDropped = (machine: string): boolean =>
+    next.machines?.includes(machine) !== true &&
+    (next.allMachines || cluster.machines?.includes(machine) === true);
+  for (const machine of new Set(removed.flatMap((name) => statesIn(last(name))))) {
+    const holders = staying.filter((name) => statesIn(now(name)).includes(machine));
+    if (isDropped(machine) || holders.length > Math.min(cluster.committee.f, next.committee.f)) continue;
+    // Every member runs a machine with agreed rules, also one that is still joining and has reported nothing.
+    const isAgreed = agreedRulesOf(cluster, machine) !== undefined;
+    const lacking = staying.filter(
+      (name) => !holders.includes(name) && (isAgreed || now(name)?.fetching?.includes(machine) === true),
+    );
+    const leaving = removed.filter((name) => statesIn(last(name)).includes(machine));
+    const isOnlySource = holders.length === 0 && leaving.some((name) => now(name)?.running.includes(machine));
+    if (lacking.length > 0 && (isOnlySource || waitedMs < MORE_COPIES_MS))
+      return { machine, lacking, leaving };
+  }
+  return undefined;
+}
+
+function statesIn({ running, kept, fetching = [] }: Holdings = { running: [], kept: [] }): readonly string[] {
+  return [...running, ...kept].filter((machine) => !fetching.includes(machine));
+}

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { awaitedCopy } from '../../../src/cluster/change/quorum/state-copies.ts';
+import { nextCluster } from '../../../src/host/membership/definition/next.ts';
+import { QuorumEpochs } from '../../kit/quorum.ts';
+
+const kit = new QuorumEpochs(4);
+const HAS = { running: ['bank'], kept: ['bank'] };
+const STOPPED = { running: [], kept: ['bank'] };
+const FETCHES = { running: [], kept: ['bank'], fetching: ['bank'] };
+const NONE = { running: [], kept: [] };
+
+/** How long p0 lets a change wait that replaces p2 and p3. `reports` are those of p0 to p3. */
+function wait(reports, { away = [], ...changes } = {}) {
+  const cards = ['p4', 'p5'].map((name) => kit.card(name));
+  const next = nextCluster(kit.cluster, { cards, without: ['p2', 'p3'], ...changes });
+  const connected = ['p1', 'p2', 'p3'].filter((name) => !away.includes(name));
+  const lastOf = (name) => reports[kit.names.indexOf(name)];
+  const of = (name) => (connected.includes(name) ? lastOf(name) : undefined);
+  const node = { name: 'p0', inventory: { own: () => reports[0], of, lastOf } };
+  const waitsAfter = (ms) => awaitedCopy(node, kit.cluster, next, ms, connected) !== undefined;
+  return waitsAfter(60_000) ? 'unlimited' : waitsAfter(59_000) ? 'a minute' : 'none';
+}
+
+test.each([
+  ['none', 'f+1 members that stay have the state', [HAS, HAS, HAS, HAS]],
+  ['none', 'the machine has stopped everywhere', [STOPPED, STOPPED, STOPPED, STOPPED]],
+  ['none', 'no member that stays runs the machine', [NONE, NONE, HAS, HAS]],
+  ['none', 'no member that leaves has the state', [FETCHES, FETCHES, FETCHES, NONE]],
+  ['none', 'the only other member that stays is away', [HAS, FETCHES, HAS, HAS], { away: ['p1'] }],
+  ['none', 'the proposal drops the machine', [FETCHES, FETCHES, HAS, HAS], { machines: [] }],
+  ['none', 'only a member that is given up claims it', [FETCHES, FETCHES, NONE, HAS], { givenUp: ['p3'] }],
+  ['a minute', 'either member that stays may be lying', [HAS, FETCHES, HAS, HAS]],
+  ['a minute', 'the only holder has disconnected', [FETCHES, FETCHES, HAS, NONE], { away: ['p2'] }],
+  ['unlimited', 'only members that leave have the state', [FETCHES, FETCHES, HAS, NONE]],
+])('the wait for a state is %s if %s', (expected, _, reports, changes = undefined) => {
+  expect(wait(reports, changes)).toBe(expected);
+});
