@@ -49,6 +49,9 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
     await voter.cast({ action: 'withdraw', digest });
     const text = `this member does not vote for ${next.shortDigest}`;
     cli.terminal.emit({ event: 'withdrawn', digest, shortDigest: next.shortDigest }, text);
+    cli.terminal.talk(
+      'keep this member running: while it is away, a faulty member that has kept the ballot may still use it in this epoch',
+    );
     return EXIT.ok;
   }
   if (proposal.rules !== undefined) await voter.tellEffects(cli, digest);

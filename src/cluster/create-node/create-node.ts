@@ -291,7 +291,14 @@ function buildNode(
     history,
     recordKeys,
     recordSync,
-    quorum: { chain, records: recordServer, visits, given: resources.given, onLeft },
+    quorum: {
+      chain,
+      records: recordServer,
+      visits,
+      given: resources.given,
+      onLeft,
+      votesFor: (next) => votes.votesFor(next),
+    },
     onEpoch,
   });
   const votes: Governance = new Governance({ node, keys, epochs: manager, logger });

@@ -12,6 +12,7 @@ import type { Channel } from '../../node/channels.ts';
 import { within } from '../../node/clock.ts';
 import type { Votes } from '../../node/epochs.ts';
 import type { EpochListener, EpochManager } from '../change/epoch-manager.ts';
+import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
@@ -126,6 +127,11 @@ export class Governance implements Votes, EpochListener {
 
   find(digest: string): ReturnType<Votes['find']> {
     return this.#voting?.find(digest);
+  }
+
+  /** Returns undefined until the vote on the successor `next` is open. */
+  votesFor(next: ClusterDefinition): PresentVotes | undefined {
+    return this.#voting?.cluster.epoch === next.epoch - 1 ? this.#voting.votesFor(next) : undefined;
   }
 
   view(): ProposalsView {

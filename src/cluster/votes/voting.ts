@@ -18,6 +18,7 @@ import type { Files } from '../../node/ports.ts';
 import { approvedBytes, votedBytes } from '../../proof/definition.ts';
 import type { Handover } from '../../proof/handover.ts';
 import type { EpochManager } from '../change/epoch-manager.ts';
+import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import { Alarm } from '../epochs/alarm.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
@@ -250,6 +251,12 @@ export class Voting {
 
   find(digest: string): Tally | undefined {
     return this.tallies.find((tally) => tally.digest === digest);
+  }
+
+  votesFor(definition: ClusterDefinition): PresentVotes {
+    const { digest, votes: voters } = new Tally(this.cluster, definition, this.#stances);
+    const { serial, votes } = this.#saved;
+    return { voters, mayHaveWithdrawn: serial > 0 && !votes.includes(digest) };
   }
 
   supportOf(definition: ClusterDefinition): Support {

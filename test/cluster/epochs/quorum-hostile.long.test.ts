@@ -11,6 +11,7 @@ import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { QuorumcastError } from '../../../src/host/platform/errors.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { pause } from '../../../src/node/clock.ts';
+import { votedBytes } from '../../../src/proof/definition.ts';
 import { AgreedBank, bankRules } from '../../kit/deployment.ts';
 import { QuorumEpochs } from '../../kit/quorum.ts';
 import { propose, vote } from '../../kit/votes.ts';
@@ -102,6 +103,33 @@ test('the handovers of earlier epochs, sent again, do not end the present one', 
   }
   await cluster.change(cluster.retuning, THREE);
   await cluster.expectOrder(THREE, ['first', ...THREE]);
+});
+
+test('withdrawn ballots that a member has kept do not make a change, until their owners vote again', async () => {
+  const cluster = await running();
+  const changes = { ...cluster.retuning, machines: [] };
+  let next = nextCluster(cluster.cluster, changes);
+  const digest = toHex(next.digest);
+  for (const name of ['p0', 'p1']) {
+    expect(await propose(cluster, name, changes)).toBe(digest);
+    await cluster.settle(cluster.node(name).vote(digest, { withdraw: true }));
+  }
+  cluster.kill('p0');
+  await cluster.run(['p0']);
+  await cluster.pass(2_000);
+  for (const name of ['p0', 'p1', 'p3'])
+    next = next.withApproval(name, cluster.key(name).sign(votedBytes(next)));
+  const statement = { known: [digest], supports: [digest], ready: [digest] };
+  const lie = changeFrame(cluster, { carried: { digest, text: JSON.stringify(next) }, statement });
+  cluster.tamper.set('p3', (bytes) => (Buffer.from(bytes).includes('"statement"') ? lie : bytes));
+  for (const name of THREE) cluster.network.inject(lie, 'p3', name);
+  await cluster.pass(4_000);
+  expect(cluster.events('epoch.carried').map(({ by }) => by)).toEqual(expect.arrayContaining(THREE));
+  for (const name of THREE) expect(cluster.node(name).epochs()).toMatchObject({ epoch: 1, next: undefined });
+
+  await propose(cluster, 'p0', changes);
+  await vote(cluster, ['p2'], digest);
+  await cluster.until(() => THREE.every((name) => cluster.node(name).proposals().digest === digest));
 });
 
 test('a new member is not admitted by a definition that has votes but no handover', async () => {

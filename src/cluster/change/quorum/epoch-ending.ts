@@ -5,12 +5,14 @@ import { isRemovedBy, parseSuccessor } from '../../../host/membership/definition
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../../host/membership/definition/machines.ts';
 import { digestField, type Identity } from '../../../host/membership/identity/identity.ts';
+import { verifyBytes } from '../../../host/membership/identity/signature.ts';
 import type { Logger } from '../../../host/options/api.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { rulesStoreOf } from '../../../machine/deployment/rules-store.ts';
 import type { Channel } from '../../../node/channels.ts';
 import { TokenBucket } from '../../../node/engine/token-bucket.ts';
 import type { Files } from '../../../node/ports.ts';
+import { votedBytes } from '../../../proof/definition.ts';
 import {
   type EpochEnd,
   formatHandover,
@@ -52,6 +54,8 @@ const SEALS_MS = 5_000;
 const NOTES_MS = 10_000;
 /** How often a pending epoch change is evaluated again when no event triggers that. */
 const POLL_MS = 100;
+/** How often a definition whose ballots were withdrawn is checked for further votes. */
+const REVOKED_POLL_MS = 1_000;
 
 const listed = v.pipe(v.array(digestField), v.maxLength(LISTED_MAX));
 const messageJson = v.pipe(
@@ -60,7 +64,9 @@ const messageJson = v.pipe(
   v.object({
     version: v.literal(1),
     epoch: digestField,
-    statement: v.optional(v.object({ known: listed, supports: listed, ready: listed })),
+    statement: v.optional(
+      v.object({ known: listed, supports: listed, ready: listed, withdrawn: v.optional(listed) }),
+    ),
     carried: v.optional(v.object({ digest: digestField, text: v.string() })),
     handover: v.optional(v.string()),
   }),
@@ -78,6 +84,10 @@ export interface Carried {
   readonly digest: string;
   /** When this process learned of the definition, on the monotonic clock. */
   readonly sinceMs: number;
+  /** The members whose signature in the definition is a ballot. Unlike an approval, a ballot can be withdrawn. */
+  readonly voters: readonly string[];
+  /** Whether so many of those have withdrawn that the definition lacks a quorum. It then does not count as carried. */
+  isRevoked: boolean;
   hasRules: boolean;
   /** When this member began to wait for seals (state checkpoints) of its state machines. */
   sealsAskedMs?: number;
@@ -100,6 +110,13 @@ interface Checks {
   isReported?: boolean;
 }
 
+/** How the vote on a definition stands now. */
+export interface PresentVotes {
+  readonly voters: readonly string[];
+  /** Whether this member has withdrawn a vote in this epoch, and does not vote for this definition. */
+  readonly mayHaveWithdrawn: boolean;
+}
+
 /** Options of `EpochEnding`. */
 export interface EpochEndingOptions {
   readonly node: ClusterNode;
@@ -108,6 +125,8 @@ export interface EpochEndingOptions {
   readonly logger: Logger | undefined;
   /** The next definitions that a quorum had accepted and that this member had stored before its restart. */
   readonly stored: readonly ClusterDefinition[];
+  /** Returns undefined until this member has opened the vote of the epoch. */
+  readonly votesFor: (next: ClusterDefinition) => PresentVotes | undefined;
   /** Called after each evaluation of the epoch change, so that the owner can read `isHolding` and `handover`. */
   readonly onStep: () => void;
 }
@@ -162,6 +181,10 @@ export class EpochEnding {
 
   /** The next definitions that a quorum has accepted, the lowest digest first. */
   get carried(): readonly Carried[] {
+    return this.#stored.filter(({ isRevoked }) => !isRevoked);
+  }
+
+  get #stored(): readonly Carried[] {
     return [...this.#carried.values()].sort((a, b) => (a.digest < b.digest ? -1 : 1)).slice(0, LISTED_MAX);
   }
 
@@ -238,7 +261,20 @@ export class EpochEnding {
     const digest = toHex(definition.digest);
     const hasRules =
       newRulesIn(definition).length === 0 || definition.memberNamed(this.#epoch.name) === undefined;
-    this.#carried.set(digest, { definition, digest, sinceMs: this.#nowMs, hasRules });
+    const voters = this.#cluster.members.flatMap(({ name, publicKey }) => {
+      const signature = definition.approvals.get(name);
+      return signature !== undefined && verifyBytes(publicKey, votedBytes(definition), signature)
+        ? [name]
+        : [];
+    });
+    this.#carried.set(digest, {
+      definition,
+      digest,
+      sinceMs: this.#nowMs,
+      voters,
+      isRevoked: false,
+      hasRules,
+    });
   }
 
   /**
@@ -272,7 +308,7 @@ export class EpochEnding {
   get #isPending(): boolean {
     return (
       this.handover === undefined &&
-      (this.#carried.size + this.#heardMs.size > 0 || this.#epoch.orderer?.isEnding === true)
+      (this.carried.length + this.#heardMs.size > 0 || this.#epoch.orderer?.isEnding === true)
     );
   }
 
@@ -289,6 +325,7 @@ export class EpochEnding {
       this.#choose();
       this.#sign();
       if (this.#isPending) this.#alarm.within(POLL_MS);
+      else if (this.handover === undefined && this.#carried.size > 0) this.#alarm.within(REVOKED_POLL_MS);
     }
     this.#options.onStep();
   }
@@ -299,28 +336,60 @@ export class EpochEnding {
    */
   #choose(): void {
     const { id, name, orderer, publisher } = this.#epoch;
-    const { readiness, carried } = this;
+    const { readiness } = this;
+    const { known, withdrawn } = this.#reviewBallots(readiness);
+    const { carried } = this;
     const supported = carried.filter((one) => {
       const hasRules = this.#hasRules(one);
-      return (
-        readiness.isSupported(one.definition) ||
-        (hasRules && readiness.awaited(one.definition).length === 0 && this.awaitedCopy(one) === undefined)
-      );
+      if (readiness.isSupported(one.definition)) return true;
+      const isCounted = one.voters.length === 0 || (known.includes(one) && readiness.isKnown(one.definition));
+      const isAwaiting = readiness.awaited(one.definition).length > 0 || this.awaitedCopy(one) !== undefined;
+      return hasRules && isCounted && !isAwaiting;
     });
     const due = supported.filter((one) => readiness.isDue(one.definition) && this.#hasSeals(one));
     if (due.length > 0 && carried.every(({ dueMs }) => dueMs === undefined)) this.#noteSeals();
-    for (const one of carried) one.dueMs = due.includes(one) ? (one.dueMs ?? this.#nowMs) : undefined;
+    for (const one of this.#stored) one.dueMs = due.includes(one) ? (one.dueMs ?? this.#nowMs) : undefined;
     const isAtRisk = ({ definition }: Carried): boolean => readiness.isAtRisk(name, definition);
     this.isHolding = due.some(isAtRisk) || orderer?.end !== undefined;
     const ready = due.filter((one) =>
       orderer?.isOrdered(id, isAtRisk(one) ? publisher.lastSeq : (this.#notes?.lastSeq ?? 0)),
     );
     const digestsOf = (some: readonly Carried[]): readonly string[] => some.map(({ digest }) => digest);
-    const statement = { known: digestsOf(carried), supports: digestsOf(supported), ready: digestsOf(ready) };
+    const statement = {
+      known: digestsOf(known),
+      supports: digestsOf(supported),
+      ready: digestsOf(ready),
+      ...(withdrawn.length > 0 && { withdrawn: digestsOf(withdrawn) }),
+    };
     if (JSON.stringify(statement) !== JSON.stringify(this.#statement))
       this.#send(this.#channel.peers(), { statement });
     this.#statement = statement;
     orderer?.name(due.find((one) => this.unready(one).length === 0)?.digest);
+  }
+
+  /**
+   * Sets `isRevoked`, since a faulty member can build a definition from ballots that it has kept. Returns the definitions that this
+   * member can report, and those that contain a ballot which it has withdrawn.
+   */
+  #reviewBallots(readiness: Readiness): { readonly known: Carried[]; readonly withdrawn: Carried[] } {
+    const { name: self } = this.#epoch;
+    const known: Carried[] = [];
+    const withdrawn: Carried[] = [];
+    for (const one of this.#stored) {
+      const { definition, digest, voters } = one;
+      const votes = voters.length > 0 ? this.#options.votesFor(definition) : undefined;
+      const hasWithdrawn = (name: string): boolean =>
+        voters.includes(name) &&
+        (name === self
+          ? votes?.mayHaveWithdrawn
+          : this.#statements.get(name)?.withdrawn?.includes(digest)) === true;
+      if (votes !== undefined || !voters.includes(self)) known.push(one);
+      if (hasWithdrawn(self)) withdrawn.push(one);
+      const standing = [...definition.approvals.keys()].filter((name) => !hasWithdrawn(name));
+      const count = new Set([...standing, ...(votes?.voters ?? [])]).size;
+      one.isRevoked = count < this.#cluster.committee.quorums.approve && !readiness.isSupported(definition);
+    }
+    return { known, withdrawn };
   }
 
   /**
@@ -399,7 +468,7 @@ export class EpochEnding {
   }
 
   #onLinked(peer: string): void {
-    for (const { definition } of this.carried) this.#send([peer], carriedMessage(definition));
+    for (const { definition } of this.#stored) this.#send([peer], carriedMessage(definition));
     this.#send([peer], { statement: this.#statement });
     const handover = this.handover ?? this.#signatures.own;
     if (handover !== undefined) this.#send([peer], { handover: formatHandover(handover) });

@@ -24,7 +24,7 @@ import {
   leavesWith,
   NO_DATA_DIRECTORY,
 } from '../epoch-change.ts';
-import { EpochEnding } from './epoch-ending.ts';
+import { EpochEnding, type EpochEndingOptions } from './epoch-ending.ts';
 import {
   divergedFromHandover,
   droppedError,
@@ -71,7 +71,7 @@ const START_THEM = 'start or reconnect those members';
 const FATAL: readonly string[] = ['ERR_DIVERGED', 'ERR_STATE_LOST'];
 
 /** Options of `QuorumChange`. */
-export interface QuorumChangeOptions extends ChangeContext {
+export interface QuorumChangeOptions extends ChangeContext, Pick<EpochEndingOptions, 'votesFor'> {
   readonly chain: ChainStore;
   readonly records: RecordServer;
   readonly visits: VisitPort | undefined;
@@ -196,14 +196,22 @@ export class QuorumChange implements EpochChange {
   }
 
   async #openEnding(): Promise<void> {
-    const { node, keys, cluster, logger } = this.#options;
+    const { node, keys, cluster, logger, votesFor } = this.#options;
     const files = this.#files;
     if (files === undefined) return;
     const onDamage = (file: string): void =>
       logger?.warn('epoch.damaged-file', { file, hint: 'peers replace it; check the disk' });
     const [identity, stored] = [await keys.require(cluster()), await readCarried(files, cluster(), onDamage)];
     if (!this.#isStopped)
-      this.#ending = new EpochEnding({ node, identity, files, logger, stored, onStep: () => this.#review() });
+      this.#ending = new EpochEnding({
+        node,
+        identity,
+        files,
+        logger,
+        stored,
+        votesFor,
+        onStep: () => this.#review(),
+      });
   }
 
   ready(): void {

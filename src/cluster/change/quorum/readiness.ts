@@ -10,6 +10,8 @@ export interface Statement {
   readonly known: readonly string[];
   readonly supports: readonly string[];
   readonly ready: readonly string[];
+  /** The candidates that contain a ballot which the member has withdrawn. Absent if there are none. */
+  readonly withdrawn?: readonly string[] | undefined;
 }
 
 /**
@@ -55,6 +57,11 @@ export class Readiness {
     return away.length > next.committee.f ? away.map(({ name }) => name) : [];
   }
 
+  /** Whether n-f members have reported the definition, and so have said whether their ballots in it stand. */
+  isKnown(next: ClusterDefinition): boolean {
+    return this.#stating('known', next).length + 1 >= this.#cluster.committee.quorums.correct;
+  }
+
   /** Whether f+1 peers support the definition, so that this member does too. */
   isSupported(next: ClusterDefinition): boolean {
     return this.#stating('supports', next).length >= this.#cluster.committee.quorums.amplify;
@@ -92,6 +99,6 @@ export class Readiness {
 
   #stating(list: keyof Statement, { digest }: ClusterDefinition): readonly string[] {
     const hex = toHex(digest);
-    return [...this.#peers].flatMap(([name, statement]) => (statement?.[list].includes(hex) ? [name] : []));
+    return [...this.#peers].flatMap(([name, statement]) => (statement?.[list]?.includes(hex) ? [name] : []));
   }
 }
