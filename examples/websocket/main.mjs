@@ -43,19 +43,25 @@ function startCorrect(self, links) {
   links.onPacket = createBroadcaster({ committee, self, send: links.send, onDeliver }).receive;
 }
 
-/** The liar runs the protocol twice. One copy talks to p0, the other to p1 and p2, and they give different answers. */
+/**
+ * The liar runs the protocol twice, and answers p0's messages with both copies. One says no to p0, the other yes to p1 and p2. The
+ * first hears only p0: the votes of the others would show it that it runs twice, and it would stop.
+ */
 function startLiar(self, links) {
-  const copies = Object.entries({ no: [0], yes: [1, 2] }).map(([answer, audience]) => {
-    const copy = createBroadcaster({
-      committee,
-      self,
-      send: (to, bytes) => audience.includes(to) && links.send(to, bytes),
-      onDeliver: ({ sender }) => sender === 0 && copy.broadcast(answer),
-    });
-    return copy;
+  const start = (audience, onDeliver) => {
+    const send = (to, bytes) => audience.includes(to) && links.send(to, bytes);
+    return createBroadcaster({ committee, self, send, onDeliver });
+  };
+  const no = start([0], () => {});
+  const yes = start([1, 2], ({ sender, seq }) => {
+    if (sender !== 0) return;
+    // This copy delivers nothing, so it can send only one window of messages.
+    if (seq <= 64) no.broadcast('no');
+    yes.broadcast('yes');
   });
   links.onPacket = (from, bytes) => {
-    for (const copy of copies) copy.receive(from, bytes);
+    if (from === 0) no.receive(from, bytes);
+    yes.receive(from, bytes);
   };
 }
 

@@ -1,6 +1,11 @@
 import { MemberDriver, TICK_MS } from '../protocol/broadcaster/member-driver.ts';
 import type { Broadcaster, BroadcasterOptions } from '../protocol/broadcaster/options.ts';
 
+/** The timer is late after this many ticks. A hidden tab runs it as rarely as once a minute, but still gets packets at once. */
+const LATE_TICKS = 5;
+/** The most ticks that are made up for at once: enough for a STATUS to every peer. */
+const OWED_TICKS_MAX = 20;
+
 /**
  * Runs one member of Bracha's reliable broadcast over a transport of your own, in Node or in a browser.
  *
@@ -8,8 +13,8 @@ import type { Broadcaster, BroadcasterOptions } from '../protocol/broadcaster/op
  * deliver the same messages. The exception is a member that lags by more than the others retain: its `onGap` reports what it
  * misses. The links must be authenticated, but may lose, duplicate and reorder packets.
  *
- * All state is in memory, so a member that restarts counts as faulty; `createNode` survives restarts. A timer keeps the process
- * alive until `close`.
+ * All state is in memory, so a member that restarts counts as faulty, and stops with the fault `restarted` once its peers show
+ * that it has forgotten something. `createNode` survives restarts. A timer keeps the process alive until `close`.
  *
  * @example
  * ```ts
@@ -27,10 +32,22 @@ import type { Broadcaster, BroadcasterOptions } from '../protocol/broadcaster/op
  */
 export function createBroadcaster(options: BroadcasterOptions): Broadcaster {
   const driver = new MemberDriver(options);
-  const timer = setInterval(() => driver.tick(), TICK_MS);
+  let tickedMs = performance.now();
+  /** Runs `least` ticks, or those that a late timer owes. */
+  const advance = (least: number): void => {
+    const nowMs = performance.now();
+    const due = Math.floor((nowMs - tickedMs) / TICK_MS);
+    const ticks = due < LATE_TICKS ? least : Math.min(due, OWED_TICKS_MAX);
+    if (ticks > 0) tickedMs = nowMs;
+    for (let tick = 0; tick < ticks; tick += 1) driver.tick();
+  };
+  const timer = setInterval(() => advance(1), TICK_MS);
   return {
     broadcast: (payload) => driver.broadcast(payload),
-    receive: (from, bytes) => driver.receive(from, bytes),
+    receive: (from, bytes) => {
+      driver.receive(from, bytes);
+      advance(0);
+    },
     close: () => {
       clearInterval(timer);
       driver.close();

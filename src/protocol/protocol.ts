@@ -94,6 +94,7 @@ export const FAULT_CODES = [
   'wrong-hash',
   'bad-cosignature',
   'conflicting-root',
+  'restarted',
 ] as const;
 
 /** One of `FAULT_CODES`. */

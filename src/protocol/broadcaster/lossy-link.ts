@@ -1,9 +1,13 @@
 import type { MemberMessage } from '../../base/codec/message.ts';
+import { type Packet, RESTARTED } from './packet.ts';
 
 /** The minimum length of a retransmission round in ticks, because `Member` does not retransmit more often anyway. */
 const ROUND_TICKS = 10;
-/** A retransmission round lasts at least one tick per this many payload bytes that were resent to the peer. */
-const REPEATED_BYTES_PER_TICK = 65_536;
+/** A stream that stands still at the peer for this many rounds is repeated only once in as many. A liar may have stopped it. */
+const STUCK_ROUNDS = 8;
+/** The peer gets this many bytes of digests and repeated payloads for each tick, and can save up `SAVED_TICKS` of them. */
+const ALLOWED_BYTES_PER_TICK = 65_536;
+const SAVED_TICKS = 10;
 /**
  * Ticks between two STATUS messages: `BUSY_STATUS_TICKS` while one end of the link lags behind the other, and
  * `IDLE_STATUS_TICKS` otherwise.
@@ -13,76 +17,102 @@ const IDLE_STATUS_TICKS = 20;
 /** A peer that has been silent for this many ticks gets STATUS at the lower rate. */
 const SILENT_TICKS = 80;
 
+/** What the link knows of one sender's stream at the peer. */
+interface Progress {
+  /** The local tick at which the peer's base last rose, and the rounds since then in which it lacked something. */
+  roseTick: number;
+  stuckRounds: number;
+  /** The highest instance that this member had told the peer about when the round began. */
+  toldBefore: number;
+}
+
 /**
  * Decides when to repeat messages for one peer, over a link that may lose them without notice.
  *
  * Time on the link is divided into rounds. A round ends with a STATUS that the peer wrote after it had received a packet from later
  * than the round's start. If that STATUS lacks an instance that this member had spoken about before the round, messages may be
- * lost. So at most one repetition is in transit, however slow the link is.
+ * lost. Only those instances are repeated. So at most one repetition is in transit, however slow the link is.
  */
 export class LossyLink {
   /** By sender: the lowest instance that the peer has not delivered. Never decreases, since reports may be reordered. */
   readonly bases: number[];
   /** The messages for the next packet. */
   readonly outbox: MemberMessage[] = [];
-  /** The highest tick in the peer's packets. */
+  /** The tick to echo: the highest in the peer's packets, or `RESTARTED`. */
   peerTick = 0;
+  /** The highest local tick that the peer has echoed. */
+  echoedTick = 0;
+  /** The tick of the last request. A STATUS follows in the next tick, whose echo shows whether the answer was lost. */
+  requestedTick = Number.NEGATIVE_INFINITY;
+  readonly #window: number;
+  readonly #progress: readonly Progress[];
   #heardTick = 0;
   #roundTick = 0;
-  #repeatedBytes = 0;
-  /**
-   * For each sender, the highest instance that this member had voted in or delivered when the current retransmission
-   * round began.
-   */
-  #spokenBefore: readonly number[];
+  /** The tick at which the allowance has paid for all that was charged. */
+  #paidTick = Number.NEGATIVE_INFINITY;
 
-  constructor(n: number) {
+  constructor(n: number, window: number) {
     this.bases = new Array<number>(n).fill(1);
-    this.#spokenBefore = new Array<number>(n).fill(0);
+    this.#window = window;
+    this.#progress = this.bases.map(() => ({ roseTick: 0, stuckRounds: 0, toldBefore: 0 }));
   }
 
   /** A valid packet has arrived at the local tick `now`. */
-  received(peerTick: number, now: number): void {
-    this.peerTick = Math.max(this.peerTick, peerTick);
+  received({ tick, echoedTick }: Packet, now: number): void {
+    this.peerTick = Math.max(this.peerTick, tick);
+    this.echoedTick = Math.max(this.echoedTick, Math.min(echoedTick, now));
     this.#heardTick = now;
   }
 
-  /** Records the peer's progress from its STATUS message: its lowest undelivered instance in each sender's stream. */
-  reported(bases: readonly number[]): void {
-    for (const [sender, base] of this.bases.entries())
-      this.bases[sender] = Math.max(base, bases[sender] ?? 1);
+  /**
+   * Records the peer's progress from its STATUS message: its lowest undelivered instance in each sender's stream. A STATUS that
+   * echoes a tick after the arrival of another was written after it. If it reports less, the peer has forgotten deliveries.
+   */
+  reported(bases: readonly number[], echoedTick: number, now: number): void {
+    for (const [sender, progress] of this.#progress.entries()) {
+      const [base = 1, known = 1] = [bases[sender], this.bases[sender]];
+      if (base < known && echoedTick > progress.roseTick && echoedTick <= now) this.peerTick = RESTARTED;
+      if (base <= known) continue;
+      this.bases[sender] = base;
+      progress.roseTick = now;
+      progress.stuckRounds = 0;
+    }
+  }
+
+  /** Whether the peer may be sent digests or a payload that it was sent before. This bounds what short requests can cause. */
+  hasAllowance(now: number): boolean {
+    return this.#paidTick <= now;
+  }
+
+  charge(bytes: number, now: number): void {
+    this.#paidTick = Math.max(this.#paidTick, now - SAVED_TICKS) + bytes / ALLOWED_BYTES_PER_TICK;
   }
 
   /**
-   * Records that a payload is being sent to the peer again. This delays the next retransmission, so a short request
-   * cannot cause much traffic.
+   * Call it for each STATUS, after `reported`. `spoken`: by sender, the highest instance that this member has voted in or
+   * delivered. Returns, by sender, the highest instance to repeat; undefined if there is nothing to repeat.
    */
-  repeated(bytes: number): void {
-    this.#repeatedBytes += bytes;
-  }
-
-  /**
-   * Call it for each STATUS, after `reported`. Returns whether to repeat what the peer needs. `spoken`: by sender,
-   * the highest instance that this member has voted in or delivered.
-   */
-  endRound(echoedTick: number, now: number, spoken: readonly number[]): boolean {
-    const ticksMin = Math.max(ROUND_TICKS, this.#repeatedBytes / REPEATED_BYTES_PER_TICK);
-    if (echoedTick <= this.#roundTick || now - this.#roundTick < ticksMin) return false;
-    const lacks = this.#lacks(this.#spokenBefore);
+  endRound(echoedTick: number, now: number, spoken: readonly number[]): readonly number[] | undefined {
+    if (echoedTick <= this.#roundTick || now - this.#roundTick < ROUND_TICKS || !this.hasAllowance(now))
+      return undefined;
     this.#roundTick = now;
-    this.#repeatedBytes = 0;
-    this.#spokenBefore = [...spoken];
-    return lacks;
+    const last = this.#progress.map((progress, sender) => {
+      const [base, { toldBefore }] = [this.bases[sender] ?? 1, progress];
+      progress.toldBefore = Math.min(spoken[sender] ?? 0, base + this.#window - 1);
+      if (base > toldBefore) return 0;
+      progress.stuckRounds += 1;
+      return progress.stuckRounds < STUCK_ROUNDS || progress.stuckRounds % STUCK_ROUNDS === 0
+        ? toldBefore
+        : 0;
+    });
+    return last.some((instance) => instance > 0) ? last : undefined;
   }
 
   /** Whether to send STATUS at this tick. It is sent even if nothing has changed, because the last one may be lost. */
   isStatusDue(now: number, spoken: readonly number[]): boolean {
-    const isAhead = this.bases.some((base, sender) => base > (spoken[sender] ?? 0) + 1);
-    const isBusy = (isAhead || this.#lacks(spoken)) && now - this.#heardTick < SILENT_TICKS;
+    if (now === this.requestedTick + 1) return true;
+    const differs = this.bases.some((base, sender) => base !== (spoken[sender] ?? 0) + 1);
+    const isBusy = differs && now - this.#heardTick < SILENT_TICKS;
     return now % (isBusy ? BUSY_STATUS_TICKS : IDLE_STATUS_TICKS) === 0;
-  }
-
-  #lacks(spoken: readonly number[]): boolean {
-    return this.bases.some((base, sender) => base <= (spoken[sender] ?? 0));
   }
 }

@@ -1,4 +1,4 @@
-import { copyBytes } from '../../base/bytes.ts';
+import { concatBytes, copyBytes } from '../../base/bytes.ts';
 import { decodeBatch } from '../../base/codec/batch.ts';
 import type { InstanceMessage, MemberMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
@@ -7,25 +7,31 @@ import { QuorumcastError, UsageError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberEffect } from '../member/effect.ts';
 import { Member } from '../member/member.ts';
-import type { FaultCode } from '../protocol.ts';
-import { AnsweredPulls } from '../stream/answered-pulls.ts';
+import { Blame } from './blame.ts';
+import { CallbackQueue } from './callback-queue.ts';
+import { INSTANCES_AHEAD, Lookahead } from './lookahead.ts';
 import { LossyLink } from './lossy-link.ts';
 import type { Broadcaster, BroadcasterOptions } from './options.ts';
-import { bytesIn, PacketCodec } from './packet.ts';
+import { bytesIn, DIGESTS_MAX, type Packet, PacketCodec, RESTARTED } from './packet.ts';
 import { RetainedStream, type Retention } from './retained-stream.ts';
 import { memberOf, RETENTION, type Settings, settingsOf } from './settings.ts';
 
 /** Call `tick` at this interval. */
 export const TICK_MS = 25;
+/** A gap within this many ticks of the last shows that peers drop messages faster than this member can resume with them. */
+const NEXT_GAP_TICKS = 200;
 
+/** An instance of a sender's stream. */
+type Place = { readonly sender: NodeId; readonly instance: number };
 type Effect<Kind extends MemberEffect['kind']> = Extract<MemberEffect, { readonly kind: Kind }>;
 
 /**
  * Drives a `Member` over a transport that may lose, duplicate and reorder packets. `Member` runs the protocol. This class adds
- * what a node gets from its log and its links: `RetainedStream` answers peers that lag, and `LossyLink` decides when to repeat.
+ * what a node gets from its log and its links: `RetainedStream` answers peers that lag, `LossyLink` decides when to repeat, and
+ * `Lookahead` catches up.
  *
  * Each call is one turn of the member. The user's callbacks run only after the turn, one at a time, so they may call this object
- * again. Memory is bounded by the member's window and by `Retention`, whatever peers send. Nothing is durable.
+ * again. Memory is bounded by the member's window, `Lookahead` and `Retention`, whatever peers send. Nothing is durable.
  */
 export class MemberDriver implements Broadcaster {
   readonly #options: BroadcasterOptions;
@@ -37,17 +43,25 @@ export class MemberDriver implements Broadcaster {
    * These four are indexed by sender. `#spoken` has the highest instance that this member has voted in or delivered.
    */
   readonly #retained: readonly RetainedStream[];
-  readonly #answeredInRound: readonly AnsweredPulls[];
-  readonly #answeredEver: readonly AnsweredPulls[];
   readonly #spoken: number[];
+  readonly #lookaheads = new Map<NodeId, Lookahead>();
+  readonly #gapTicks = new Map<NodeId, number>();
+  /** The streams whose lookahead has received something in this turn. */
+  readonly #fetched = new Set<NodeId>();
+  /** The peers that have sent FETCH. Those of earlier releases never do. */
+  readonly #fetchers = new Set<NodeId>();
+  readonly #callbacks = new CallbackQueue();
+  readonly #blame: Blame;
   /**
    * The last `keep` effect (a payload to store). It names no instance, so it is held until the next proposal or ECHO
    * with the same digest does.
    */
   #kept: Effect<'keep'> | undefined;
-  #callbacks: (() => void)[] = [];
-  #callbacksRun = 0;
-  #isRunningCallbacks = false;
+  /** The highest own instance that this run has proposed. */
+  #proposed = 0;
+  /** The base of the own stream at the end of the last turn. */
+  #ownBase = 1;
+  #isInBroadcast = false;
   #tick = 0;
   #isClosed = false;
 
@@ -59,12 +73,13 @@ export class MemberDriver implements Broadcaster {
     this.#member = new Member(this.#settings);
     this.#codec = new PacketCodec({ committee, limits, epoch: 1 }, digest);
     this.#retained = committee.ids.map(() => new RetainedStream(retention));
-    this.#answeredInRound = committee.ids.map(() => new AnsweredPulls(limits.window));
-    this.#answeredEver = committee.ids.map(() => new AnsweredPulls(limits.window));
+    this.#blame = new Blame(committee, self, (accused, code) =>
+      this.#callbacks.add(() => this.#options.onFault?.({ accused, code })),
+    );
     this.#spoken = committee.ids.map(() => 0);
     // All members start with empty streams, so links need no handshake.
     for (const peer of committee.ids.filter((id) => id !== self)) {
-      const link = new LossyLink(committee.n);
+      const link = new LossyLink(committee.n, limits.window);
       this.#links.set(peer, link);
       this.#member.linkUp(peer);
       this.#member.handle(peer, { kind: 'status', bases: [...link.bases], resync: false });
@@ -72,6 +87,13 @@ export class MemberDriver implements Broadcaster {
   }
 
   broadcast(payload: Uint8Array | string): number {
+    if (this.#blame.hasRestarted) {
+      throw new QuorumcastError(
+        'ERR_STATE_LOST',
+        'this member has restarted, or runs twice: its peers know of messages or deliveries that it has not made',
+        { hint: 'a broadcaster cannot rejoin its group; start all members anew, on fresh links' },
+      );
+    }
     if (this.#isClosed) throw new UsageError('this broadcaster is closed');
     const message = typeof payload === 'string' ? encodeUtf8(payload) : bytesIn(payload);
     if (message === undefined) throw new UsageError('the payload must be a Uint8Array or a string');
@@ -87,7 +109,11 @@ export class MemberDriver implements Broadcaster {
       );
     }
     const seq = this.#member.submit(copyBytes(message));
+    // The message is accepted, so nothing may be thrown: the caller would broadcast it again.
+    const wasInBroadcast = this.#isInBroadcast;
+    this.#isInBroadcast = true;
     this.#endTurn();
+    this.#isInBroadcast = wasInBroadcast;
     return seq;
   }
 
@@ -96,64 +122,197 @@ export class MemberDriver implements Broadcaster {
     const link = this.#links.get(peer);
     if (link === undefined || this.#isClosed) return;
     const packet = this.#codec.decode(bytes);
-    if (packet === undefined) this.#accuse(peer, 'malformed-message');
-    else {
-      link.received(packet.tick, this.#tick);
-      for (const message of packet.messages) this.#handle(peer, link, message, packet.echoedTick);
-    }
-    this.#endTurn();
+    if (packet !== undefined) this.#handlePacket(peer, link, packet);
+    else if (bytesIn(bytes) === undefined) this.#blame.notBinary(peer, bytes);
+    else this.#blame.invalidPacket(peer);
+    if (this.#blame.hasRestarted) this.#stop();
+    else this.#endTurn();
+    this.#callbacks.rethrow();
   }
 
   /** Advances the timers and sends the STATUS messages that are due. Call it every `TICK_MS`. */
   tick(): void {
     if (this.#isClosed) return;
     this.#tick += 1;
+    this.#blame.tick(this.#tick);
     this.#carryOut(this.#member.tick());
     const bases = this.#retained.map(({ base }) => base);
-    for (const link of this.#links.values())
+    const links = [...this.#links.values()];
+    for (const link of links)
       if (link.isStatusDue(this.#tick, this.#spoken))
         link.outbox.push({ kind: 'status', bases, resync: false });
-    for (const [sender, stream] of this.#retained.entries())
-      stream.dropBelow(Math.min(...[...this.#links.values()].map((link) => link.bases[sender] ?? 1)));
+    const { ids, f } = this.#settings.committee;
+    for (const sender of ids) {
+      const stream = this.#stream(sender);
+      stream.dropBelow(Math.min(...links.map((link) => link.bases[sender] ?? 1)));
+      const mayBegin = sender !== this.#settings.self && !this.#lookaheads.has(sender);
+      if (mayBegin && Lookahead.isNeeded(f, sender, stream.base, links))
+        this.#lookaheads.set(sender, new Lookahead(this.#settings, sender, stream, this.#links));
+      this.#supply(sender);
+      this.#lookaheads.get(sender)?.tick(this.#tick);
+    }
     this.#endTurn();
+    this.#callbacks.rethrow();
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#callbacks.clear();
+    this.#callbacks.rethrow();
+  }
+
+  /** Ends a member that has restarted, before it delivers anything under a number that an earlier run has used. */
+  #stop(): void {
+    this.#isClosed = true;
+    this.#callbacks.clear();
+    this.#callbacks.add(() => this.#options.onFault?.({ accused: this.#settings.self, code: 'restarted' }));
+    this.#callbacks.run();
+  }
+
+  #handlePacket(peer: NodeId, link: LossyLink, packet: Packet): void {
+    const { echoedTick, messages } = packet;
+    this.#blame.validPacket();
+    if (echoedTick === RESTARTED || messages.some((message) => this.#isOfEarlierRun(message)))
+      this.#blame.knowsEarlierRun(peer);
+    if (this.#blame.hasRestarted) return;
+    link.received(packet, this.#tick);
+    for (const message of messages) this.#handle(peer, link, message, echoedTick);
+    if (echoedTick > this.#tick) this.#blame.excuseFlood(peer);
+  }
+
+  /** Whether the message reports an own instance that this run has not proposed, or has proposed with another payload. */
+  #isOfEarlierRun(message: MemberMessage): boolean {
+    const { self } = this.#settings;
+    if (message.kind === 'status') return (message.bases[self] ?? 1) > this.#proposed + 1;
+    if (message.kind !== 'instance' || message.sender !== self) return false;
+    const [own, { instance, body }] = [this.#stream(self), message];
+    return 'digest' in body && instance >= own.base && own.payload(instance, body.digest) === undefined;
   }
 
   #handle(peer: NodeId, link: LossyLink, message: MemberMessage, echoedTick: number): void {
-    if (message.kind === 'instance' && message.body.kind === 'pull') {
-      this.#answerPull(peer, link, message.sender, message.instance, message.body.digest);
-    } else if (message.kind === 'status' && message.bases.length === link.bases.length) {
+    if (message.kind === 'status' && message.bases.length === link.bases.length) {
       // Ignore the peer's own `resync` flag: this member's `LossyLink` decides when to retransmit.
-      link.reported(message.bases);
-      const resync = link.endRound(echoedTick, this.#tick, this.#spoken);
-      if (resync) for (const answered of this.#answeredInRound) answered.linkReset(peer);
-      this.#carryOut(this.#member.handle(peer, { kind: 'status', bases: [...link.bases], resync }));
+      link.reported(message.bases, echoedTick, this.#tick);
+      this.#carryOut(this.#passStatus(peer, link, false));
+      const last = link.endRound(echoedTick, this.#tick, this.#spoken);
+      if (last !== undefined) this.#retransmit(peer, link, last);
+    } else if (message.kind === 'catch-up') {
+      const { sender, instance, body } = message;
+      if (body.kind === 'fetch') this.#answerFetch(peer, link, sender, instance, body.count);
+      else if (body.kind === 'digests')
+        this.#fetching(sender)?.named(peer, instance, body.digests, this.#tick);
+    } else if (message.kind === 'instance' && message.body.kind === 'pull') {
+      this.#answerPull(peer, link, message, message.body.digest, echoedTick);
+    } else if (message.kind === 'instance' && message.body.kind === 'payload') {
+      this.#handlePayload(peer, message, message.body.payload);
+    } else if (message.kind === 'history' && message.body.kind === 'horizon') {
+      this.#carryOut(this.#member.handle(peer, { ...message, instance: this.#resumeAt(link, message) }));
     } else this.#carryOut(this.#member.handle(peer, message));
   }
 
   /**
-   * Answers a peer's request for a payload. `Member` would answer only once per connection, but this transport can
-   * lose a response without disconnecting, so this method answers once per retransmission round.
+   * Tells `Member` the peer's progress, but in the own stream no more than this member's. `Member` would take it for votes, although
+   * the peer may have delivered the messages of an earlier run.
    */
-  #answerPull(peer: NodeId, link: LossyLink, sender: NodeId, instance: number, digest: Digest): void {
-    const payload = this.#stream(sender).payload(instance, digest);
-    const base = link.bases[sender] ?? 1;
-    if (payload === undefined || !this.#answeredInRound[sender]?.admit(peer, instance, base)) return;
-    if (!this.#answeredEver[sender]?.admit(peer, instance, base)) link.repeated(payload.length);
+  #passStatus(peer: NodeId, link: LossyLink, resync: boolean): readonly MemberEffect[] {
+    const { self } = this.#settings;
+    const bases = link.bases.with(self, Math.min(link.bases[self] ?? 1, this.#stream(self).base));
+    return this.#member.handle(peer, { kind: 'status', bases, resync });
+  }
+
+  /** Repeats what the peer lacks of each sender's instances up to `last`. Messages about later ones may be in transit. */
+  #retransmit(peer: NodeId, link: LossyLink, last: readonly number[]): void {
+    const before = link.outbox.length;
+    this.#carryOut(this.#passStatus(peer, link, true));
+    for (const message of link.outbox.splice(before)) {
+      if (message.kind === 'instance' && message.instance > (last[message.sender] ?? 0)) continue;
+      if (message.kind === 'instance' && message.body.kind === 'initial')
+        link.charge(message.body.payload.length, this.#tick);
+      link.outbox.push(message);
+    }
+  }
+
+  /**
+   * Where to resume, if the peer has dropped what this member needs next. That is the oldest message which the peer retains, unless
+   * this has just been tried: a busy sender displaces that message before it can be requested.
+   */
+  #resumeAt(link: LossyLink, { sender, instance }: Place): number {
+    const sinceGap = this.#tick - (this.#gapTicks.get(sender) ?? Number.NEGATIVE_INFINITY);
+    if (sinceGap > NEXT_GAP_TICKS || instance <= this.#stream(sender).base) return instance;
+    return Math.max(instance, (link.bases[sender] ?? 1) - this.#settings.limits.window);
+  }
+
+  /**
+   * Answers a peer's request for a payload. `Member` would answer only once per connection, but this transport can lose a response
+   * without disconnecting. So this answers again if the peer has since received a later packet, and has allowance left.
+   */
+  #answerPull(peer: NodeId, link: LossyLink, place: Place, digest: Digest, echoedTick: number): void {
+    const { sender, instance } = place;
+    const stream = this.#stream(sender);
+    const payload = stream.payload(instance, digest);
+    if (payload === undefined || instance < (link.bases[sender] ?? 1)) return;
+    const answeredTick = stream.answeredTick(instance, peer);
+    if (answeredTick !== undefined) {
+      if (echoedTick <= answeredTick || !link.hasAllowance(this.#tick)) return;
+      link.charge(payload.length, this.#tick);
+    }
+    stream.answered(instance, peer, this.#tick);
     this.#send(peer, sender, instance, { kind: 'payload', payload });
+  }
+
+  /** Answers with digests only. Broadcasters request payloads one by one. */
+  #answerFetch(peer: NodeId, link: LossyLink, sender: NodeId, from: number, count: number): void {
+    this.#fetchers.add(peer);
+    if (from < (link.bases[sender] ?? 1) || !link.hasAllowance(this.#tick)) return;
+    const all = this.#stream(sender).digests(from, from + Math.min(count, INSTANCES_AHEAD));
+    for (let at = 0; at < all.length; at += DIGESTS_MAX) {
+      const body = {
+        kind: 'digests',
+        digests: concatBytes(...all.slice(at, at + DIGESTS_MAX)),
+        bytes: 0,
+      } as const;
+      link.charge(body.digests.length, this.#tick);
+      link.outbox.push({ kind: 'catch-up', sender, instance: from + at, body });
+    }
+  }
+
+  #handlePayload(peer: NodeId, message: MemberMessage & Place, payload: Uint8Array): void {
+    if (this.#fetching(message.sender)?.received(peer, message.instance, payload, this.#tick) === 'wrong')
+      this.#blame.fault(peer, 'wrong-payload', this.#tick);
+    else this.#carryOut(this.#member.handle(peer, message));
+  }
+
+  /** The lookahead of this sender's stream, if it has one. The end of the turn lets it go on. */
+  #fetching(sender: NodeId): Lookahead | undefined {
+    this.#fetched.add(sender);
+    return this.#lookaheads.get(sender);
+  }
+
+  /** Gives `Member` what the lookahead has of the next instances, as the DONEs and the PAYLOAD that peers would have sent. */
+  #supply(sender: NodeId): void {
+    const [stream, lookahead] = [this.#stream(sender), this.#lookaheads.get(sender)];
+    for (let next = lookahead?.next(); next !== undefined; next = lookahead?.next()) {
+      const about = { kind: 'instance', sender, instance: stream.base } as const;
+      const pass = (peers: Iterable<NodeId>, body: InstanceMessage): void => {
+        for (const peer of peers)
+          if (stream.base === about.instance) this.#carryOut(this.#member.handle(peer, { ...about, body }));
+      };
+      pass(next.witnesses, { kind: 'done', digest: next.digest });
+      // `Member` takes a payload only from a peer that it has asked, and ignores the others.
+      pass(this.#links.keys(), { kind: 'payload', payload: next.payload });
+      // A witness that has voted for another digest does not count. Further witnesses will follow.
+      if (stream.base === about.instance) return;
+    }
   }
 
   #carryOut(effects: readonly MemberEffect[]): void {
     for (const effect of effects) {
-      if (effect.kind === 'send') this.#links.get(effect.to)?.outbox.push(effect.message);
+      if (effect.kind === 'send') this.#post(effect);
       else if (effect.kind === 'keep') this.#kept = effect;
       else if (effect.kind === 'said') this.#remember(effect);
       else if (effect.kind === 'deliver') this.#deliver(effect);
       else if (effect.kind === 'skip') this.#skip(effect);
-      else if (effect.kind === 'fault') this.#accuse(effect.accused, effect.code);
+      else if (effect.kind === 'fault') this.#blame.fault(effect.accused, effect.code, this.#tick);
       else if (effect.kind === 'recall' || effect.kind === 'recall-said') this.#repeat(effect);
       else if (effect.kind === 'recall-count') {
         const { to, sender, instance } = effect;
@@ -164,8 +323,15 @@ export class MemberDriver implements Broadcaster {
     }
   }
 
+  #post({ to, message }: Effect<'send'>): void {
+    const isPull = message.kind === 'instance' && message.body.kind === 'pull';
+    if (isPull && this.#lookaheads.get(message.sender)?.takesOver(to, message.instance, this.#tick)) return;
+    this.#links.get(to)?.outbox.push(message);
+  }
+
   #remember({ sender, instance, statement, digest }: Effect<'said'>): void {
     this.#spokeAbout(sender, instance);
+    if (statement === 'initial') this.#proposed = instance;
     if (statement === 'echo') this.#stream(sender).echoed(instance, digest);
     if (statement !== 'ready' && this.#kept?.digest === digest)
       this.#stream(sender).hold(instance, digest, this.#kept.payload);
@@ -177,14 +343,15 @@ export class MemberDriver implements Broadcaster {
     // Only a faulty sender makes an instance without a message. All correct members deliver that as an empty one.
     const batch = decodeBatch(payload, this.#settings.limits);
     const message = copyBytes((batch.ok ? batch.value[0] : undefined) ?? new Uint8Array(0));
-    this.#callbacks.push(() => this.#options.onDeliver({ sender, seq: instance, payload: message }));
+    this.#callbacks.add(() => this.#options.onDeliver({ sender, seq: instance, payload: message }));
   }
 
   #skip({ sender, instance }: Effect<'skip'>): void {
     const gap = { sender, fromSeq: this.#stream(sender).base, nextSeq: instance };
     this.#spokeAbout(sender, instance - 1);
     this.#stream(sender).skipTo(instance);
-    this.#callbacks.push(() => this.#options.onGap?.(gap));
+    this.#gapTicks.set(sender, this.#tick);
+    this.#callbacks.add(() => this.#options.onGap?.(gap));
   }
 
   /**
@@ -199,17 +366,19 @@ export class MemberDriver implements Broadcaster {
         .get(to)
         ?.outbox.push({ kind: 'history', sender, instance: stream.horizon, body: { kind: 'horizon' } });
     const isFull = effect.kind === 'recall' && effect.full;
+    const { self, limits } = this.#settings;
+    // Requests alone would keep a peer some round trips behind a busy sender for ever. So the sender adds the payloads of its last
+    // window, and all for a peer that does not fetch ahead, if they are so short that the peer has room for a window of them.
+    const isWanted = stream.base - from <= limits.window || !this.#fetchers.has(to);
+    const bytesMax = isFull ? Number.POSITIVE_INFINITY : isWanted ? limits.bytesPerSender / limits.window : 0;
     for (let instance = from; instance < until; instance += 1)
-      for (const body of stream.repeat(instance, isFull, isFull && sender === this.#settings.self))
-        this.#send(to, sender, instance, body);
+      for (const body of stream.repeat(instance, isFull, sender === self))
+        if (body.kind !== 'initial' || body.payload.length <= bytesMax)
+          this.#send(to, sender, instance, body);
   }
 
   #send(to: NodeId, sender: NodeId, instance: number, body: InstanceMessage): void {
     this.#links.get(to)?.outbox.push({ kind: 'instance', sender, instance, body });
-  }
-
-  #accuse(accused: NodeId, code: FaultCode): void {
-    this.#callbacks.push(() => this.#options.onFault?.({ accused, code }));
   }
 
   #spokeAbout(sender: NodeId, instance: number): void {
@@ -221,6 +390,12 @@ export class MemberDriver implements Broadcaster {
   }
 
   #endTurn(): void {
+    for (const sender of this.#fetched) {
+      this.#supply(sender);
+      this.#lookaheads.get(sender)?.request(this.#tick);
+    }
+    this.#fetched.clear();
+    this.#releaseOwnProgress();
     this.#carryOut(this.#member.flush());
     for (const [peer, { outbox, peerTick }] of this.#links) {
       if (outbox.length === 0) continue;
@@ -229,26 +404,27 @@ export class MemberDriver implements Broadcaster {
         echoedTick: peerTick,
         messages: outbox.splice(0),
       });
-      for (const packet of packets) this.#callbacks.push(() => this.#options.send(peer, packet));
+      for (const packet of packets) this.#callbacks.add(() => this.#transmit(peer, packet));
     }
-    this.#runCallbacks();
+    this.#callbacks.run();
   }
 
-  /** An exception of a callback reaches the caller of this turn. The remaining callbacks run after the next turn. */
-  #runCallbacks(): void {
-    if (this.#isRunningCallbacks) return;
-    this.#isRunningCallbacks = true;
+  /** Passes on the peers' progress that `#passStatus` has held back, so that the send window moves. */
+  #releaseOwnProgress(): void {
+    const { self } = this.#settings;
+    const [before, { base }] = [this.#ownBase, this.#stream(self)];
+    this.#ownBase = base;
+    if (base === before) return;
+    for (const [peer, link] of this.#links)
+      if ((link.bases[self] ?? 1) > before) this.#carryOut(this.#passStatus(peer, link, false));
+  }
+
+  #transmit(peer: NodeId, packet: Uint8Array<ArrayBuffer>): void {
     try {
-      while (!this.#isClosed && this.#callbacksRun < this.#callbacks.length) {
-        const callback = this.#callbacks[this.#callbacksRun++];
-        if (2 * this.#callbacksRun >= this.#callbacks.length) {
-          this.#callbacks = this.#callbacks.slice(this.#callbacksRun);
-          this.#callbacksRun = 0;
-        }
-        callback?.();
-      }
-    } finally {
-      this.#isRunningCallbacks = false;
+      this.#options.send(peer, packet);
+    } catch (error) {
+      // The packet counts as lost. If `send` keeps throwing, its repetition brings the exception to light.
+      if (!this.#isInBroadcast) throw error;
     }
   }
 }

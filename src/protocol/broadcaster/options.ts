@@ -21,7 +21,11 @@ export interface BroadcasterOptions {
     readonly seq: number;
     readonly payload: Uint8Array;
   }) => void;
-  /** Reports a protocol violation. No correct member is ever accused, unless the transport corrupts its packets. */
+  /**
+   * Reports a protocol violation. No correct member is ever accused, unless the transport corrupts its packets or the settings
+   * differ. If `accused` is this member, it has `restarted` and is stopped, or it cannot read the packets of f+1 peers
+   * (`malformed-message`).
+   */
   readonly onFault?: (fault: { readonly accused: number; readonly code: FaultCode }) => void;
   /**
    * This member has fallen behind by more than the others retain. It will never deliver the messages of `sender` from `fromSeq`
@@ -39,17 +43,22 @@ export interface BroadcasterOptions {
 /** One member of a reliable broadcast over a transport of your own. */
 export interface Broadcaster {
   /**
-   * Broadcasts a copy of the payload, or a string as UTF-8. Returns its `seq`.
+   * Broadcasts a copy of the payload, or a string as UTF-8. Returns its `seq`. If it throws, the message was not accepted.
    * @throws UsageError if the payload is too long, or after `close`
    * @throws QuorumcastError ERR_BACKLOG_FULL if 16,384 own messages or 16 MiB are still waiting to be sent
+   * @throws QuorumcastError ERR_STATE_LOST if this member has restarted
    */
   broadcast(payload: Uint8Array | string): number;
   /**
    * Handles a packet. `from` must come from the authentication of the link, never from the packet. Anything but a valid packet is
    * reported as the fault `malformed-message` of that member.
    * @throws RangeError if `from` is not the number of a member
+   * @throws UsageError if `bytes` is not binary for f+1 peers, and no valid packet has ever arrived
    */
   receive(from: number, bytes: Uint8Array | ArrayBuffer): void;
-  /** Stops the timer and all callbacks. To the others, a closed member is a faulty one. */
+  /**
+   * Stops the timer and all callbacks. To the others, a closed member is a faulty one. Throws an exception of a callback that has
+   * not reached a caller yet.
+   */
   close(): void;
 }

@@ -15,12 +15,16 @@ const CHECKSUM_BYTES = 4;
 const LENGTH_BYTES = 4;
 /** The messages of a packet may take this much more than `payloadBytes`. The rest of the documented 1 KiB is for the headers. */
 const EXTRA_BYTES = 960;
+/** The most digests in a DIGESTS message, so that it fits a packet of any `payloadBytes`. */
+export const DIGESTS_MAX = 28;
+/** Echoed in place of a tick, to a member that has forgotten deliveries which it had reported. */
+export const RESTARTED = Number.MAX_SAFE_INTEGER;
 
 /** The messages that one member sends to another in one call of `send`. */
 export interface Packet {
   /** The author's tick when it sent the packet. */
   readonly tick: number;
-  /** The highest `tick` that the author had received from the recipient. */
+  /** The highest `tick` that the author had received from the recipient, or `RESTARTED`. */
   readonly echoedTick: number;
   readonly messages: readonly MemberMessage[];
 }

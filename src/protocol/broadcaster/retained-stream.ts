@@ -1,5 +1,6 @@
 import { bytesEqual } from '../../base/bytes.ts';
 import type { InstanceMessage } from '../../base/codec/message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 
 /** How much of one sender's stream a member retains for peers that lag. The same at all members. */
@@ -17,6 +18,8 @@ interface Entry {
   delivered: Digest | undefined;
   /** The payload that this member proposed or echoed. After delivery: the delivered payload, until that is dropped. */
   held: { readonly digest: Digest; readonly payload: Uint8Array } | undefined;
+  /** By peer, the tick at which its request for the payload was last answered. */
+  answered?: Map<NodeId, number>;
 }
 
 /**
@@ -92,6 +95,27 @@ export class RetainedStream {
     return held !== undefined && bytesEqual(held.digest, digest) ? held.payload : undefined;
   }
 
+  /** The tick at which `peer` was last sent the payload on request; undefined if it never was. */
+  answeredTick(instance: number, peer: NodeId): number | undefined {
+    return this.#entries.get(instance)?.answered?.get(peer);
+  }
+
+  answered(instance: number, peer: NodeId, tick: number): void {
+    const entry = this.#entry(instance);
+    entry.answered = (entry.answered ?? new Map()).set(peer, tick);
+  }
+
+  /** The digests of the delivered instances `from <= instance < until`, up to the first that is not here. */
+  digests(from: number, until: number): Digest[] {
+    const digests: Digest[] = [];
+    for (let instance = from; instance < until; instance += 1) {
+      const digest = this.#entries.get(instance)?.delivered;
+      if (digest === undefined) break;
+      digests.push(digest);
+    }
+    return digests;
+  }
+
   /**
    * The messages that let a peer deliver an instance that is delivered here. DONE is enough once 2f+1 members have delivered it.
    * Before that, pass `withEcho`, and `withInitial` if this member is the sender.
@@ -110,6 +134,7 @@ export class RetainedStream {
       const entry = this.#entry(this.#horizon);
       this.#bytes -= entry.held?.payload.length ?? 0;
       entry.held = undefined;
+      entry.answered?.clear();
     }
   }
 

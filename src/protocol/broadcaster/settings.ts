@@ -23,6 +23,8 @@ export const RETENTION: Retention = { bytes: 16 * MIB, instances: 16_384, window
 /** The options of a broadcaster's `Member`, and the digest of all that members must have in common. */
 export interface Settings extends MemberOptions {
   readonly digest: Uint8Array;
+  /** The most payload bytes of one sender that a member fetches ahead while it catches up. */
+  readonly bytesAhead: number;
 }
 
 /** @throws UsageError or RangeError for an invalid option */
@@ -52,6 +54,7 @@ export function settingsOf(options: BroadcasterOptions): Settings {
     hasher: new PayloadHasher(portableSha256, digest),
     coding: { membersMin: Number.POSITIVE_INFINITY },
     digest,
+    bytesAhead: Math.max(RETENTION.bytes / 2, 2 * limits.bytesPerSender),
   };
 }
 

@@ -41,10 +41,10 @@ test('anything but a valid packet is a fault of the peer', () => {
   const truncated = Array.from(bytes, (_, at) => bytes.subarray(0, at));
   const invalid = [...flipped, ...truncated, 'text', 1e9, null, undefined, {}, new Uint8Array(10_000_000)];
   const { member, sent, faults } = lonely();
+  member.receive(1, bytes.buffer);
+  expect(sent).toHaveLength(3);
   for (const input of invalid) member.receive(1, input);
   expect(faults).toEqual(invalid.map(() => ({ accused: 1, code: 'malformed-message' })));
-  expect(sent).toEqual([]);
-  member.receive(1, bytes.buffer);
   expect(sent).toHaveLength(3);
 });
 
@@ -139,7 +139,7 @@ test('the timer repeats what was lost', async () => {
   expect(await delivery).toEqual({ sender: 2, seq: 1, payload: new TextEncoder().encode('again') });
 });
 
-test('an exception of a callback reaches the caller, and loses no other packet', () => {
+test('an exception of send loses no other packet, and does not make broadcast fail', () => {
   const receivers = [];
   const { member } = lonely({
     send: (to) => {
@@ -147,9 +147,12 @@ test('an exception of a callback reaches the caller, and loses no other packet',
       receivers.push(to);
     },
   });
-  expect(() => member.broadcast('hello')).toThrow('not connected');
-  member.tick();
+  expect(member.broadcast('hello')).toBe(1);
   expect(receivers).toEqual([2, 3]);
+  expect(() => {
+    for (let tick = 0; tick < 20; tick += 1) member.tick();
+  }).toThrow('not connected');
+  expect(receivers).toEqual([2, 3, 2, 3]);
 });
 
 test('own messages that cannot leave are refused past the limit, and nothing happens after close', () => {

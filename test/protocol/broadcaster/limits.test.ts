@@ -53,3 +53,28 @@ test('a peer that requests the same payloads again and again gets about 64 KiB a
   expect(answered).toBeGreaterThan(3 * 32 * 60_000);
   expect(answered).toBeLessThan(2 * 32 * 60_000 + 75 * 65_536);
 });
+
+test('a peer that requests digests again and again gets about 64 KiB a tick, in packets that fit', () => {
+  const network = new Network({ payloadBytes: 1 });
+  network.cutOff.add(3);
+  for (let seq = 1; seq <= 200; seq += 1) network.member(0).broadcast('m');
+  network.until(() => network.delivered[1][0].length === 200);
+  const lengths = [];
+  network.onSend = (from, to, bytes) => from === 1 && to === 3 && lengths.push(bytes.length);
+  const fetch = {
+    kind: 'catch-up',
+    sender: 0,
+    instance: 1,
+    body: { kind: 'fetch', count: 2_000, bytes: 2 ** 30 },
+  };
+  const [request] = network.codec.encode({ tick: 1, echoedTick: 1, messages: new Array(30).fill(fetch) });
+  for (let tick = 0; tick < 20; tick += 1) {
+    network.member(1).receive(3, request);
+    network.pass(1);
+  }
+  const answered = lengths.reduce((sum, length) => sum + length);
+  expect(answered).toBeGreaterThan(20 * 65_536);
+  // Ten ticks are saved up, and the headers of packets are not counted.
+  expect(answered).toBeLessThan(1.1 * 30 * 65_536);
+  expect(Math.max(...lengths)).toBeLessThanOrEqual(1 + 1_024);
+});

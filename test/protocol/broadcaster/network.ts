@@ -1,4 +1,6 @@
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
+import { PacketCodec } from '../../../src/protocol/broadcaster/packet.ts';
+import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
 import { Committee, Prng } from '../../../src/protocols.ts';
 
 const text = new TextDecoder();
@@ -19,6 +21,8 @@ export class Network {
   bytesSent = 0;
   /** Sees each packet, also one that is lost. */
   onSend = (_from, _to, _bytes) => undefined;
+  /** Returns the messages to send in place of those of a packet, or undefined to leave it as it is. */
+  alter = undefined;
   #actors;
   #inTransit = [];
 
@@ -43,12 +47,25 @@ export class Network {
           committee,
           self,
           payloadBytes,
-          send: (to, bytes) => this.#send(self, face, to, bytes),
+          send: (to, bytes) => {
+            for (const packet of this.#altered(self, to, bytes)) this.#send(self, face, to, packet);
+          },
         };
-        const callbacks = face === undefined ? this.#recording(self, n) : { onDeliver: () => undefined };
-        return { self, face, driver: new MemberDriver({ ...options, ...callbacks }, retention) };
+        const start = () => {
+          const callbacks = face === undefined ? this.#recording(self, n) : { onDeliver: () => undefined };
+          return new MemberDriver({ ...options, ...callbacks }, retention);
+        };
+        return { self, face, start, driver: start() };
       }),
     );
+    const { limits, digest } = settingsOf({ committee, self: 0, payloadBytes, send() {}, onDeliver() {} });
+    this.codec = new PacketCodec({ committee, limits, epoch: 1 }, digest);
+  }
+
+  /** Replaces a correct member by one that knows nothing. */
+  restart(id) {
+    const actor = this.#actors.find(({ self }) => self === id);
+    actor.driver = actor.start();
   }
 
   member(id, face = undefined) {
@@ -78,6 +95,12 @@ export class Network {
       onGap: (gap) => this.gaps[self].push(gap),
       onFault: (fault) => this.faults.push(fault),
     };
+  }
+
+  #altered(from, to, bytes) {
+    const packet = this.alter && this.codec.decode(bytes);
+    const messages = this.alter?.(from, to, packet.messages);
+    return messages === undefined ? [bytes] : this.codec.encode({ ...packet, messages });
   }
 
   #send(from, face, to, bytes) {
