@@ -111,10 +111,13 @@ export {
   decodeCoinShares,
   decodeMessages,
   decodePurse,
+  decodeSubset,
+  decodeValue,
   encodeAgreement,
   encodeBracha87,
   encodeCoinShares,
   encodePurse,
+  encodeSubset,
   fastProduct,
   faultyMax,
   frameBytesMax,
@@ -496,9 +499,9 @@ interface Bracha87Options<Body> {
 }
 declare const PHASES_AHEAD = 3;
 declare const PHASES_MAX = 256;
-declare class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
+declare class Bracha87<Body = ShortMessage> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
     #private;
-    constructor(options: Bracha87Options<Body>);
+    constructor(options: Omit<Bracha87Options<Body>, 'broadcast'> & Partial<Bracha87Options<Body>>);
     get terminated(): boolean;
     get decision(): Decision | undefined;
     get proposed(): boolean;
@@ -1167,7 +1170,7 @@ type Effect<Message, Output> = {
 };
 type Effects<Message, Output> = readonly Effect<Message, Output>[];
 declare const NOTHING: readonly never[];
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root', 'restarted'];
 type FaultCode = (typeof FAULT_CODES)[number];
 declare function lift<ChildMessage, ChildOutput, Message, Output>(effects: Effects<ChildMessage, ChildOutput>, wrap: (message: ChildMessage) => Message, onOutput: (output: ChildOutput) => Effects<Message, Output>): Effects<Message, Output>;
 
@@ -1216,6 +1219,15 @@ interface InspectableSubset<A, View> extends CommonSubsetOptions<InstanceMessage
 }
 declare function brachaSubset(options: BrachaSubsetOptions): InspectableSubset<AgreementMessage, BinaryAgreementView>;
 declare function localSubset(options: LocalSubsetOptions): InspectableSubset<Bracha87WireMessage, Bracha87View>;
+
+// protocol/subset/codec
+declare function encodeSubset<A>(message: ValueMessage<InstanceMessage, A>, encodeInner: (message: A) => Uint8Array): Uint8Array;
+interface SubsetBounds {
+    readonly committee: Committee;
+    readonly payloadBytesMax: number;
+}
+declare function decodeSubset<A>(bytes: Uint8Array, bounds: SubsetBounds, decodeInner: (bytes: Uint8Array, committee: Committee) => Decoded<A>): Decoded<SubsetMessage<InstanceMessage, A>>;
+declare function decodeValue<A>(bytes: Uint8Array, { committee, payloadBytesMax }: SubsetBounds, decodeInner: (bytes: Uint8Array, committee: Committee) => Decoded<A>): Decoded<ValueMessage<InstanceMessage, A>>;
 
 // protocol/subset/common-subset
 interface CommonSubsetOptions<B, A> {

@@ -100,6 +100,7 @@ export {
   type LocalSubsetOptions,
   localSubset,
 } from './protocol/subset/children.ts';
+export { decodeSubset, decodeValue, encodeSubset } from './protocol/subset/codec.ts';
 export {
   type Child,
   type ChildFactory,

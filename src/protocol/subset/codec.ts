@@ -5,7 +5,8 @@ import { ByteWriter } from '../../base/codec/byte-writer.ts';
 import type { InstanceMessage } from '../../base/codec/message.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { asDigest, DIGEST_BYTES } from '../../base/crypto/digest.ts';
-import type { ValueMessage } from './common-subset.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import type { SubsetMessage, ValueMessage } from './common-subset.ts';
 
 /** Messages of an agreement on a value over Bracha's broadcast, as encoded on the wire and in the log. */
 export type ValueWireMessage<A> = Exclude<ValueMessage<InstanceMessage, A>, { readonly kind: 'done' }>;
@@ -21,7 +22,7 @@ export interface AgreementCodec<A> {
   readonly aboutBytes: (encoded: Uint8Array) => number;
 }
 
-/** The first byte of a message. `kept` occurs only in the log, never on the wire. */
+/** The first byte of a message. `kept` occurs only in the log, never on the wire. Nodes do not use `done`. */
 const TAG = {
   initial: 1,
   echo: 2,
@@ -31,6 +32,7 @@ const TAG = {
   agreement: 6,
   decided: 7,
   kept: 8,
+  done: 9,
 } as const;
 /** The header: a tag (1 byte) and the proposer's id (2 bytes). */
 const HEAD_BYTES = 3;
@@ -39,13 +41,26 @@ const INNER_BYTES_MAX = 128;
 
 /** Encodes one message into a new array. See `docs/reference/formats/wire.md`. */
 export function encodeValueMessage<A>(message: ValueWireMessage<A>, codec: AgreementCodec<A>): Uint8Array {
+  return encodeSubset(message, codec.encode);
+}
+
+/**
+ * Encodes a message of `CommonSubset`, `MultiValuedAgreement` or `ValueAgreement` into a new array. `encodeInner` is
+ * `encodeBracha87` for a `localSubset`, and `encodeAgreement` for a `brachaSubset`.
+ */
+export function encodeSubset<A>(
+  message: ValueMessage<InstanceMessage, A>,
+  encodeInner: (message: A) => Uint8Array,
+): Uint8Array {
   switch (message.kind) {
+    case 'done':
+      return Uint8Array.of(TAG.done);
     case 'decided':
       return tagged(TAG.decided, message.value);
     case 'kept':
       return tagged(TAG.kept, message.payload);
     case 'agreement':
-      return about(TAG.agreement, message.proposer, codec.encode(message.body));
+      return about(TAG.agreement, message.proposer, encodeInner(message.body));
     case 'broadcast': {
       const { body, proposer } = message;
       assert(body.kind !== 'done', 'the broadcast of a proposal must not send DONE');
@@ -68,10 +83,52 @@ export function decodeValueMessage<A>(
   committee: Committee,
   codec: AgreementCodec<A>,
 ): Decoded<ValueWireMessage<A>> {
+  return read(bytes, { committee, payloadBytesMin: 1, payloadBytesMax: VALUE_BYTES_MAX }, codec.decode);
+}
+
+/** The options of the subset whose messages are decoded. */
+interface SubsetBounds {
+  readonly committee: Committee;
+  readonly payloadBytesMax: number;
+}
+
+/**
+ * Decodes a peer's message for `CommonSubset` or `MultiValuedAgreement`. `decodeInner` is `decodeBracha87` for a `localSubset`, and
+ * `decodeAgreement` for a `brachaSubset`. Never throws because of the bytes, and the result does not alias them.
+ */
+export function decodeSubset<A>(
+  bytes: Uint8Array,
+  bounds: SubsetBounds,
+  decodeInner: (bytes: Uint8Array, committee: Committee) => Decoded<A>,
+): Decoded<SubsetMessage<InstanceMessage, A>> {
+  if (bytes.length === 1 && bytes[0] === TAG.done) return { ok: true, value: { kind: 'done' } };
+  const decoded = decodeValue(bytes, bounds, decodeInner);
+  if (!decoded.ok) return decoded;
+  return decoded.value.kind === 'decided' ? refuse('unknown-kind') : { ok: true, value: decoded.value };
+}
+
+/** Like `decodeSubset`, for `ValueAgreement`. @throws UsageError without `payloadBytesMax` */
+export function decodeValue<A>(
+  bytes: Uint8Array,
+  { committee, payloadBytesMax }: SubsetBounds,
+  decodeInner: (bytes: Uint8Array, committee: Committee) => Decoded<A>,
+): Decoded<ValueMessage<InstanceMessage, A>> {
+  if (!Number.isInteger(payloadBytesMax)) throw new UsageError('payloadBytesMax must be an integer');
+  return read(bytes, { committee, payloadBytesMin: 0, payloadBytesMax }, decodeInner);
+}
+
+type Bounds = SubsetBounds & { readonly payloadBytesMin: number };
+
+function read<A>(
+  bytes: Uint8Array,
+  bounds: Bounds,
+  decodeInner: AgreementCodec<A>['decode'],
+): Decoded<ValueWireMessage<A>> {
+  const { committee } = bounds;
   const reader = new ByteReader(bytes);
   const tag = reader.u8();
   if (tag === TAG.decided || tag === TAG.kept) {
-    const payload = valueFrom(reader);
+    const payload = valueFrom(reader, bounds);
     if (payload === undefined) return refuse('out-of-range');
     return {
       ok: true,
@@ -83,10 +140,10 @@ export function decodeValueMessage<A>(
   if (proposer === undefined) return refuse('out-of-range');
   if (tag === TAG.agreement) {
     if (reader.remaining > INNER_BYTES_MAX) return refuse('too-large');
-    const decoded = codec.decode(reader.copy(reader.remaining), committee);
+    const decoded = decodeInner(reader.copy(reader.remaining), committee);
     return decoded.ok ? { ok: true, value: { kind: 'agreement', proposer, body: decoded.value } } : decoded;
   }
-  const body = bodyOf(tag, reader);
+  const body = bodyOf(tag, reader, bounds);
   return body === undefined
     ? refuse('out-of-range')
     : { ok: true, value: { kind: 'broadcast', proposer, body } };
@@ -104,9 +161,9 @@ export function valueAboutBytes<A>(encoded: Uint8Array, codec: AgreementCodec<A>
   return HEAD_BYTES;
 }
 
-function bodyOf(tag: number, reader: ByteReader): InstanceMessage | undefined {
+function bodyOf(tag: number, reader: ByteReader, bounds: Bounds): InstanceMessage | undefined {
   if (tag === TAG.initial || tag === TAG.payload) {
-    const payload = valueFrom(reader);
+    const payload = valueFrom(reader, bounds);
     return payload && { kind: tag === TAG.initial ? 'initial' : 'payload', payload };
   }
   const kind =
@@ -115,8 +172,8 @@ function bodyOf(tag: number, reader: ByteReader): InstanceMessage | undefined {
   return kind && digest && { kind, digest };
 }
 
-/** The rest of the bytes as a value; undefined if that is empty or too long. */
-function valueFrom(reader: ByteReader): Uint8Array | undefined {
+/** The rest of the bytes as a value; undefined if that is too short or too long. */
+function valueFrom(reader: ByteReader, { payloadBytesMin, payloadBytesMax }: Bounds): Uint8Array | undefined {
   const { remaining } = reader;
-  return remaining < 1 || remaining > VALUE_BYTES_MAX ? undefined : reader.copy(remaining);
+  return remaining < payloadBytesMin || remaining > payloadBytesMax ? undefined : reader.copy(remaining);
 }

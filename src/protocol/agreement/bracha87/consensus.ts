@@ -64,7 +64,7 @@ export const PHASES_MAX = 256;
  *
  * Holds the state of 3n broadcasts for each phase, up to `phasesAhead` beyond the current one.
  */
-export class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
+export class Bracha87<Body = ShortMessage> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
   readonly #committee: Committee;
   readonly #self: NodeId;
   readonly #toss: (phase: number) => Bit;
@@ -98,8 +98,11 @@ export class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Deci
   #parked = false;
   #ended = false;
 
-  constructor(options: Bracha87Options<Body>) {
-    const { committee, self, broadcast, toss, phasesAhead = PHASES_AHEAD, phasesMax = PHASES_MAX } = options;
+  /** Without the option `broadcast` the steps use `shortSteps`, whose messages `encodeBracha87` takes. */
+  constructor(options: Omit<Bracha87Options<Body>, 'broadcast'> & Partial<Bracha87Options<Body>>) {
+    const { committee, self, toss, phasesAhead = PHASES_AHEAD, phasesMax = PHASES_MAX } = options;
+    // Nothing else determines `Body`, so without the option it has its default.
+    const broadcast = options.broadcast ?? (shortSteps(committee, self) as StepBroadcastFactory<never>);
     assert(Number.isInteger(phasesAhead) && phasesAhead >= 1, 'phasesAhead must be an integer >= 1');
     assert(Number.isInteger(phasesMax) && phasesMax >= 1, 'phasesMax must be an integer >= 1');
     this.#committee = committee;
