@@ -28,7 +28,12 @@ interface Wire {
 }
 
 /** Tampers with traffic: returns the byte strings to send over the link instead of `bytes`. */
-export type Bend = (bytes: Uint8Array, from: string, to: string) => readonly Uint8Array[];
+export type Bend = (
+  bytes: Uint8Array,
+  from: string,
+  to: string,
+  epoch: ClusterDefinition,
+) => readonly Uint8Array[];
 
 /** A network in virtual time on which members find each other by name. As over TLS, only members of the same epoch connect. */
 export class VirtualNetwork {
@@ -43,7 +48,8 @@ export class VirtualNetwork {
   /** The members on the far side of a partition. They reach only each other. */
   readonly partitioned = new Set<string>();
   /** Tampers with the answer to a visit (a single request outside a link). Returning undefined drops the answer. */
-  bendVisit: (answer: Uint8Array, from: string, to: string) => Uint8Array | undefined = (answer) => answer;
+  bendVisit: (answer: Uint8Array, from: string, to: string, question: Uint8Array) => Uint8Array | undefined =
+    (answer) => answer;
 
   constructor(
     prng: Prng,
@@ -69,7 +75,8 @@ export class VirtualNetwork {
           send: (peer, bytes) => {
             const wire = wires.get(peer);
             if (wire === undefined || !endpoint.isOpen) return false;
-            for (const bent of this.#bend(bytes, name, cluster.member(peer).name)) this.#put(wire, bent);
+            for (const bent of this.#bend(bytes, name, cluster.member(peer).name, cluster))
+              this.#put(wire, bent);
             return true;
           },
           queuedBytes: (peer) =>
@@ -102,7 +109,7 @@ export class VirtualNetwork {
         const answer = isListening
           ? await this.#visitHandlers.get(called)?.(publicKey, question, name)
           : undefined;
-        const bent = answer && this.bendVisit(answer, called, name);
+        const bent = answer && this.bendVisit(answer, called, name, question);
         if (bent !== undefined) return bent;
         throw new QuorumcastError('ERR_UNREACHABLE', `${called} does not answer`, { retryable: true });
       },

@@ -257,6 +257,18 @@ export class VirtualDisk {
     this.#durableNames = undefined;
   }
 
+  /** Replaces all files with durable copies of another disk's files, as a process reads them there. */
+  copyFrom(other: VirtualDisk): void {
+    this.#names = new Map();
+    for (const [path, { content }] of other.#names) {
+      const file = new File();
+      file.write({ position: 0, bytes: content.whole(), zeros: 0 });
+      file.flush();
+      this.#names.set(path, file);
+    }
+    this.syncNames();
+  }
+
   /** Simulates a power failure. Synced data survives, and so does a random part of the rest. */
   losePower(): void {
     const files = new Set([...this.#names.values(), ...(this.#durableNames?.values() ?? [])]);

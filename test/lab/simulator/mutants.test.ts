@@ -9,6 +9,7 @@ import { ORDER_MUTANTS } from '../../protocol/order/mutants.ts';
 import { SUBSET_MUTANTS } from '../../protocol/subset/mutants.ts';
 import { NO_CODED_ECHO, NO_ECHO } from '../explorer/mutants.ts';
 import { LEDGER_MUTANTS } from '../virtual/ledger-mutants.ts';
+import { REPLAY_MUTANTS } from '../virtual/replay-mutants.ts';
 
 // The long tier kills the mutants. These checks are quick, so a change that moves a mutant's place fails in `npm test`.
 
@@ -20,6 +21,7 @@ describe.each([
   ['running hashes', HASH_MUTANTS],
   ['the common subset', SUBSET_MUTANTS],
   ['the ledger', LEDGER_MUTANTS],
+  ['replays', REPLAY_MUTANTS],
   ['the explorer', [NO_ECHO, NO_CODED_ECHO]],
 ])('the mutants of %s', (_, mutants) => {
   test('have different names', () => {

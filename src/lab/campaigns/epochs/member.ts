@@ -118,6 +118,11 @@ export class EpochMember {
     return { internals: { sizes: SIZES, marking: this.lies ? this.#marking : undefined } };
   }
 
+  /** Whether the commands of this member must each be applied only once. */
+  protected isCorrect(_name: string): boolean {
+    return true;
+  }
+
   /** Called for each event that the node logs. */
   protected onLogged(_event: string): void {}
 
@@ -173,10 +178,11 @@ export class EpochMember {
   /** Each command takes the next number, so a lost or duplicated command changes all later results. */
   #rules(): TransactRules<string, number> {
     return {
-      transact: (tx, command, { index }) => {
+      transact: (tx, command, { index, from }) => {
         const count = (tx.get<number>(['count']) ?? 0) + 1;
         tx.put(['count'], count);
-        if (!this.isOut) this.#world.auditor.computed(this.name, command, { index, isMade: true, times: 1 });
+        if (!this.isOut && this.isCorrect(from))
+          this.#world.auditor.computed(this.name, command, { index, isMade: true, times: 1 });
         return count;
       },
     };

@@ -32,6 +32,8 @@ export interface MotionOptions {
    * Whether the only newcomer replaces a member of the same name that has lost its disk. It then requests the change itself.
    */
   readonly isLost?: boolean;
+  /** Returns what the named member answers a newcomer, in place of `answer`. */
+  readonly bendVisit?: (name: string, question: Uint8Array, answer?: Uint8Array) => Uint8Array | undefined;
 }
 
 /** One proposal and the operators who support it. They retry their commands until the epoch is over. */
@@ -50,7 +52,7 @@ export class Motion {
     this.options = options;
     // List the state machines explicitly, so that the next definition's digest is known before anybody proposes it. The
     // definition that the replacement of a lost member requests has no such list.
-    const named = isLost === true ? {} : { machines: ['state'] };
+    const named = isLost === true ? {} : { machines: changes.machines ?? ['state'] };
     this.#changes = {
       ...changes,
       ...named,
@@ -99,7 +101,9 @@ export class Motion {
       const answer = isAway
         ? undefined
         : asked.node?.votes?.visit(identity.publicKey, question, identity.name);
-      if (answer !== undefined) return answer;
+      const { bendVisit } = this.options;
+      const bent = bendVisit ? bendVisit(address.split('.')[0] ?? '', question, answer) : answer;
+      if (bent !== undefined) return bent;
       throw new QuorumcastError('ERR_UNREACHABLE', `${address} does not answer`, { retryable: true });
     };
     const digest = isLost ? toHex(present.digest) : this.digest;

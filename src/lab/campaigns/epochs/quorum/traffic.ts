@@ -46,6 +46,8 @@ export class Traffic {
    * Whether a reader may miss messages, because logs are trimmed early or the members that had the messages have left.
    */
   mayHaveGaps: boolean;
+  /** Whether `deliveries()` must follow the total order, as it does in all epochs with `changes: 'quorum'`. */
+  deliversInOrder = true;
   readonly #world: World;
   readonly #hasShortLogs: boolean;
   readonly #sessions = new WeakMap<ClusterNode, Session>();
@@ -119,7 +121,9 @@ export class Traffic {
 
   /** The keys of this member's accepted messages that are neither ordered nor reported as dropped. */
   missing(member: QuorumMember): readonly string[] {
-    const ordered = new Set([...this.#order.values()].map(({ key }) => key));
+    const ordered = new Set(
+      [...this.#order.values()].flatMap(({ key, sender }) => (sender === member.name ? [key] : [])),
+    );
     const dropped = this.#dropped.get(member) ?? [];
     const isMissing = ({ key, accepted }: Sent): boolean =>
       accepted !== undefined &&
@@ -138,7 +142,7 @@ export class Traffic {
     const { auditor } = this.#world;
     const order = [...this.#order].sort(([a], [b]) => a - b);
     const indexes = new Map(order.map(([index, { identity }]) => [identity, index]));
-    for (const { name, got } of this.#deliveries) {
+    for (const { name, got } of this.deliversInOrder ? this.#deliveries : []) {
       const first = indexes.get(got[0] ?? '') ?? 0;
       const wrong = got.find((identity, at) => indexes.get(identity) !== first + at);
       if (wrong !== undefined) auditor.report(`deliveries: ${name} has delivered ${wrong} outside the order`);
@@ -152,7 +156,9 @@ export class Traffic {
       }
     for (const [member, sent] of this.#sent) {
       for (const { key, accepted } of member.lies ? [] : sent) {
-        const seqs = order.flatMap(([, one]) => (one.key === key ? [one.seq] : []));
+        const seqs = order.flatMap(([, one]) =>
+          one.key === key && one.sender === member.name ? [one.seq] : [],
+        );
         if (seqs.length > 1)
           auditor.report(`once: ${key} of ${member.name} is ordered as ${seqs.join(' and ')}`);
         else if (

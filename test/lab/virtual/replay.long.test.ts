@@ -1,0 +1,82 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { FRAME_KIND, isOfMember, TAG } from '../../../src/base/codec/frame.ts';
+import { runReplay } from '../../../src/lab/campaigns/replay/run.ts';
+import { FULL_SIZE, variants } from '../../kit/runs.ts';
+import { loadPatched } from './patched.ts';
+import { REPLAY_MUTANTS } from './replay-mutants.ts';
+
+const SOURCE = new URL('../../../src/', import.meta.url);
+const CALM = { hasShortLogs: false, missesChanges: false, hasCopies: false, fetchesHistory: false };
+/** Together these plans make every kind of message occur. */
+const SAMPLE = [
+  { ...CALM, n: 4, changes: 'all', acts: ['record', 'replace'], fetchesHistory: true },
+  { ...CALM, n: 4, changes: 'quorum', acts: ['deploy', 'replace'], hasCopies: true },
+  { ...CALM, n: 7, changes: 'quorum', acts: ['absence'], hasShortLogs: true },
+];
+/** How many seeds may be needed until chance has produced the rarer kinds, or exposed a bug. */
+const SEEDS = 12;
+
+/** The beginnings of the names of kinds that the source defines. */
+function definedKinds() {
+  const texts = readdirSync(SOURCE, { recursive: true })
+    .filter((path) => path.endsWith('.ts') && !path.startsWith('lab'))
+    .map((path) => readFileSync(new URL(path, SOURCE), 'utf8'));
+  const opened = /(?:[cC]hannels|[cC]osignings)\.open\(\s*['`]([a-z-]+\/?)/g;
+  const topics = texts.flatMap((text) => [...text.matchAll(opened)].map(([, topic]) => topic));
+  expect(topics).toContain('change');
+  const routes = { messages: 'stream', agreement: 'agreement', channel: 'channel' };
+  const frames = Object.keys(FRAME_KIND).filter((name) => isOfMember(FRAME_KIND[name]));
+  return [
+    ...Object.keys(TAG).map((tag) => `stream: ${tag}`),
+    ...frames.map((name) => routes[name] ?? `frame ${name}:`),
+    ...topics.map((topic) => `channel ${topic}:`),
+    ...['channel pieces/:', 'ordered: reserved', 'mark:', 'question:', 'answer:'],
+  ];
+}
+
+test('all promises hold beside a liar that replays every kind of message in every way', async () => {
+  const ways = [
+    'from another epoch',
+    'under another topic',
+    'with an exchanged field',
+    'signed again',
+    'two copies',
+  ];
+  const wanted = [...definedKinds(), ...ways.map((way) => `lie: ${way}`)];
+  const [occurred, done] = [new Set(), new Set()];
+  // An empty message only announces a channel.
+  const isDone = (name) => [...done].some((one) => one.startsWith(name) && !one.endsWith('empty'));
+  const lacking = () => [
+    ...wanted.filter((name) => !isDone(name)),
+    ...[...occurred].filter((kind) => !done.has(kind)),
+  ];
+  for (let seed = 0; seed < SEEDS && lacking().length > 0; seed += 1) {
+    const { violations, replays, seen } = await runReplay({ ...SAMPLE[seed % SAMPLE.length], seed });
+    expect(violations, `seed ${seed}`).toEqual([]);
+    for (const kind of Object.keys(replays)) occurred.add(kind);
+    for (const [name, count] of Object.entries({ ...replays, ...seen })) if (count > 0) done.add(name);
+  }
+  expect(lacking()).toEqual([]);
+});
+
+// CI runs the sample above in place of these.
+describe('drawn plans', { skip: !FULL_SIZE }, () => {
+  test.each([1, 2, 3, 4])('all promises hold with seed %i', async (seed) => {
+    expect((await runReplay({ seed })).violations).toEqual([]);
+  });
+
+  test('the same options give the same run', async () => {
+    const options = { ...SAMPLE[1], acts: ['deploy'], seed: 1 };
+    expect(await runReplay(options)).toEqual(await runReplay(options));
+  });
+});
+
+test.each(variants(REPLAY_MUTANTS))('the liar finds out that $name', async (mutant) => {
+  const patched = await loadPatched('lab/campaigns/replay/run.js', [mutant], onTestFinished);
+  const plan = { ...CALM, n: 4, changes: 'quorum', acts: mutant.acts, patienceMs: 10_000 };
+  let violations = [];
+  for (let seed = 1; seed <= SEEDS && !mutant.checker.test(violations[0] ?? ''); seed += 1)
+    ({ violations } = await patched.runReplay({ ...plan, seed }));
+  expect(violations[0]).toMatch(mutant.checker);
+});
