@@ -360,6 +360,7 @@ function portsOf(resources: Resources, onVisit: VisitHandler): Ports<ClusterDefi
           clock,
           random,
           retention: retentionOf(options.retention),
+          expiredHistory: options.expiredHistory,
           sizes: internals.sizes,
           inEpoch: (epoch) => directory.inEpoch(epoch).map(({ cluster }) => cluster),
           recordOf: (cluster) => directory.recordOf(cluster),

@@ -129,6 +129,12 @@ export interface NodeOptions {
    * `drop`.
    */
   readonly pastEpochs?: 'keep' | 'drop';
+  /**
+   * `drop`: `retention.ageSeconds` also deletes the history of each state machine. `keep`: only its size limits that
+   * history. Default: `keep` in a data directory with a history that an earlier release limited by size alone; otherwise
+   * `drop`.
+   */
+  readonly expiredHistory?: 'keep' | 'drop';
   /** Where log lines are written. Default: nowhere. */
   readonly logger?: Logger | false;
   /** Aborts the start. Later it closes the node. */

@@ -24,6 +24,7 @@ const OPTIONS: readonly string[] = [
   'limits',
   'retention',
   'pastEpochs',
+  'expiredHistory',
   'logger',
   'signal',
 ] satisfies (keyof NodeOptions)[];
@@ -75,8 +76,10 @@ export function checkOptions(options: NodeOptions): void {
   if (signal !== undefined && !(isObject(signal) && 'aborted' in signal))
     throw wrong('`signal` must be an AbortSignal');
   if (options.limits !== undefined && !isObject(options.limits)) throw wrong('`limits` must be an object');
-  const { retention, pastEpochs } = options;
-  if (![undefined, 'keep', 'drop'].includes(pastEpochs)) throw wrong("`pastEpochs` must be 'keep' or 'drop'");
+  for (const name of ['pastEpochs', 'expiredHistory'] as const)
+    if (![undefined, 'keep', 'drop'].includes(options[name]))
+      throw wrong(`\`${name}\` must be 'keep' or 'drop'`);
+  const { retention } = options;
   if (retention === undefined) return;
   if (!isObject(retention)) throw wrong('`retention` must be an object');
   checkNames('retention limit', Object.keys(retention), Object.keys(RETENTION_DEFAULT));

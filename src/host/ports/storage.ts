@@ -16,7 +16,7 @@ import { diskBoundBytes, passNotice, storeRetention } from '../options/store-not
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { DISK, type Disk } from '../storage/disk.ts';
 import { DiskFolder } from '../storage/disk-folder.ts';
-import { removeExpiredHistories } from '../storage/expired-histories.ts';
+import { keepsExpiredHistory, removeExpiredHistories } from '../storage/expired-histories.ts';
 import { FileStore, type FileStoreOptions } from '../storage/file-store.ts';
 import { filesIn } from '../storage/files.ts';
 import { openMemoryStore } from '../storage/memory-store.ts';
@@ -28,6 +28,8 @@ const ORDER_REPAIRED =
   'a crash or damage has cut this file short: what followed is derived again from the log or the peers';
 const NOT_REMOVED =
   'commands stay beyond retention.ageSeconds until this works: check the owner of the files, and the disk';
+const HISTORY_KEPT =
+  'an earlier release began this directory, so retention.ageSeconds does not delete the history of its machines: set `expiredHistory` to `drop` once your sinks have caught up, or to `keep`';
 const LOG_ID_DIFFERS =
   'it refers to a log other than that of its epoch: the log takes precedence, and nothing is lost; check the disk';
 
@@ -40,6 +42,8 @@ export interface DiskStorageOptions<Definition extends EpochDefinition> {
   readonly clock: NodeClock;
   readonly random: NodePlatform['random'];
   readonly retention: RetentionLimits;
+  /** The node's option of this name. */
+  readonly expiredHistory?: 'keep' | 'drop' | undefined;
   /** Overrides the sizes derived from `retention`. Simulations need smaller logs than operators may configure. */
   readonly sizes?: Pick<FileStoreOptions, 'retention' | 'segmentBytes'> | undefined;
   /** Finds the folder and the identity that were recorded for the log of an epoch. Default: the data directory itself. */
@@ -57,12 +61,18 @@ export function diskStorage<Definition extends EpochDefinition>(
 ): StoragePort<Definition> {
   const { dir, disk = DISK, clock, random, retention, sizes, recordOf, logger } = options;
   const ageMs = retention.ageSeconds * 1_000;
+  let expiredHistory = options.expiredHistory;
+  const historyAgeMs = (): number => (expiredHistory === 'drop' ? ageMs : Number.POSITIVE_INFINITY);
   return {
     dataDir: dir,
     files: filesIn(dir, disk),
     async openLog(cluster, { self, hasher, start, notices }) {
       const record = recordOf?.(cluster);
       await refuseStaleLog(record?.dir ?? dir, disk);
+      if (expiredHistory === undefined && Number.isFinite(ageMs)) {
+        expiredHistory = (await keepsExpiredHistory(dir, disk, cluster)) ? 'keep' : 'drop';
+        if (expiredHistory === 'keep') logger?.warn('storage.history-kept', { hint: HISTORY_KEPT });
+      }
       const store = await FileStore.open({
         dir: record?.dir ?? dir,
         cluster: cluster.digest,
@@ -112,9 +122,11 @@ export function diskStorage<Definition extends EpochDefinition>(
       }),
     openFolder: (name) => new DiskFolder(dir, name, disk),
     historyBytes: retention.bytes / 4,
-    historyAgeMs: ageMs,
+    get historyAgeMs() {
+      return historyAgeMs();
+    },
     async expireHistories() {
-      if (!Number.isFinite(ageMs)) return;
+      if (!Number.isFinite(historyAgeMs())) return;
       await removeExpiredHistories(dir, disk, clock.wallMs() - ageMs, (reason) =>
         logger?.warn('storage.not-removed', { reason, hint: NOT_REMOVED }),
       );

@@ -1,9 +1,37 @@
 // Applies `retention.ageSeconds` to the command histories in the folders `NAME.history`. It works without a running
 // machine, because the folder of a stopped or dropped machine still contains commands.
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { Disk } from './disk.ts';
+import { filesIn } from './files.ts';
+import { JsonFormat } from './json-checksum.ts';
+
+const FILE_NAME = 'expired-history.json';
+const FORMAT = new JsonFormat('expired-history', { keeps: v.boolean() });
+/** Every release that can run this version of the order applies the age limit to histories. */
+const ORDER_VERSION_WITH_EXPIRY = 6;
+
+/**
+ * Whether this directory keeps its histories beyond the age limit by default, because a release that limited them by
+ * size alone may have written them. The first answer is stored, so a later version of the order deletes nothing.
+ * @throws QuorumcastError ERR_STORAGE_FAILED
+ */
+export async function keepsExpiredHistory(
+  dir: string,
+  disk: Disk,
+  { ordered, orderVersion }: { readonly ordered: boolean; readonly orderVersion: number },
+): Promise<boolean> {
+  const files = filesIn(dir, disk);
+  const text = await files.read(FILE_NAME).catch(() => '');
+  // A damaged file must not cause a deletion.
+  if (text !== undefined) return FORMAT.parse(text)?.keeps ?? true;
+  if (!ordered || orderVersion >= ORDER_VERSION_WITH_EXPIRY) return false;
+  const keeps = (await disk.list(dir)).some((name) => name.endsWith('.history'));
+  await files.write(FILE_NAME, FORMAT.format({ keeps }));
+  return keeps;
+}
 
 /**
  * Removes the files that were last written at or before `untilMs`. It never rejects: it reports what it cannot remove, and

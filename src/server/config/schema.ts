@@ -66,6 +66,14 @@ export const configSchema = v.object({
       ),
     ),
   ),
+  expiredHistory: v.optional(
+    v.pipe(
+      v.picklist(['keep', 'drop']),
+      v.description(
+        'Whether retention.ageSeconds deletes the history of state machines ("drop"). Default "keep" in a data directory of a release that limited it by size alone, else "drop".',
+      ),
+    ),
+  ),
   pastEpochs: v.optional(
     v.pipe(
       v.picklist(['keep', 'drop']),

@@ -99,6 +99,13 @@ export const SETTINGS: readonly Setting[] = [
     help: '`drop` their logs under retention, or `keep` them; default: drop in new data directories',
   },
   {
+    key: 'expiredHistory',
+    env: 'QUORUMCAST_EXPIRED_HISTORY',
+    flag: '--expired-history',
+    argument: '<what>',
+    help: "`drop` the machines' history at the age limit, or `keep` it; default: drop in new data directories",
+  },
+  {
     key: 'archive',
     env: 'QUORUMCAST_ARCHIVE',
     flag: '--archive',

@@ -1,11 +1,11 @@
-import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { DISK } from '../../../src/host/storage/disk.ts';
 import { DiskFolder } from '../../../src/host/storage/disk-folder.ts';
-import { removeExpiredHistories } from '../../../src/host/storage/expired-histories.ts';
+import { keepsExpiredHistory, removeExpiredHistories } from '../../../src/host/storage/expired-histories.ts';
 import { HistoryLog } from '../../../src/machine/outcomes/history-log.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { TestCluster } from '../../kit/node.ts';
@@ -68,4 +68,34 @@ test('a node removes the old history of a machine that it does not run', async (
   for (const name of ['0-0-0.qch', 'notes.txt']) utimesSync(join(folder, name), 1, 1);
   await node.current.trim();
   expect(readdirSync(folder).sort()).toEqual(['9-0-1.qch', 'notes.txt']);
+});
+
+test('a history that an earlier release limited by size stays, until the option says otherwise', async () => {
+  const stage = new TestCluster({ members: 1, ordered: true });
+  const dataDir = join(stage.folder, 'data');
+  const file = join(dataDir, 'ledger.history/0-0-0.qch');
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, 'text');
+  utimesSync(file, 1, 1);
+  expect(await keepsExpiredHistory(dataDir, DISK, { ordered: true, orderVersion: 5 })).toBe(true);
+
+  // The cluster has since taken up the newest version of the order.
+  const isKeptWith = async (options) => {
+    const [node] = await stage.startAll(() => ({ dataDir, retention: { ageSeconds: 3_600 }, ...options }));
+    await node.current.trim();
+    await node.close();
+    return existsSync(file);
+  };
+  expect(await isKeptWith({})).toBe(true);
+  writeFileSync(join(dataDir, 'expired-history.json'), 'damage');
+  expect(await isKeptWith({})).toBe(true);
+  expect(await isKeptWith({ expiredHistory: 'drop' })).toBe(false);
+});
+
+test('a new directory in a cluster of an earlier release drops its history by age', async () => {
+  const dir = temporaryFolder();
+  const keeps = () => keepsExpiredHistory(dir, DISK, { ordered: true, orderVersion: 5 });
+  expect(await keeps()).toBe(false);
+  mkdirSync(join(dir, 'ledger.history'));
+  expect(await keeps()).toBe(false);
 });
