@@ -1,6 +1,6 @@
 import { visible } from '../base/visible.ts';
 import type { PostgresPool } from '../client/bridges/database.ts';
-import type { PostgresTarget, Server } from './postgres-url.ts';
+import { isLocalHost, type PostgresTarget, type Server } from './postgres-url.ts';
 
 type Pool = PostgresPool & { end(): Promise<void> };
 type Client = Awaited<ReturnType<Pool['connect']>>;
@@ -151,8 +151,7 @@ export class FailoverPool implements PostgresPool {
   }
 
   #remarkOn({ server, hasTls }: Route): void {
-    const isLocal = /^(\/|localhost$|127\.\d+\.\d+\.\d+$|::1$)/i.test(server.host);
-    if (hasTls || isLocal || this.#target.isTlsDisabled || this.#warned.has(server)) return;
+    if (hasTls || isLocalHost(server.host) || this.#target.isTlsDisabled || this.#warned.has(server)) return;
     this.#warned.add(server);
     this.#warn(
       `the connection to PostgreSQL at ${visible(server.host)} is not encrypted`,

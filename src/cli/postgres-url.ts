@@ -111,7 +111,9 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
   if (!Number.isInteger(timeout)) ignored.push('connect_timeout');
   const seconds = Number.isInteger(timeout) && timeout > 0 ? timeout : CONNECT_S;
   return {
-    servers: serversOf(settings, () => waysOf(mode, settings, place)),
+    servers: serversOf(settings, (host) =>
+      waysOf(isLocalHost(host) ? (optionalTlsMode(given, settings) ?? mode) : mode, settings, place),
+    ),
     options: {
       fallback_application_name: 'quorumcast',
       ...Object.fromEntries([...given].filter(([name]) => PASSED_ON.includes(name))),
@@ -167,7 +169,7 @@ function decoded(name: string, value: string): string {
   );
 }
 
-function serversOf(settings: Settings, tlsWays: () => Server['ways']): Server[] {
+function serversOf(settings: Settings, tlsWays: (host: string) => Server['ways']): Server[] {
   const [names = [], addresses = [], ports = []] = ['host', 'hostaddr', 'port'].map((name) =>
     settings.get(name)?.split(','),
   );
@@ -186,7 +188,9 @@ function serversOf(settings: Settings, tlsWays: () => Server['ways']): Server[] 
     if (host.startsWith('/')) return [{ host, port, ways: [false] }];
     // With `hostaddr` the certificate is still checked against the name.
     const isNamed = host !== name && name !== '' && isIP(name) === 0;
-    const ways = tlsWays().map((way) => (way && isNamed ? { ...way, servername: name } : way));
+    const ways = tlsWays(host || 'localhost').map((way) =>
+      way && isNamed ? { ...way, servername: name } : way,
+    );
     if (host !== '') return [{ host, port, ways }];
     const folder = process.platform === 'darwin' ? '/tmp' : '/var/run/postgresql';
     const sockets: Server[] = existsSync(join(folder, `.s.PGSQL.${port}`))
@@ -210,6 +214,21 @@ function modeOf(given: Settings, settings: Settings): string {
   if (isDirect && SSL_MODES.indexOf(mode) < SSL_MODES.indexOf('require'))
     throw usage('sslnegotiation=direct needs sslmode=require or a stricter one');
   return mode;
+}
+
+/** Whether a connection to this host stays on this machine. */
+export function isLocalHost(host: string): boolean {
+  return /^(\/|localhost$|127\.\d+\.\d+\.\d+$|::1$)/i.test(host);
+}
+
+/**
+ * Returns `allow` or `prefer` if that mode is named and nothing else asks for TLS. On this machine those modes keep
+ * libpq's meaning, since no network lies between the bridge and its server.
+ */
+function optionalTlsMode(given: Settings, settings: Settings): string | undefined {
+  const named = given.get('sslmode') ?? given.get('ssl') ?? settings.get('sslmode');
+  const asksForTls = impliesTls(settings) || CERTIFICATE_FILES.some((name) => settings.has(name));
+  return (named === 'allow' || named === 'prefer') && !asksForTls ? named : undefined;
 }
 
 /** Whether a setting other than the mode asks for TLS. */

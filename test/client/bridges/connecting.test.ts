@@ -165,6 +165,17 @@ describe('the URL of a database', () => {
   });
 
   test.each([
+    ['127.0.0.1/db?sslmode=prefer', {}, [[true, false]]],
+    ['[::1]/db?sslmode=allow', {}, [[false, true]]],
+    ['localhost,h/db', { PGSSLMODE: 'prefer' }, [[true, false], [true]]],
+    ['localhost/db?sslmode=prefer&hostaddr=192.0.2.1', {}, [[true]]],
+    ['localhost/db?sslmode=prefer&channel_binding=require', {}, [[true]]],
+    ['localhost/db?sslmode=require', {}, [[true]]],
+  ])('%s with %j makes TLS optional only on this machine, and only if asked', (url, env, usesTls) => {
+    expect(parse(`postgres://${url}`, env).servers.map(({ ways }) => ways.map(Boolean))).toEqual(usesTls);
+  });
+
+  test.each([
     ...['allow', 'prefer', 'require', 'verify-ca'].map((mode) => [`sslmode=${mode}`, {}]),
     ...['prefer', 'require', 'verify-ca'].map((PGSSLMODE) => ['', { PGSSLMODE }]),
     ['sslrootcert=file', {}],
