@@ -276,11 +276,10 @@ function accessAt({ publicAccess }: Replica): Access {
   return publicAccess ?? OPEN;
 }
 
-function requireLength(replica: Replica, command: unknown): void {
-  const [bytes, limit] = [
-    lengthOf(argument('command', () => copyOf(command))),
-    accessAt(replica).commandBytes,
-  ];
+/** Without a declaration the limit is a setting of the operators, which a test cluster does not know. */
+function requireLength({ publicAccess }: Replica, command: unknown): void {
+  const bytes = lengthOf(argument('command', () => copyOf(command)));
+  const limit = publicAccess?.commandBytes ?? Number.POSITIVE_INFINITY;
   if (bytes > limit) throw commandTooLong(bytes, limit);
 }
 

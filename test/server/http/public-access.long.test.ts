@@ -116,12 +116,16 @@ test('the listener of dev obeys a declaration too, and shows everything of other
   }
 });
 
-test('the test cluster behaves like the listener of dev', async () => {
+test('the test cluster behaves like the listener of dev, but limits only declared lengths', async () => {
   const cluster = await createTestCluster({ ordered: true });
   for (const rules of [notes('declared', DECLARED), notes('silent')])
     await Promise.all(cluster.nodes.map((node) => replicate(node, { ...rules, tickMs: 0 })));
   expect(await experience(cluster.client('ann', { machine: 'declared' }))).toEqual(AS_DECLARED);
-  expect(await experience(cluster.client('ann', { machine: 'silent' }))).toEqual(ALL_SHOWN);
+  expect(await experience(cluster.client('ann', { machine: 'silent' }))).toEqual({
+    ...ALL_SHOWN,
+    longest: 20_000,
+    tooLong: expect.objectContaining({ result: 20_001 }),
+  });
   await cluster.close();
 });
 
