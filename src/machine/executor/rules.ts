@@ -367,14 +367,17 @@ export type QueryArguments<Query> = Query extends (view: never, ...args: infer A
 /** What `query` returns for this query. */
 export type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 
+type WithOptionalLog<Context extends RulesContext> = Omit<Context, 'log'> & Partial<Pick<Context, 'log'>>;
+
 /**
  * Lets a test, or the next version, call the functions of rules without passing `log`. Unlike an interface, an alias
- * needs no export for programs that emit declarations.
+ * needs no export for programs that emit declarations. `log` stays optional for programs that name the context's type,
+ * and the rest parameter lets a wrapper of `onTick` take a context.
  */
 type CallableWithoutLog<Command, Result> = {
-  transact(tx: Transaction, command: Command, context: Omit<TransactContext, 'log'>): Result;
-  onTick?(tx: Transaction, now: number): void;
-  migrate?(tx: Transaction, cursor: unknown, context: Omit<MigrationContext, 'log'>): unknown;
+  transact(tx: Transaction, command: Command, context: WithOptionalLog<TransactContext>): Result;
+  onTick?(tx: Transaction, now: number, ...none: never[]): void;
+  migrate?(tx: Transaction, cursor: unknown, context: WithOptionalLog<MigrationContext>): unknown;
 };
 
 /**

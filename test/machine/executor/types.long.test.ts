@@ -100,6 +100,14 @@ typeOf(timed.transact(tx, 1, context)).is<number>();
 timed.transact(tx, 1, { ...context, log() {} });
 timed.migrate?.(tx, undefined, { state: undefined });
 timed.onTick?.(tx, 1, { log() {} });
+context satisfies Parameters<typeof timed.transact>[2];
+({ ...context, log() {} }) satisfies Parameters<typeof timed.transact>[2];
+const wrapper: typeof timed = {
+  ...timed,
+  onTick: (tx, now, given) => (given.log('before'), timed.onTick?.(tx, now, given)),
+  transact: (tx, n, given: import('quorumcast').TransactContext) => (given.log('before'), timed.transact(tx, n, given)),
+};
+wrapper.onTick?.(tx, 1);
 const later = defineRules({ ...timed, onTick: (tx, now) => timed.onTick?.(tx, now) });
 typeOf(await (await replicate(node, { versions: { 1: timed, 2: later } })).submit(1)).is<number>();
 
