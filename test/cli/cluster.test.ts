@@ -264,6 +264,16 @@ describe('cluster sign, merge and verify', () => {
     expect(stderr).toContain('forged.json: the signature of globex is not valid and is left out');
   });
 
+  test('merge names the release as the cause if the versions of the order differ', async () => {
+    const { stdout, stderr } = await run('cluster', 'init', '-n', 'settle', '--changes', 'quorum', ...CARDS);
+    expect(stderr).toContain('clients and verifiers need release');
+    writeFileSync(join(dir, 'later.json'), stdout);
+    writeFileSync(join(dir, 'earlier.json'), JSON.stringify({ ...JSON.parse(stdout), orderVersion: 6 }));
+    expect((await run('cluster', 'merge', 'earlier.json', 'later.json')).stderr).toContain(
+      'different releases',
+    );
+  });
+
   test('merge and diff name member and field where two files differ', async () => {
     const moved = text('acme.json').replace('globex.example', 'evil.example');
     writeFileSync(join(dir, 'moved.json'), moved);

@@ -46,6 +46,12 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
     terminal.warn('with fewer than 4 members, a single stopped member halts delivery');
     terminal.talk('to add members, before the first one signs: `quorumcast cluster join CARD`');
   }
+  if (definition.changes === 'quorum') {
+    terminal.talk(
+      'a quorum can change this cluster: its clients and verifiers need release cb622ba8 or later,',
+    );
+    terminal.talk('and each change must keep f+1 of its members; `--changes all` has neither limit\n');
+  }
   remarkOnMembers(terminal, definition);
   terminal.talk('next: once all members are in this file, send it to them; each compares the');
   terminal.talk('      digest by telephone and signs: `quorumcast cluster sign --key NAME.key`');

@@ -61,9 +61,13 @@ interface Copy {
 function requireSame(first: Copy, other: Copy): void {
   const differences = diffClusters(first.definition, other.definition);
   if (differences.length === 0) return;
+  const hint =
+    first.definition.orderVersion === other.definition.orderVersion
+      ? 'decide which file is correct, and have the other members sign that file'
+      : 'their versions of the order differ, as when different releases run `cluster init` on the same cards: make the file once, with the release that the members will run, and have all members sign it';
   throw new CommandError(
     'ERR_CLUSTER_MISMATCH',
     `${first.path} and ${other.path} are different clusters:\n${differences.join('\n')}`,
-    { hint: 'decide which file is correct, and have the other members sign that file' },
+    { hint },
   );
 }
