@@ -85,8 +85,6 @@ export async function buildRulesFile(
     }
   }
   if ('text' in loaded) throw buildError([loaded], cwd);
-  const dropped = droppedPromises(uses);
-  if (dropped.length > 0) throw buildError(dropped, cwd);
   // Rewrite async functions last. The sandbox rejects rules whose callbacks are async, and can detect that only before
   // the rewrite.
   const checked = withCheckedAsync(code, uses);
@@ -102,6 +100,7 @@ export async function buildRulesFile(
     ...fieldWarnings(loaded.rules, graph, cwd),
     ...bundled.warnings,
     ...differences(uses),
+    ...droppedPromises(uses),
     ...(await ignoredSettings(bundler, uses)),
   );
   return {

@@ -126,10 +126,15 @@ export function differences(uses: readonly Use[]): Remark[] {
   return [...own.values(), ...ofPackages];
 }
 
-/** Returns the author's calls of async functions that drop the promise. Those are mistakes beyond doubt. */
+/**
+ * Returns the author's calls that drop the promise of a package's async function. The author's own async functions are
+ * rewritten so that they throw to their caller.
+ */
 export function droppedPromises(uses: readonly Use[]): Remark[] {
   const own = uses.filter(({ module }) => module.kind === 'source');
-  const names = new Set(uses.filter(({ kind }) => kind === 'async').map(({ name }) => name));
+  const names = new Set(
+    uses.filter(({ kind, module }) => kind === 'async' && module.kind !== 'source').map(({ name }) => name),
+  );
   return own
     .filter(({ kind, name }) => kind === 'statement' && names.has(name))
     .map(({ name, place }) => ({

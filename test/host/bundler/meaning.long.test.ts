@@ -72,23 +72,26 @@ describe('globals', () => {
 
 describe('the build', () => {
   test.each([
-    'async function check() { throw new Error(); }',
-    'const check = async () => { throw new Error(); };',
-  ])('refuses a call that drops the promise of %j', async (helper) => {
-    await expect(rules(`${helper}\nexport default { transact() {\n  check();\n} };`)).rejects.toThrow(
-      'r.ts:3:3: `check` is an `async` function',
-    );
+    ['async function check() { throw new Error(); }', false],
+    ['const check = async () => { throw new Error(); };', false],
+    ['async function check() {}', true],
+  ])('warns of a call that drops the promise of %j, and loses no exception', async (helper, returns) => {
+    const { run, warnings } = await rules(`${helper}\nexport default { transact() {\n  check();\n} };`);
+    expect(warnings).toEqual([expect.stringContaining('cannot wait for an `async` function')]);
+    expect(run().ending === 'returned').toBe(returns);
   });
 
-  test('refuses such a call of a package, but not of another function with the same name', async () => {
+  test('warns of such a call of a package, but not of another function with the same name', async () => {
     const guard = installed('guard', {
       'index.js': 'export async function check() { const audit = async () => {}; return audit; }',
     });
     const calling = (body: string) =>
       rules(`import { check } from 'guard';\nexport default { transact() { ${body} } };`, guard);
-    await expect(calling('check();')).rejects.toThrow('`check` is an `async` function');
-    const { run } = await calling('const audit = () => check.length; audit(); return audit();');
-    expect(run().output).toBe('0');
+    expect((await calling('check();')).warnings).toEqual([
+      expect.stringContaining('`check` is an `async` function'),
+    ]);
+    const { run, warnings } = await calling('const audit = () => check.length; audit(); return audit();');
+    expect([run().output, warnings]).toEqual(['0', []]);
   });
 
   test('loses nothing that an async method or callback throws or awaits', async () => {
