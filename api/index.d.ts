@@ -584,6 +584,7 @@ interface NodeOptions {
         readonly [Name in keyof RetentionLimits]?: number | string;
     };
     readonly pastEpochs?: 'keep' | 'drop';
+    readonly expiredHistory?: 'keep' | 'drop';
     readonly logger?: Logger | false;
     readonly signal?: AbortSignal;
 }
@@ -759,10 +760,11 @@ type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
 type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
 type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
 type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+type WithOptionalLog<Context extends RulesContext> = Omit<Context, 'log'> & Partial<Pick<Context, 'log'>>;
 type CallableWithoutLog<Command, Result> = {
-    transact(tx: Transaction, command: Command, context: Omit<TransactContext, 'log'>): Result;
-    onTick?(tx: Transaction, now: number): void;
-    migrate?(tx: Transaction, cursor: unknown, context: Omit<MigrationContext, 'log'>): unknown;
+    transact(tx: Transaction, command: Command, context: WithOptionalLog<TransactContext>): Result;
+    onTick?(tx: Transaction, now: number, ...none: never[]): void;
+    migrate?(tx: Transaction, cursor: unknown, context: WithOptionalLog<MigrationContext>): unknown;
 };
 declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command, Asked extends ClientQueries = ClientQueries>(rules: TransactRules<Command, Result, Named, Input, Asked>): TransactRules<Command, Result, Named, Input, Asked> & CallableWithoutLog<Command, Result>;
 declare function defineRules<Command, Table extends Handlers<Command>, Named extends Queries = Queries, Input = Command, Asked extends ClientQueries = ClientQueries>(rules: HandlerRules<Command, Table, Named, Input, Asked>): HandlerRules<Command, Table, Named, Input, Asked>;

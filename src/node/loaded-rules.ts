@@ -86,6 +86,8 @@ export interface MigrationPlan {
   readonly text: string;
   /** What to do about a refusal. */
   readonly hint?: string;
+  /** Set if the machine has to take this revision to follow the plan. */
+  readonly revision?: number;
 }
 
 /** The state that a call reads. A call never changes it, but returns its writes. */

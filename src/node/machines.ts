@@ -94,6 +94,11 @@ export class Machines {
     return this.#deliveredBytes;
   }
 
+  /** The sorted names of the peers whose latest link had a lower wire version than this. */
+  peersBelow(wireVersion: number): string[] {
+    return [...this.wireVersions].flatMap(([name, version]) => (version < wireVersion ? [name] : [])).sort();
+  }
+
   /** Accounts for a delivered batch of this size and number of messages. */
   delivered(bytes: number, messages: number): void {
     this.#deliveredBytes += bytes + messages * MESSAGE_BYTES;

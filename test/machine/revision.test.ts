@@ -1,4 +1,9 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
+import { checkRules } from '../../src/machine/executor/check-rules.ts';
+import { MachineMessages } from '../../src/machine/executor/outgoing.ts';
+import { CLOCK_WAIVER } from '../../src/machine/executor/revision.ts';
+import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { variants } from '../kit/runs.ts';
 import { Scene } from '../kit/scene.ts';
 
@@ -60,4 +65,73 @@ test('commands with regular ticks wait for 2f+1 members that run the machine, an
   expect(scene.ordered()).toBeLessThan(40);
   await scene.replicate([2], rules);
   expect(await scene.settle(submitted)).toBe('done');
+});
+
+const STAMPS = { tickMs: 1_000, transact: (_tx, _command, { now }) => now };
+
+test.each(
+  variants([
+    [4, [0, 1]],
+    [5, [0, 1]],
+    [6, [2, 4]],
+    [7, [0, 1, 2]],
+    [7, [0, 2, 4, 6]],
+  ]),
+)(
+  'of %i members, %j admit commands with regular ticks once the others say that they run no machine',
+  async (n, ids) => {
+    const scene = await Scene.open({ n });
+    await scene.replicate(ids, STAMPS);
+    await scene.pass(12_000);
+    // Earlier releases can still join, as long as no command has waited.
+    expect(scene.status(ids[0]).revision).toBe(3);
+    expect(await scene.submit(ids[0], null)).toBeGreaterThan(10_000);
+    await scene.sync(ids);
+    expect(ids.map((id) => scene.status(id).revision)).toEqual(ids.map(() => 4));
+  },
+);
+
+test('members that start the machine later replay a waiver, and a new version keeps revision 4', async () => {
+  const scene = await Scene.open();
+  const rules = { versions: { 1: STAMPS, 2: STAMPS } };
+  await scene.replicate([0, 1], rules);
+  await scene.pass(12_000);
+  await scene.submit(0, null);
+  await scene.replicate([2, 3], rules);
+  await scene.until(() => scene.ids.every((id) => scene.status(id).version === 2), 30_000);
+  await scene.submit(3, null);
+  await scene.certified(scene.ids);
+  expect(scene.status(3)).toMatchObject({ revision: 4, repairs: 0 });
+});
+
+test.each([
+  ['a member that is down may run the machine', (scene) => scene.stop([3])],
+  [
+    'a member runs an earlier release',
+    (scene) => [0, 1].map((id) => scene.node(id).machines.wireVersions.set('p3', 11)),
+  ],
+])('nobody waives the clock reports while %s', async (_, arrange) => {
+  const scene = await Scene.open();
+  await scene.replicate([0, 1], STAMPS);
+  await arrange(scene);
+  // A faulty member asks for the waiver.
+  const { binary } = new MachineMessages(checkRules(STAMPS), MACHINE_PLATFORM);
+  const waiver = binary.encode({ kind: 'ready', version: 2, fingerprint: CLOCK_WAIVER, force: false });
+  await scene.settle(scene.node(2).broadcast(allowReserved(waiver)));
+  let isDone = false;
+  scene.machines[0].submit(null).then(
+    () => (isDone = true),
+    () => undefined,
+  );
+  await scene.pass(25_000);
+  expect([isDone, scene.status(0).revision]).toEqual([false, 3]);
+});
+
+test('the warning of an `onTick` that lacks its context names the default as the cause', async () => {
+  const scene = await Scene.open({ n: 1 });
+  const hints = [];
+  scene.node(0).addEventListener('warning', ({ detail }) => hints.push(detail.hint));
+  await scene.replicate([0], { transact() {}, onTick: (_tx, _now, { log } = {}) => log('tick') });
+  await scene.pass(3_000);
+  expect(hints).toContainEqual(expect.stringContaining('third parameter has a default'));
 });

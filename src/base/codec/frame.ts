@@ -33,8 +33,10 @@ export const WIRE_VERSION_ORDER_5 = 9;
 export const WIRE_VERSION_ORDER_6 = 10;
 /** From this version on, a member can read a definition with `orderVersion` 7. It adds no frame. */
 export const WIRE_VERSION_ORDER_7 = 11;
+/** From this version on, a member supports revision 4 of the built-in behaviour of state machines. It adds no frame. */
+export const WIRE_VERSION_REVISION_4 = 12;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_ORDER_7;
+export const WIRE_VERSION_MAX = WIRE_VERSION_REVISION_4;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;

@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
 import type { MachineStatus } from '../../host/options/api.ts';
-import { LATEST_REVISION } from '../../machine/executor/revision.ts';
+import { THIRD_REVISION } from '../../machine/executor/revision.ts';
 import { CLOCK_HINT } from '../../node/calls/machines.ts';
 import { machineText } from '../machine-text.ts';
 import { isRulesFailure } from '../rules/await-rules.ts';
@@ -52,10 +52,10 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
     return warn('machine', message, '`quorumcast state` shows whether the machine makes progress', name);
   if (repairs > 0)
     return warn('machine', message, 'it had diverged: compare its rules with those of the others', name);
-  if ((machine.revision ?? LATEST_REVISION.number) < LATEST_REVISION.number)
+  if ((machine.revision ?? THIRD_REVISION.number) < THIRD_REVISION.number)
     return warn(
       'machine',
-      `${message}\nit lacks the protections of revision ${LATEST_REVISION.number} against faulty members and repeated migrations`,
+      `${message}\nit lacks the protections of revision ${THIRD_REVISION.number} against faulty members and repeated migrations`,
       'the members adopt that revision with a new version of the rules: docs/upgrading.md, "Revisions"',
       name,
     );

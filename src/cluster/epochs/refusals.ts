@@ -146,15 +146,16 @@ export function unupgradedError(node: Node, next: ClusterDefinition): Quorumcast
   const requirement = wireRequirementOf(node.current.definition, next);
   if (requirement === undefined) return undefined;
   const [needed, feature] = requirement;
-  const names = [...node.machines.wireVersions].flatMap(([name, version]) => {
-    const isNeeded = node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name);
-    return isNeeded && version < needed ? [name] : [];
-  });
+  const names = node.machines
+    .peersBelow(needed)
+    .filter(
+      (name) => node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name),
+    );
   if (names.length === 0) return undefined;
   const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
   return new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
-    `${names.sort().join(', ')} ${verb} an earlier release, which does not know ${feature}`,
+    `${names.join(', ')} ${verb} an earlier release, which does not know ${feature}`,
     { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
   );
 }

@@ -1,5 +1,6 @@
 // What a member checks before it votes for rules: docs/design/rules.md, "Deployment".
 
+import { WIRE_VERSION_REVISION_4 } from '../../base/codec/frame.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
@@ -8,6 +9,7 @@ import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import { payloadBytesFor } from '../../machine/executor/messages.ts';
+import { FOURTH_REVISION } from '../../machine/executor/revision.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
 import type { Node } from '../../node/node.ts';
@@ -53,12 +55,23 @@ export async function checkAndStoreProposedRules(node: Node, next: ClusterDefini
     const file = next.rulesFiles.get(digest) ?? (await rulesStoreOf(node).find(digest));
     if (file === undefined) throw notGiven(digest);
     const rules = await loadRunnable(node, agreed, file, next.limits.payloadBytes);
-    const { kind, text, hint = '' } = effectOf(node, next, agreed, rules);
+    const { kind, text, hint = '', revision } = effectOf(node, next, agreed, rules);
     if (kind === 'refuse')
       throw mismatch(`the rules do not fit the state of "${agreed.machine}": ${text}`, hint);
+    if (revision === FOURTH_REVISION.number) requireFourthRevision(node, next, agreed.machine);
     files.set(digest, file);
   }
   await rulesStoreOf(node).keep(files);
+}
+
+/** Refuses rules with a leftover `migrate` while a member that stays runs a release that would not accept them. */
+function requireFourthRevision(node: Node, next: ClusterDefinition, machine: string): void {
+  const names = node.machines.peersBelow(WIRE_VERSION_REVISION_4).filter((name) => next.memberNamed(name));
+  if (names.length === 0) return;
+  throw mismatch(
+    `earlier rules of "${machine}" had the same \`migrate\`, and the release of ${names.join(', ')} cannot skip it`,
+    'remove `migrate`, or upgrade all members',
+  );
 }
 
 /**

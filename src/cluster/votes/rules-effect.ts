@@ -60,7 +60,7 @@ function effectOnState(
     const text = `the rules have ${rules.hasMigrate ? 'a' : 'no'} \`migrate\`, and this member does not run version ${version - 1} to compare with`;
     return { machine, kind: 'unknown', text };
   }
-  const revision = newRevisionOf(node, next, machine);
+  const revision = plan.revision ?? newRevisionOf(node, next, machine);
   // Check in the past definitions whether these rules were in force before, since their migration would then run twice.
   // The machine itself remembers its earlier rules only from revision 3 on.
   if (plan.kind === 'migrate' && wasInForce(node, agreed)) return { machine, ...repeated() };

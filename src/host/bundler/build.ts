@@ -5,10 +5,13 @@ import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { RULES_BYTES_MAX } from '../../machine/executor/engine-version.ts';
+import { factsOf } from '../../machine/executor/migration-plan.ts';
+import { SKIPS_LEFTOVER_MARK } from '../../machine/executor/revision.ts';
 import { checkLoadedFields } from '../../machine/sandbox/check-fields.ts';
 import { loadRulesNow } from '../../machine/sandbox/load.ts';
 import { encodeRulesFile, isRulesFile, RULES_GLOBAL } from '../../machine/sandbox/rules-file.ts';
 import type { LoadedRules, RulesLimits } from '../../node/loaded-rules.ts';
+import { MACHINE_PLATFORM } from '../platform/machine.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { ASYNC_HELPER, withCheckedAsync } from './async-functions.ts';
 import { type Bundler, isBuildFailure, loadBundler } from './bundler.ts';
@@ -88,11 +91,12 @@ export async function buildRulesFile(
   // Rewrite async functions last. The sandbox rejects rules whose callbacks are async, and can detect that only before
   // the rewrite.
   const checked = withCheckedAsync(code, uses);
-  if (checked !== undefined)
+  const end = (checked === undefined ? '' : ASYNC_HELPER) + migrationMark(loaded.rules);
+  if (end !== '')
     loaded = load(
       entry,
-      { ...bundled, code: checked },
-      { ...supplement, end: supplement.end + ASYNC_HELPER },
+      { ...bundled, code: checked ?? code },
+      { ...supplement, end: supplement.end + end },
       limits,
     );
   if ('text' in loaded) throw buildError([loaded], cwd);
@@ -108,6 +112,12 @@ export async function buildRulesFile(
     sourcesDigest: toHex(nativeSha256(Buffer.from(JSON.stringify(graph.sourceTexts)))),
     warnings: remarks.map((one) => ({ message: remarkText(one, cwd), hint: one.hint })),
   };
+}
+
+/** Returns the comment that lets a machine skip `migrate` once it has run. Rules with a `stateVersion` need none. */
+function migrationMark(rules: LoadedRules): string {
+  const isUnnumbered = rules.hasMigrate && factsOf(rules, MACHINE_PLATFORM).stateVersion === undefined;
+  return isUnnumbered ? `  // engine:migration\n${SKIPS_LEFTOVER_MARK}\n` : '';
 }
 
 /** Assembles the rules file and loads it in the engine. Returns the error as a `Remark` if that fails. */

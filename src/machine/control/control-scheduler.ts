@@ -10,10 +10,13 @@ import type { ControlSender } from '../messaging/control-sender.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
 import type { Peers } from '../messaging/peers.ts';
 import type { SealPacer } from '../seals/seal-pacer.ts';
+import { ClockWaiver } from './clock-waiver.ts';
 import { SteadyClock } from './steady-clock.ts';
 
 export interface ControlSchedulerOptions {
   readonly node: Node;
+  /** The name of the machine. */
+  readonly name: string;
   readonly order: OrderAccess;
   readonly applier: Applier;
   readonly sender: ControlSender;
@@ -34,12 +37,14 @@ export class ControlScheduler {
   readonly #voter: BeginningVoter;
   readonly #uploader: Uploader;
   readonly #time: SteadyClock;
+  readonly #waiver: ClockWaiver;
   #ticks: { readonly everyMs: number; readonly version: number; readonly stop: Cancel } | undefined;
 
   constructor(options: ControlSchedulerOptions) {
     this.#options = options;
     this.#time = new SteadyClock(options.node.ports.clock);
     this.#uploader = new Uploader(options);
+    this.#waiver = new ClockWaiver(options);
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
 
@@ -74,14 +79,15 @@ export class ControlScheduler {
     return sender.isFree('tick', applier.index) && order.epoch.names.includes(node.name);
   }
 
-  /** Broadcasts the messages that are due. `isSealAwaited` is true if a caller at this member is waiting for a seal. */
-  announce(epoch: EpochMembers, isSealAwaited: boolean): void {
+  /** Broadcasts the messages that are due. The flags say whether a caller at this member waits for a seal, or for a command. */
+  announce(epoch: EpochMembers, isSealAwaited: boolean, hasCommands: boolean): void {
     const { node, applier, sender } = this.#options;
     const { machine, index, base } = applier;
     this.#time.read();
     this.#keepTime(this.#tickMs);
     if (this.#awaitsClock) this.#tell();
-    const ready = sender.isFree('ready', index) ? machine.readyMessage(epoch) : undefined;
+    const waivesClocks = this.#waiver.isDue(epoch, hasCommands);
+    const ready = sender.isFree('ready', index) ? machine.readyMessage(epoch, waivesClocks) : undefined;
     if (ready !== undefined) sender.send('ready', ready);
     const renew = sender.isFree('renew', index) ? machine.renewMessage(epoch) : undefined;
     if (renew !== undefined) sender.send('renew', renew);

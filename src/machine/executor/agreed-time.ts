@@ -17,6 +17,11 @@ import type { EpochMembers, OrderedMessage } from './steps.ts';
  */
 const WAKE_WORK_MAX = 16_777_216;
 
+/** How V8 reports a use of `log` without a context. */
+const MISSING_LOG = /\blog is not a function|(?:reading|property) 'log'/;
+const NO_CONTEXT_HINT =
+  '; `onTick` gets no context if its third parameter has a default, so remove that default';
+
 /** The calls of `onWake` and `onTick` that one message causes, and how far they have got. */
 export interface TimeAdvance {
   /** The agreed time before the message. */
@@ -86,7 +91,16 @@ export class AgreedTime {
     const tickMs = this.#tickMs;
     if (!this.#checksFreshness) return tickMs !== ON_DEMAND || this.#options.statements().isAwake(epoch);
     if (tickMs === ON_DEMAND) return this.#freshness.isAwake(epoch);
-    return tickMs === undefined || this.#freshness.hasQuorumReported(epoch);
+    if (!this.lacksClockQuorum(epoch)) return true;
+    const { parts, statements } = this.#options;
+    const isWaived = parts.revision().hasClockWaivers && statements().clockWaivers(epoch) > epoch.f;
+    return isWaived && this.#freshness.hasCorrectReport(epoch);
+  }
+
+  /** Whether the rules have regular ticks, and fewer than the 2f+1 members that those need have reported. */
+  lacksClockQuorum(epoch: EpochMembers): boolean {
+    const isRegular = this.#tickMs !== undefined && this.#tickMs !== ON_DEMAND;
+    return this.#checksFreshness && isRegular && !this.#freshness.hasQuorumReported(epoch);
   }
 
   awaitsClockOf(member: string, epoch: EpochMembers): boolean {
@@ -220,10 +234,11 @@ export class AgreedTime {
     head.work += COMMAND_WORK + done.work;
     writeEntry({ kind: 'tick', index, position, from: '' }, String(head.now), done);
     if (done.accepted) return;
+    const lacksContext = handler === 'onTick' && MISSING_LOG.test(textOf(done.thrown));
     parts.warn(handler, {
       code: 'QUORUMCAST_RULES',
       message: `\`${handler}\` of the state machine "${parts.name}" threw: ${visible(textOf(done.thrown))}`,
-      hint: `its writes were discarded, and it is ${handler === 'onTick' ? 'called again at the next tick' : 'not called again for this deadline'}`,
+      hint: `its writes were discarded, and it is ${handler === 'onTick' ? 'called again at the next tick' : 'not called again for this deadline'}${lacksContext ? NO_CONTEXT_HINT : ''}`,
     });
   }
 }

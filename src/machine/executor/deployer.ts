@@ -18,7 +18,16 @@ import type { Call, Verdict } from './leaves.ts';
 import type { RulesPart } from './messages.ts';
 import { type FormerRules, factsOf, planMigration } from './migration-plan.ts';
 import { textOf } from './refusal.ts';
-import { FIRST_REVISION, type Revision, revisionFor, revisionNumbered, SECOND_REVISION } from './revision.ts';
+import {
+  FIRST_REVISION,
+  FOURTH_REVISION,
+  type Revision,
+  revisionAfter,
+  revisionFor,
+  revisionNumbered,
+  SECOND_REVISION,
+  SKIPS_LEFTOVER_MARK,
+} from './revision.ts';
 import { SandboxExecutor } from './sandbox-executor.ts';
 import type { Deployed, EpochMembers, OrderedMessage } from './steps.ts';
 import { Transactor } from './transactor.ts';
@@ -112,7 +121,12 @@ export class Deployer {
   }
 
   planMigration(rules: LoadedRules): MigrationPlan {
-    return planMigration(this.#history, factsOf(rules, this.#options.parts.platform));
+    const { platform, revision } = this.#options.parts;
+    const facts = factsOf(rules, platform);
+    const plan = planMigration(this.#history, facts, revision().skipsLeftovers);
+    if (plan.kind !== 'refuse' || !rules.hasText(SKIPS_LEFTOVER_MARK)) return plan;
+    const lenient = planMigration(this.#history, facts, FOURTH_REVISION.skipsLeftovers);
+    return lenient.kind === 'refuse' ? plan : { ...lenient, revision: FOURTH_REVISION.number };
   }
 
   fileOf(rules: DeployedRules): Uint8Array {
@@ -121,14 +135,13 @@ export class Deployer {
 
   /** Stores one part of a rules file. The part that completes the file starts the deployment. */
   addPart(part: RulesPart, message: OrderedMessage): void {
-    const { head, revise } = this.#options;
+    const { head, parts, revise } = this.#options;
     if (!this.#deployment.addPart(part, message, head.version)) return;
     this.#partsAccepted += 1;
     head.work += COMMAND_WORK + part.bytes.length;
-    const revision = revisionFor(message.epoch);
-    if (revision === undefined || this.#deployment.phase !== 'arrived') return;
+    if (revisionFor(message.epoch) === undefined || this.#deployment.phase !== 'arrived') return;
     head.formatBefore = head.format;
-    revise(revision);
+    revise(revisionAfter(parts.revision(), message.epoch));
     // If the history of rules is still empty, add the current rules now. After a restart during the deployment they
     // would not be loaded, and so could not be described.
     const [inForce] = this.#deployment.history.length === 0 ? this.#history : [];
@@ -174,6 +187,7 @@ export class Deployer {
       return false;
     }
     const plan = this.#plansMigrations && head.version > 0 ? this.planMigration(rules) : undefined;
+    if (plan?.revision === FOURTH_REVISION.number) revise(FOURTH_REVISION);
     if (plan?.kind === 'refuse') this.#fail('misfit', `${plan.text}; ${plan.hint}`);
     else if (plan?.kind === 'keep' && rules.hasMigrate) deployment.end(undefined);
     else deployment.begin();

@@ -3,7 +3,7 @@ import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { OPENING } from './client-commands.ts';
 import { BinaryMessages, type CommandList, type Control, JsonMessages, type RulesPart } from './messages.ts';
-import { REVISION_VOTE } from './revision.ts';
+import { CLOCK_WAIVER, REVISION_VOTE } from './revision.ts';
 
 /** The offset of the machine's name, which follows the prefix, the format byte and the length byte. */
 const NAME_AT = RESERVED_PREFIX.length + 2;
@@ -69,6 +69,7 @@ function wordsOf(message: Control | CommandList | RulesPart): string {
     case 'ready':
       if (message.fingerprint === OPENING) return 'is ready for the commands of clients';
       if (message.fingerprint === REVISION_VOTE) return 'votes for revision 2 of the machine';
+      if (message.fingerprint === CLOCK_WAIVER) return 'waives the clock reports of 2f+1 members';
       return message.version === 0
         ? 'is no longer ready'
         : `is ready for version ${message.version} of the rules`;

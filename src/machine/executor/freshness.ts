@@ -91,6 +91,11 @@ export class Freshness {
     return number === this.#epoch && this.#reports.size > 2 * f;
   }
 
+  /** Whether f+1 members, and so one correct member, have reported since `interrupt` last discarded the reports. */
+  hasCorrectReport({ number, f }: EpochMembers): boolean {
+    return number === this.#epoch && this.#reports.size > f;
+  }
+
   /**
    * For time on demand: whether 2f+1 members are sending ticks during the same period. A member that went offline while
    * ticking cannot be among them, unless all correct members among them went offline too. Simultaneity is shown either

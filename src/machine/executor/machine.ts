@@ -43,9 +43,12 @@ import type { MachinePlatform } from './platform.ts';
 import type { Access } from './public-access.ts';
 import { REFUSED, textOf } from './refusal.ts';
 import {
+  CLOCK_WAIVER,
   FIRST_REVISION,
+  FOURTH_REVISION,
   REVISION_VOTE,
   type Revision,
+  revisionAfter,
   revisionFor,
   revisionNumbered,
   SECOND_REVISION,
@@ -278,7 +281,7 @@ export class Machine {
     return this.#deployer.status(epoch);
   }
 
-  /** Predicts whether these rules would migrate the state if they were deployed next, under revision 3. */
+  /** Predicts whether these rules would migrate the state if they were deployed next, under revision 3 or later. */
   planMigration(rules: LoadedRules): MigrationPlan {
     return this.#deployer.planMigration(rules);
   }
@@ -340,6 +343,16 @@ export class Machine {
   /** False while the agreed time may be stale. Commands are then skipped, and their sender submits them again. */
   isAwake(epoch: EpochMembers): boolean {
     return this.#time.isAwake(epoch);
+  }
+
+  /** Whether regular ticks lack their 2f+1 reports, and members can waive those. All members run agreed rules. */
+  mayWaiveClocks(epoch: EpochMembers): boolean {
+    return !this.#hasAgreedRules && this.#time.lacksClockQuorum(epoch);
+  }
+
+  /** The number of members that waive the quorum of clock reports in this epoch. */
+  clockWaivers(epoch: EpochMembers): number {
+    return this.#statements.clockWaivers(epoch);
   }
 
   /** With regular ticks: whether the machine needs a clock report from this member before the next tick is due. */
@@ -643,7 +656,7 @@ export class Machine {
     if (own === NOT_READY) return undefined;
     const said = (name: string): string | undefined => {
       const fingerprint = this.#statements.readyOf(name, epoch)?.fingerprint;
-      return fingerprint === REVISION_VOTE ? undefined : fingerprint;
+      return fingerprint === REVISION_VOTE || fingerprint === CLOCK_WAIVER ? undefined : fingerprint;
     };
     return {
       ...(own.fingerprint === OPENING && { isOpening: true }),
@@ -697,11 +710,15 @@ export class Machine {
 
   /**
    * Returns a message that announces that this program has the next version, or no longer has it. Returns undefined if
-   * the others know that already.
+   * the others know that already. With `waivesClocks` it announces a waiver instead, which stands until 2f+1 members have
+   * reported their clocks. So few members could not change the version anyway.
    */
-  readyMessage(epoch: EpochMembers): Uint8Array | undefined {
-    const own = this.#ownReady();
+  readyMessage(epoch: EpochMembers, waivesClocks = false): Uint8Array | undefined {
     const said = this.#statements.readyOf(this.#options.self, epoch) ?? NOT_READY;
+    const isWaiving = (waivesClocks || said.fingerprint === CLOCK_WAIVER) && this.mayWaiveClocks(epoch);
+    const own = isWaiving
+      ? { version: this.version + 1, fingerprint: CLOCK_WAIVER, force: false }
+      : this.#ownReady();
     const isKnown =
       said.version === own.version && said.fingerprint === own.fingerprint && said.force === own.force;
     return isKnown ? undefined : this.#encode({ kind: 'ready', ...own });
@@ -864,7 +881,11 @@ export class Machine {
     const next = this.version + 1;
     // Once rules are agreed by vote, only a vote changes them.
     if (this.#hasAgreedRules) statements.ready(from, NOT_READY, next, epoch);
-    else if (ready.fingerprint !== REVISION_VOTE || ready.version !== next) {
+    else if (ready.fingerprint === CLOCK_WAIVER) {
+      statements.ready(from, ready, next, epoch);
+      if (this.#revision.checksFreshness && statements.clockWaivers(epoch) > epoch.f)
+        this.#revise(FOURTH_REVISION);
+    } else if (ready.fingerprint !== REVISION_VOTE || ready.version !== next) {
       if (!statements.ready(from, ready, next, epoch)) return;
       if (ready.fingerprint === OPENING) this.#open(index);
       else this.#changeVersion(index, epoch);
@@ -919,7 +940,7 @@ export class Machine {
    */
   #changeVersion(index: number, epoch: EpochMembers): void {
     const head = this.#head;
-    this.#revise(revisionFor(epoch) ?? this.#revision);
+    this.#revise(revisionAfter(this.#revision, epoch));
     this.#time.interrupt();
     this.#time.clearFailure();
     head.version += 1;

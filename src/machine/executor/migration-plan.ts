@@ -1,5 +1,5 @@
 // Decides whether the migration of agreed rules runs: docs/design/rules.md#migrations. The decisions are part of
-// revision 3, and only their texts may change.
+// revisions 3 and 4, and only their texts may change.
 import { parseJson } from '../../base/parse-json.ts';
 import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
 import type { MachinePlatform } from './platform.ts';
@@ -62,9 +62,13 @@ function isInline({ hasText }: LoadedRules, source: string): boolean {
 
 /**
  * Decides whether the `next` rules migrate the state. `history` ends with the current rules, and is empty if those are
- * passed as functions.
+ * passed as functions. `skipsLeftovers` is true for the decision of revision 4.
  */
-export function planMigration(history: readonly FormerRules[], next: RulesFacts): MigrationPlan {
+export function planMigration(
+  history: readonly FormerRules[],
+  next: RulesFacts,
+  skipsLeftovers = false,
+): MigrationPlan {
   const present = history.at(-1)?.stateVersion ?? 1;
   const { stateVersion: wanted = 1, migration } = next;
   if (wanted < present)
@@ -75,7 +79,7 @@ export function planMigration(history: readonly FormerRules[], next: RulesFacts)
   if (wanted > present + 1)
     return refused(
       `the rules migrate from \`stateVersion\` ${wanted - 1}, and the state has ${present}`,
-      `first propose the rules with \`stateVersion: ${present + 1}\``,
+      `first propose the rules with \`stateVersion: ${present + 1}\`, or rename a field of your own`,
     );
   if (wanted > present && migration !== undefined)
     return {
@@ -85,9 +89,12 @@ export function planMigration(history: readonly FormerRules[], next: RulesFacts)
   const last = history.findLastIndex(({ digest }) => digest === next.digest);
   const isOutdated = last >= 0 && history.slice(last + 1).some(({ migrated }) => migrated);
   if (migration === undefined || next.stateVersion !== undefined) {
+    const isNew = migration !== undefined && history.every((former) => former.migration !== migration);
     const caution = isOutdated
       ? '. WARNING: the state was migrated after these rules were last in force'
-      : '';
+      : isNew
+        ? `. WARNING: \`migrate\` is new or edited, and runs only with \`stateVersion: ${present + 1}\``
+        : '';
     const why =
       migration === undefined ? 'the rules have no `migrate`' : `it has \`stateVersion\` ${present} already`;
     return { kind: 'keep', text: `the state is not migrated: ${why}${caution}` };
@@ -98,8 +105,21 @@ export function planMigration(history: readonly FormerRules[], next: RulesFacts)
       text: 'the state is not migrated: these rules were in force before, and it still fits them',
     };
   const isKnown = history.some((former) => former.migration === migration);
-  if (last >= 0 || (isKnown && next.isInline === true)) return repeated();
+  if (last >= 0) return repeated();
+  if (isKnown && next.isInline === true)
+    return skipsLeftovers && isLeftover(history, next) ? SKIPPED : repeated();
   return { kind: 'migrate', text: `\`migrate\` converts the state${cautionFor(history, next)}` };
+}
+
+const SKIPPED: MigrationPlan = {
+  kind: 'keep',
+  text: 'the state is not migrated. WARNING: earlier rules had the same `migrate`, so it is skipped; to run it again, give the rules `stateVersion: 2`',
+};
+
+/** Whether no other migration has run since earlier rules had this one, so that the state is still what it produces. */
+function isLeftover(history: readonly FormerRules[], { migration }: RulesFacts): boolean {
+  const last = history.findLastIndex((former) => former.migration === migration);
+  return !history.slice(last + 1).some(({ migrated }) => migrated);
 }
 
 /** Warns voters of a migration that may have run already, although the machine cannot be sure of that. */

@@ -51,6 +51,10 @@ export interface Revision {
    * state that it was written for.
    */
   readonly plansMigrations: boolean;
+  /** Whether rules with a leftover `migrate` take effect without running it, instead of being refused. */
+  readonly skipsLeftovers: boolean;
+  /** Whether f+1 members can waive the 2f+1 clock reports that rules with regular ticks need. */
+  readonly hasClockWaivers: boolean;
   /** Returns the cost to charge for a call that was cut short at a point that may differ between processes. */
   readonly costOf: (cost: Cost, cutBy: Cut) => Cost;
 }
@@ -85,6 +89,8 @@ export const FIRST_REVISION: Revision = {
   hasRenewals: false,
   checksFreshness: false,
   plansMigrations: false,
+  skipsLeftovers: false,
+  hasClockWaivers: false,
   limits: {
     reads: 5_000_000,
     length: 1_024 * MIB,
@@ -114,6 +120,8 @@ export const SECOND_REVISION: Revision = {
   hasRenewals: false,
   checksFreshness: false,
   plansMigrations: false,
+  skipsLeftovers: false,
+  hasClockWaivers: false,
   limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB, rangeParts: 4_000_000 },
   // Charge a flat cost for any call that was cut short. The same recursion can hit the limit in one process and
   // overflow the stack in another, and both must cost the same.
@@ -131,7 +139,18 @@ export const THIRD_REVISION: Revision = {
   plansMigrations: true,
 };
 
-export const LATEST_REVISION = THIRD_REVISION;
+/**
+ * Accepts two things that revision 3 refuses. Earlier releases cannot run it, so a machine takes it only when it meets
+ * one of them: see `SKIPS_LEFTOVER_MARK` and `CLOCK_WAIVER`.
+ */
+export const FOURTH_REVISION: Revision = {
+  ...THIRD_REVISION,
+  number: 4,
+  skipsLeftovers: true,
+  hasClockWaivers: true,
+};
+
+const REVISIONS = [FIRST_REVISION, SECOND_REVISION, THIRD_REVISION, FOURTH_REVISION];
 
 /**
  * Returns the revision that a change of rules switches to under this version of the ordering protocol; undefined if the
@@ -145,9 +164,15 @@ export function revisionFor({
   return orderVersion >= 6 ? THIRD_REVISION : undefined;
 }
 
+/** Returns the revision of a machine after a change of rules in this epoch. A revision never decreases. */
+export function revisionAfter(present: Revision, epoch: Parameters<typeof revisionFor>[0]): Revision {
+  const offered = revisionFor(epoch) ?? present;
+  return offered.number > present.number ? offered : present;
+}
+
 /** Returns undefined if this program does not know the revision. */
 export function revisionNumbered(number: number): Revision | undefined {
-  return [FIRST_REVISION, SECOND_REVISION, THIRD_REVISION].find((revision) => revision.number === number);
+  return REVISIONS.find((revision) => revision.number === number);
 }
 
 /**
@@ -155,3 +180,15 @@ export function revisionNumbered(number: number): Revision | undefined {
  * vote, but counts those in stored orders and in mixed clusters.
  */
 export const REVISION_VOTE = '5e715105e715105e715105e715100002';
+
+/**
+ * The build writes this comment into rules that have a `migrate` and no `stateVersion`. It lets a machine take revision
+ * 4 where revision 3 would refuse them. No file in the stored orders of earlier releases has it, so those replay as before.
+ */
+export const SKIPS_LEFTOVER_MARK = '// quorumcast: a migration that has run is skipped (revision 4)';
+
+/**
+ * A `ready` with this fingerprint says that fewer than 2f+1 members run the machine, so that commands should not wait for
+ * that many clock reports. Until f+1 members have sent it, it is stored like any other `ready`, as earlier releases do.
+ */
+export const CLOCK_WAIVER = '5e715105e715105e715105e715100004';

@@ -1,5 +1,5 @@
 import { type Control, SEAL_NUMBERS } from './messages.ts';
-import { REVISION_VOTE } from './revision.ts';
+import { CLOCK_WAIVER, REVISION_VOTE } from './revision.ts';
 import type { EpochMembers } from './steps.ts';
 
 export type Ready = Omit<Extract<Control, { kind: 'ready' }>, 'kind'>;
@@ -160,6 +160,11 @@ export class Statements {
     if (voters.length <= f) return false;
     for (const [voter] of voters) this.#readies.delete(voter);
     return true;
+  }
+
+  /** The number of members that waive the quorum of clock reports in this epoch. */
+  clockWaivers(epoch: EpochMembers): number {
+    return epoch.names.filter((name) => this.readyOf(name, epoch)?.fingerprint === CLOCK_WAIVER).length;
   }
 
   readyOf(member: string, epoch: EpochMembers): Ready | undefined {

@@ -171,7 +171,7 @@ export class ApplyingPhase {
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
       onWarning(editedWarning(name, version));
     this.applier = applier;
-    this.scheduler = new ControlScheduler({ node, order, applier, sender, pacer, peers, messages });
+    this.scheduler = new ControlScheduler({ node, name, order, applier, sender, pacer, peers, messages });
   }
 
   /**

@@ -689,7 +689,7 @@ export class Replica implements HostedMachine {
   #sendControlMessages(): void {
     const phase = this.#applying;
     if (this.isCurrent && phase?.applier.isEnded === false)
-      phase.scheduler.announce(this.#parts.order.epoch, this.#sealWaiters > 0);
+      phase.scheduler.announce(this.#parts.order.epoch, this.#sealWaiters > 0, this.calls.hasCommands);
   }
 
   #warn(warning: RulesWarning): void {

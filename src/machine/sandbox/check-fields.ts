@@ -46,7 +46,7 @@ export function checkLoadedFields(rules: LoadedRules): readonly RulesWarning[] {
         {
           code: 'QUORUMCAST_RULES',
           message: 'the field `stateVersion` of the rules is not a whole number from 1 on, and has no effect',
-          hint: 'write for example `stateVersion: 2`',
+          hint: 'write for example `stateVersion: 2`, or rename a field of your own that has this name',
         },
       ];
   // Check rules that have `migrate` as version 2: the file does not record its version, and `migrate` would be a

@@ -6,6 +6,7 @@ import { checkRules, noRules } from '../../../src/machine/executor/check-rules.t
 import { MIGRATION_STEPS_MAX } from '../../../src/machine/executor/deployment.ts';
 import { Machine } from '../../../src/machine/executor/machine.ts';
 import { BinaryMessages } from '../../../src/machine/executor/messages.ts';
+import { SKIPS_LEFTOVER_MARK } from '../../../src/machine/executor/revision.ts';
 import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
 import { decodeKey, MACHINE_SPACE } from '../../../src/proof/trie/key.ts';
 import { MemoryStates } from '../../../src/proof/trie/memory.ts';
@@ -126,6 +127,12 @@ test.each([
   ['go back to a file that has migrated', [CENTS, bankRules(7), CENTS], 100, undefined],
   ['go back to a file without a migration', [CENTS, EUROS], 100, undefined],
   ['keep a migration by mistake', [CENTS, bankRules(7, toCents())], 100, 'misfit'],
+  [
+    'keep a migration, and are marked',
+    [CENTS, bankRules(7, `${toCents()}\n${SKIPS_LEFTOVER_MARK}\n`)],
+    100,
+    undefined,
+  ],
   ['go back past another migration', [CENTS, bankRules(7, toCents('7')), CENTS], 10_000, 'misfit'],
   ['retry a migration that was undone', [bankRules(1, toCents('if (after) throw 1')), CENTS], 100, undefined],
   ['keep their state version', [numbered(2), numbered(2, 'fractions: true'), numbered(2)], 100, undefined],

@@ -14,3 +14,15 @@ test.each([
   const { kind, text } = planMigration(history, { digest: 'next', ...facts });
   expect([kind, text.split('WARNING')[1]]).toEqual(['migrate', warning && expect.stringContaining(warning)]);
 });
+
+test.each([
+  ['is new', 'plus 1', 'runs only with `stateVersion: 3`'],
+  ['has run', 'times 100', undefined],
+])(
+  'with an unchanged `stateVersion`, voters are warned as needed of a migration that %s',
+  (_, migration, warning) => {
+    const history = [EUROS, { ...CENTS, stateVersion: 2 }];
+    const { kind, text } = planMigration(history, { digest: 'next', migration, stateVersion: 2 });
+    expect([kind, text.split('WARNING')[1]]).toEqual(['keep', warning && expect.stringContaining(warning)]);
+  },
+);
