@@ -9,11 +9,13 @@ export {
   LocalKey,
   PrivateMessage,
   QuorumcastError,
+  WebSocketTransport,
   createMemoryRelay,
   deleteGroup,
   generateKey,
   joinGroup,
   loadKey,
+  webSocketTransport,
 };
 
 // base/brand
@@ -144,6 +146,17 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
     }): Promise<CloseReport>;
     readonly closed: Promise<CloseReport>;
 }
+
+// group/web-socket
+interface WebSocketTransport extends GroupTransport {
+    status(): {
+        readonly connected: boolean;
+        readonly reason: string;
+    };
+}
+declare function webSocketTransport(url: string | {
+    readonly href: string;
+}): WebSocketTransport;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;

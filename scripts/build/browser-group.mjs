@@ -17,6 +17,7 @@ const [BUFFER, NODE, UNUSED] = ['buffer', 'node', 'unused'].map(
 /** The replaced files of `dist/`. */
 const REPLACED = {
   'base/crypto/erasure/code.js': UNUSED,
+  'group/platforms/node-socket.js': 'dist/group/platforms/browser-socket.js',
   'group/platforms/node.js': 'dist/group/platforms/browser.js',
   'host/platform/clock.js': NODE,
   'host/platform/sha256.js': NODE,

@@ -24,12 +24,14 @@ export interface Tab {
 }
 
 /** One browser for the tests of a file. A tab ends with its test, because an open page goes on polling and drawing. */
-export function useBrowser(): (url: string, options?: BrowserContextOptions) => Promise<Tab> {
+export function useBrowser(
+  flags: readonly string[] = [],
+): (url: string, options?: BrowserContextOptions) => Promise<Tab> {
   let browser: Browser | undefined;
   beforeAll(async () => {
     const executablePath = findBrowser();
     if (executablePath === undefined) throw new Error('there is no browser');
-    browser = await chromium.launch({ executablePath, args: ARGS });
+    browser = await chromium.launch({ executablePath, args: [...ARGS, ...flags] });
   });
   afterAll(() => browser?.close());
   return async (url, options = {}) => {

@@ -1,0 +1,151 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { WebSocketServer } from 'ws';
+import { webSocketTransport } from '../../src/group/web-socket.ts';
+
+const PROBE = Buffer.from([1, 0]);
+const envelope = (name, ...packet) => Buffer.from([1, name.length, ...Buffer.from(name), ...packet]);
+
+afterEach(() => vi.useRealTimers());
+
+/** Lets sockets work while the timers stand still. */
+async function when(condition) {
+  while (!condition()) await new Promise(setImmediate);
+}
+
+/** A server that the test scripts, and anna's transport to it. The transport's timers run only when the test advances them. */
+async function start(onConnection = (_socket) => {}) {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  await once(server, 'listening');
+  const [sockets, heard, packets] = [[], [], []];
+  server.on('connection', (socket) => {
+    sockets.push(socket);
+    socket.on('error', () => {}).on('message', (message) => heard.push(message));
+    onConnection(socket);
+  });
+  const transport = webSocketTransport(`ws://127.0.0.1:${server.address().port}/room`);
+  const stop = transport.listen((packet) => packets.push([...packet]), 'anna');
+  onTestFinished(() => {
+    stop();
+    for (const socket of sockets) socket.terminate();
+    server.close();
+  });
+  return { transport, stop, sockets, heard, packets };
+}
+
+test('it claims its name, sends what waited for the connection, and probes', async () => {
+  const { transport, sockets, heard, packets } = await start();
+  transport.send('ben', Uint8Array.of(7, 8));
+  expect(transport.status()).toEqual({ connected: false, reason: 'connecting' });
+  await when(() => heard.length === 3);
+  expect(heard).toEqual([envelope('anna'), envelope('ben', 7, 8), PROBE]);
+  sockets[0].send(envelope('anna', 9));
+  await when(() => packets.length === 1);
+  expect(packets).toEqual([[9]]);
+  expect(transport.status()).toEqual({ connected: true, reason: '' });
+});
+
+test('it ignores what is not an envelope, and leaves a relay that sends too much', async () => {
+  const { transport, sockets, heard, packets } = await start();
+  await when(() => heard.length === 2);
+  for (const junk of [[], [1], [1, 200, 5], [2, 1, 97, 5], [1, 1, 97]]) sockets[0].send(Buffer.from(junk));
+  sockets[0].send('\x01\x01a text');
+  sockets[0].send(envelope('anna', 9));
+  sockets[0].send(Buffer.alloc(2 ** 21, 1));
+  await when(() => transport.status().reason.includes('Max payload size exceeded'));
+  expect(packets).toEqual([[9]]);
+  vi.advanceTimersToNextTimer();
+  await when(() => heard.length === 4);
+  expect(heard.slice(2)).toEqual([envelope('anna'), PROBE]);
+});
+
+test('it replaces a connection that is dead and never closes, but not one that is only slow', async () => {
+  const { transport, sockets, heard, packets } = await start();
+  await when(() => heard.length === 2);
+  sockets[0].send(envelope('anna', 9));
+  await when(() => packets.length === 1);
+  vi.advanceTimersByTime(10_000);
+  expect(transport.status().connected).toBe(true);
+  vi.advanceTimersByTime(10_000);
+  expect(transport.status()).toEqual({ connected: false, reason: 'the relay does not answer' });
+  vi.advanceTimersToNextTimer();
+  await when(() => sockets.length === 2);
+});
+
+test('it keeps a connection whose probes are answered', async () => {
+  const { transport, sockets, heard, packets } = await start();
+  for (let probes = 1; probes <= 5; probes += 1) {
+    await when(() => heard.length === 1 + probes);
+    for (const message of [PROBE, envelope('anna', 9)]) sockets[0].send(message);
+    await when(() => packets.length === probes);
+    vi.advanceTimersByTime(5_000);
+  }
+  expect([sockets.length, transport.status().connected]).toEqual([1, true]);
+});
+
+test('it waits longer and longer for a relay that answers and then closes, and shows its reason', async () => {
+  const { transport, sockets } = await start((socket) => {
+    socket.send(PROBE);
+    socket.close(1013, `full ${sockets.length}`);
+  });
+  for (const [i, delayMsMax] of [100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000].entries()) {
+    await when(() => transport.status().reason.endsWith(`code 1013: "full ${i + 1}"`));
+    await when(() => vi.getTimerCount() === 1);
+    const before = Date.now();
+    vi.advanceTimersToNextTimer();
+    const delayMs = Date.now() - before;
+    expect(delayMs).toBeGreaterThanOrEqual(delayMsMax / 2 - 1);
+    expect(delayMs).toBeLessThanOrEqual(delayMsMax);
+  }
+});
+
+test('it gives up on a server that never completes the upgrade', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
+  const server = createServer((stream) => stream.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  onTestFinished(() => void server.close());
+  const transport = webSocketTransport(`ws://127.0.0.1:${server.address().port}`);
+  onTestFinished(transport.listen(() => {}, 'anna'));
+  await once(server, 'connection');
+  vi.advanceTimersByTime(10_000);
+  expect(transport.status().reason).toBe('the relay does not accept the connection in time');
+  vi.advanceTimersToNextTimer();
+  await once(server, 'connection');
+});
+
+test('it drops packets while the relay does not read', async () => {
+  const { transport, sockets, heard } = await start();
+  await when(() => heard.length === 2);
+  const count = 4_096;
+  for (let i = 0; i < count; i += 1) transport.send('ben', new Uint8Array(16_384));
+  await when(() => {
+    transport.send('cleo', Uint8Array.of(1));
+    return heard.at(-1).equals(envelope('cleo', 1));
+  });
+  const passed = heard.filter(({ length }) => length > 16_384).length;
+  expect(passed).toBeGreaterThanOrEqual(256);
+  expect(passed).toBeLessThan(count / 2);
+  expect(sockets).toHaveLength(1);
+});
+
+test('it serves one member at a time, and leaves nothing behind', async () => {
+  const { transport, stop, sockets, heard } = await start();
+  expect(() => transport.listen(() => {}, 'ben')).toThrow(expect.objectContaining({ code: 'ERR_USAGE' }));
+  await when(() => heard.length === 2);
+  stop();
+  await once(sockets[0], 'close');
+  transport.send('ben', Uint8Array.of(1));
+  expect(vi.getTimerCount()).toBe(0);
+  onTestFinished(transport.listen(() => {}, 'ben'));
+  await when(() => heard.length === 4);
+  expect(heard[2]).toEqual(envelope('ben'));
+});
+
+test.each(['http://127.0.0.1/', '127.0.0.1:80', 'ws://127.0.0.1/#room', '', undefined])(
+  '%j is no relay',
+  (url) => {
+    expect(() => webSocketTransport(url)).toThrow(expect.objectContaining({ code: 'ERR_CONFIG' }));
+  },
+);
