@@ -182,6 +182,12 @@ describe('a project that installed it', () => {
     expect(status).toBe(0);
   });
 
+  test('runs the key ceremony', () => {
+    const { status, text } = runNode(consumer, ['node_modules/quorumcast/examples/ceremony/main.mjs']);
+    expect(text).toContain('node:crypto verifies it as an Ed25519 signature.');
+    expect(status, text).toBe(0);
+  });
+
   test.each(['esm', 'cjs'] as const)('can be bundled into a single file by esbuild, as %s', (format) => {
     const program = `
 import {
