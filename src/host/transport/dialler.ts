@@ -1,4 +1,3 @@
-import { lookup as systemLookup } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
@@ -6,6 +5,7 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Identity } from '../membership/identity/identity.ts';
 import { type Address, parseAddress } from '../platform/address.ts';
 import type { Ending, LinkContext } from './connection.ts';
+import { SYSTEM_NAMES } from './name-resolver.ts';
 import { type DownReason, reasonOfSocketError } from './reasons.ts';
 import { ALPN_PROTOCOL, peerKey, tlsOptions } from './tls.ts';
 
@@ -130,6 +130,9 @@ export class Dialler {
   }
 }
 
+/** A look-up may take this part of an attempt's time, so that it is reported before the attempt times out. */
+const LOOKUP_PART = 0.9;
+
 /** One attempt to reach a member. */
 export interface Attempt {
   /** Number of earlier attempts at this address. Each attempt starts with another IP address of its host name. */
@@ -142,16 +145,18 @@ export interface Attempt {
  * Options for `connect`. A name may have several addresses; Node gives each a quarter of a second, too little for a distant
  * member. TCP takes one of the three round trips of a handshake, so it gets a third of the time.
  */
-export function dialOptions({ host, port }: Address, attempt: Attempt, lookup = systemLookup) {
+export function dialOptions({ host, port }: Address, attempt: Attempt, names = SYSTEM_NAMES) {
   const rotated: LookupFunction = (name, options, done) => {
-    lookup(name, { ...options, all: true }, (error, found) => {
-      if (error !== null) return done(error, []);
-      const first = attempt.round % found.length;
-      const addresses = [...found.slice(first), ...found.slice(0, first)];
-      const [one] = addresses;
-      if (options.all === true || one === undefined) done(null, addresses);
-      else done(null, one.address, one.family);
-    });
+    names.resolve(name, options, LOOKUP_PART * attempt.timeoutMs).then(
+      (found) => {
+        const first = attempt.round % found.length;
+        const addresses = [...found.slice(first), ...found.slice(0, first)];
+        const [one] = addresses;
+        if (options.all === true || one === undefined) done(null, addresses);
+        else done(null, one.address, one.family);
+      },
+      (error: Error) => done(error, []),
+    );
   };
   return {
     host,

@@ -1,5 +1,6 @@
 import type { RejectReason } from '../../base/codec/handshake.ts';
 import { REJECT_REASONS } from '../../base/codec/handshake.ts';
+import { SlowLookupError } from './name-resolver.ts';
 
 /** Errors in the frames of a peer that this member detects itself. */
 const FRAME_FAULTS = [
@@ -50,6 +51,7 @@ function isRejectReason(reason: DownReason): reason is RejectReason {
 
 /** Translates a socket error for the dialling side. `detail`: the system's own code or text. */
 export function reasonOfSocketError(error: Error): { readonly reason: DownReason; readonly detail: string } {
+  if (error instanceof SlowLookupError) return { reason: 'name-not-found', detail: error.message };
   const code = 'code' in error ? String(error.code) : '';
   return {
     reason: BY_CODE[code] ?? (isTlsError(code) ? 'tls-failed' : 'socket-error'),

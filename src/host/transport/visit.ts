@@ -5,6 +5,7 @@ import type { Identity } from '../membership/identity/identity.ts';
 import { parseAddress } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { dialOptions } from './dialler.ts';
+import { SlowLookupError } from './name-resolver.ts';
 import { peerKey, tlsOptions } from './tls.ts';
 
 /** The ALPN protocol of a visit: a non-member sends one line and receives one line in response. */
@@ -78,7 +79,8 @@ export function visit(
     signal?.addEventListener('abort', end);
     let why = 'it gave no answer';
     socket.on('error', (error) => {
-      why = REASONS[codeOf(error)] ?? (codeOf(error) || why);
+      if (error instanceof SlowLookupError) why = error.message;
+      else why = REASONS[codeOf(error)] ?? (codeOf(error) || why);
     });
     socket.on('close', () => {
       clearTimeout(timer);

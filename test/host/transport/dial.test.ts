@@ -4,18 +4,11 @@ import { Worker } from 'node:worker_threads';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { formatAddress, networkOf, parseAddress } from '../../../src/host/platform/address.ts';
 import { dialOptions } from '../../../src/host/transport/dialler.ts';
-
-type Lookup = NonNullable<Parameters<typeof dialOptions>[2]>;
+import { NameResolver } from '../../../src/host/transport/name-resolver.ts';
 
 /** A name service that knows these addresses of every name. */
-function named(...addresses: readonly string[]): Lookup {
-  const answer = (_name: string, _options: object, done: (error: null, found: object[]) => void): void => {
-    done(
-      null,
-      addresses.map((address) => ({ address, family: 4 })),
-    );
-  };
-  return answer as unknown as Lookup;
+function named(...addresses: readonly string[]): NameResolver {
+  return new NameResolver(async () => addresses.map((address) => ({ address, family: 4 })));
 }
 
 /** A listener that does not take connections before it is told to; the first two fill its queue. */
