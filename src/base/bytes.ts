@@ -1,3 +1,5 @@
+import { assert } from './assert.ts';
+
 /** Whether two byte strings are equal. Not constant-time: compares public values only. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
   if (a === b) return true;
@@ -24,6 +26,15 @@ export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
     at += part.length;
   }
   return whole;
+}
+
+/** Encodes an integer from 0 to 2^53 - 1 in eight bytes, big-endian. */
+export function u64Bytes(value: number): Uint8Array {
+  assert(Number.isSafeInteger(value) && value >= 0, 'the value does not fit in an unsigned 64-bit integer');
+  const bytes = new Uint8Array(8);
+  // A byte array stores only the low eight bits.
+  for (let at = 7, rest = value; rest > 0; at -= 1, rest = Math.floor(rest / 256)) bytes[at] = rest;
+  return bytes;
 }
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));

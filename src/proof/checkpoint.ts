@@ -1,9 +1,8 @@
 // Checkpoints and their signatures: c2sp.org/tlog-checkpoint and c2sp.org/tlog-cosignature.
 
 import { toBase64 } from '../base/base64.ts';
-import { bytesEqual } from '../base/bytes.ts';
+import { bytesEqual, concatBytes, u64Bytes } from '../base/bytes.ts';
 import { ByteReader } from '../base/codec/byte-reader.ts';
-import { ByteWriter } from '../base/codec/byte-writer.ts';
 import { SIGNATURE_BYTES, type Sign } from '../base/crypto/digest.ts';
 import type { KeyPair, ProofCrypto } from '../base/crypto/ed25519.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
@@ -109,7 +108,7 @@ export function signedCheckpoint(
   });
   const log = logKey(crypto, origin);
   const members = cosignatures.map((member) =>
-    line(memberKey(origin, member), new ByteWriter().u64(member.time).raw(member.signature).take()),
+    line(memberKey(origin, member), concatBytes(u64Bytes(member.time), member.signature)),
   );
   return {
     origin,

@@ -1,5 +1,4 @@
-import { bytesEqual, concatBytes, fromHex, toHex } from '../base/bytes.ts';
-import { ByteWriter } from '../base/codec/byte-writer.ts';
+import { bytesEqual, concatBytes, fromHex, toHex, u64Bytes } from '../base/bytes.ts';
 import { DIGEST_BYTES, SIGNATURE_BYTES } from '../base/crypto/digest.ts';
 import type { VerifyBytes } from '../base/crypto/ed25519.ts';
 import { NAME_PATTERN } from '../base/name.ts';
@@ -47,7 +46,7 @@ export function epochEndBytes(
   { next, size, root, ordered, streams }: EpochEnd,
   machines: readonly string[] = [],
 ): Uint8Array {
-  const end = new ByteWriter().raw(next).u64(size).raw(root).u64(ordered).take();
+  const end = concatBytes(next, u64Bytes(size), root, u64Bytes(ordered));
   if (streams === undefined) return concatBytes(DOMAIN, end);
   const rest = canonicalDocument({ machines, streams: Object.fromEntries(streams) });
   return concatBytes(CUT_DOMAIN, end, encodeUtf8(rest));

@@ -2,7 +2,6 @@ import { fromBase64 } from '../base/base64.ts';
 import { DIGEST_BYTES } from '../base/crypto/digest.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { isBytes } from '../base/realm.ts';
-import { reasonOf } from '../base/reason.ts';
 import { decodeText } from '../base/text.ts';
 import { decodeUtf8 } from '../base/utf8.ts';
 import { visible } from '../base/visible.ts';
@@ -30,7 +29,7 @@ export function textOf(input: TextInput, what: string, bytesMax = PROOF_BYTES_MA
     // Windows-1252 encodes the em dash of a signature line as one byte. Everything else that matters is ASCII, so
     // decoding as UTF-8 is enough.
     if (input.includes(WINDOWS_DASH) && !input.includes(0)) return decodeUtf8(input);
-    throw new ProofError('malformed', `this is not a valid ${what}: ${reasonOf(error)}`);
+    throw new ProofError('malformed', `this is not a valid ${what}: ${(error as Error).message}`);
   }
 }
 

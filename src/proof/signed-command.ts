@@ -1,6 +1,5 @@
 // What a client signs to submit a command to a state machine. docs/design/signed-commands.md gives the reasons.
-import { concatBytes, fromHex } from '../base/bytes.ts';
-import { ByteWriter } from '../base/codec/byte-writer.ts';
+import { concatBytes, fromHex, u64Bytes } from '../base/bytes.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
@@ -60,13 +59,13 @@ export function signedFields({ client, id, expires, version }: CommandSigner, js
     throw new UsageError('"expires" must be a whole number of milliseconds since 1970');
   if (!Number.isInteger(version) || version < 1 || version > 0xffff)
     throw new UsageError('"version" must be a version number of the rules, at least 1');
-  return new ByteWriter()
-    .raw(hexField('client', client, 32))
-    .raw(hexField('id', id, 16))
-    .u64(expires)
-    .u16(version)
-    .raw(encodeUtf8(json))
-    .take();
+  return concatBytes(
+    hexField('client', client, 32),
+    hexField('id', id, 16),
+    u64Bytes(expires),
+    Uint8Array.of(version >> 8, version),
+    encodeUtf8(json),
+  );
 }
 
 /**
@@ -74,10 +73,7 @@ export function signedFields({ client, id, expires, version }: CommandSigner, js
  * command.
  */
 export function commandPrefix(sha256: Sha256, log: string): Uint8Array {
-  return new ByteWriter()
-    .raw(DOMAIN)
-    .raw(sha256(encodeUtf8(log)))
-    .take();
+  return concatBytes(DOMAIN, sha256(encodeUtf8(log)));
 }
 
 /**
