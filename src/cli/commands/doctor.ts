@@ -15,6 +15,7 @@ import {
 import { loadIdentity } from '../../host/membership/identity/identity.ts';
 import type { NodeStatus, PeerView } from '../../host/options/api.ts';
 import { formatAddress } from '../../host/platform/address.ts';
+import { openFilesMax } from '../../host/platform/open-files.ts';
 import { listenAddress } from '../../host/ports/links.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { type LoadedConfig, loadConfig, requireIdentity } from '../../server/config/load.ts';
@@ -30,6 +31,7 @@ import {
   examineDisk,
   examineLog,
   examineMemory,
+  examineOpenFiles,
   examinePort,
   examineRecord,
   examineStates,
@@ -92,6 +94,8 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   if (cluster !== undefined)
     await report.attempt('data', async () => refuseJoiningInMemory(cluster, config.dataDir));
   if (cluster !== undefined) report.add(examineMemory(cluster, config));
+  const filesMax = openFilesMax();
+  if (config.public.listen !== false && Number.isFinite(filesMax)) report.add(examineOpenFiles(filesMax));
   const { dataDir } = config;
   if (cluster !== undefined && dataDir !== false) report.add(await examineDisk(cluster, config, dataDir));
   if (cluster?.record !== undefined && dataDir !== false) report.add(await examineRecord(cluster, dataDir));

@@ -2,7 +2,7 @@ import { describeError } from '../command-error.ts';
 
 /** The result of one check. */
 export interface DoctorFinding {
-  /** The subject: settings, cluster, key, rules, data, log, order, record, entries, state, machine, port, http, memory, peer. */
+  /** The subject: settings, cluster, key, rules, data, log, order, record, entries, state, machine, port, http, memory, files, peer. */
   readonly check: string;
   /** The member or file concerned, if there are several. */
   readonly subject: string;

@@ -11,6 +11,8 @@ import { NODE_LIMITS_DEFAULT } from '../../host/options/defaults.ts';
 import { indexBoundBytes, keepsAll, retentionOf } from '../../host/options/store-notices.ts';
 import { parseAddress } from '../../host/platform/address.ts';
 import { syncData } from '../../host/platform/durable-file.ts';
+import { connectionShares, OPEN_FILES_ADVISED } from '../../host/platform/open-files.ts';
+import { OPEN_FILES_HINT } from '../../host/platform/open-files-hint.ts';
 import { diskBoundOf } from '../../host/ports/storage.ts';
 import { outcomesOf } from '../../machine/outcomes/saved.ts';
 import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
@@ -246,4 +248,10 @@ export function examineMemory(cluster: ClusterDefinition, config: Config): Docto
   const limits = { ...NODE_LIMITS_DEFAULT, ...config.limits };
   const bound = memoryBoundBytes(cluster.committee, cluster.limits, limits);
   return ok('memory', `protocol memory at most ${formatBytes(bound)}`);
+}
+
+/** Reports how many connections a limit on open files allows. A service may run under another limit than this shell. */
+export function examineOpenFiles(filesMax: number): DoctorFinding {
+  const text = `a process of this shell may open ${filesMax} files, of which the public listener takes at most ${connectionShares(filesMax).public}`;
+  return filesMax < OPEN_FILES_ADVISED ? warn('files', text, OPEN_FILES_HINT) : ok('files', text);
 }

@@ -4,6 +4,7 @@ import { type Digest, PayloadHasher } from '../../base/crypto/digest.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeProduct } from '../../host/platform/galois.ts';
+import { openFilesHint } from '../../host/platform/open-files-hint.ts';
 import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
 import type { Disk } from '../../host/storage/disk.ts';
 import type { Store } from '../../node/log/store.ts';
@@ -232,7 +233,9 @@ function cut(answer: Uint8Array, wanted: readonly Wanted[]): readonly Uint8Array
 
 function unwritable(path: string, cause: unknown): never {
   throw new QuorumcastError('ERR_STORAGE_FAILED', `cannot write ${path}`, {
-    hint: 'free space or repair the disk, then restart the member with the same directory: it resumes where it stopped',
+    hint:
+      openFilesHint(cause) ??
+      'free space or repair the disk, then restart the member with the same directory: it resumes where it stopped',
     definite: false,
     cause,
   });

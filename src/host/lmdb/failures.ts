@@ -1,11 +1,12 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { openFilesHint } from '../platform/open-files-hint.ts';
 
 /** The error for a commit that failed on the disk. The caller may retry. */
 export function cannotCommit(place: string, cause: unknown): QuorumcastError {
   return new QuorumcastError('ERR_STORAGE_FAILED', `cannot write the state in ${place}: ${reasonOf(cause)}`, {
-    hint: 'free space (bytes and inodes) or repair the disk',
+    hint: openFilesHint(cause) ?? 'free space (bytes and inodes) or repair the disk',
     definite: false,
     retryable: true,
     cause,

@@ -5,11 +5,14 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { reasonOf } from '../../base/reason.ts';
 import { QuorumcastError } from './errors.ts';
+import { openFilesHint } from './open-files-hint.ts';
 
 /** The error for a file of the data directory that could not be written. */
 export function cannotWrite(path: string, cause: unknown): QuorumcastError {
   return new QuorumcastError('ERR_STORAGE_FAILED', `cannot write ${path}: ${reasonOf(cause)}`, {
-    hint: 'free space (bytes and inodes) or repair the disk, then start the member again from the same directory',
+    hint:
+      openFilesHint(cause) ??
+      'free space (bytes and inodes) or repair the disk, then start the member again from the same directory',
     definite: false,
     cause,
   });

@@ -9,6 +9,7 @@ import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
 import { CLOCK } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import { openFilesHint } from '../platform/open-files-hint.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { CommitGroup } from './commit-group.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
@@ -505,8 +506,9 @@ export class FileStore extends IndexedStore implements Store {
       `cannot write to ${this.#segment.path}: ${reason}`,
       {
         hint:
+          openFilesHint(cause) ??
           'Free space or repair the disk, then restart the member with the same data directory: all that it reported as ' +
-          'durable is there, and it continues in a new file.',
+            'durable is there, and it continues in a new file.',
         definite: false,
         cause,
       },

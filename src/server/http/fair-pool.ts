@@ -22,14 +22,14 @@ interface Holder {
  * holds the most loses its oldest shares to an address that holds less, so a few addresses cannot lock the others out.
  */
 export class FairPool {
-  readonly #max: number;
+  readonly max: number;
   readonly #holderMax: number;
   readonly #holders = new Map<string, Holder>();
   #used = 0;
 
   /** `holderMax`: the most that one address may hold. */
   constructor(max: number, holderMax = max) {
-    this.#max = max;
+    this.max = max;
     this.#holderMax = holderMax;
   }
 
@@ -66,7 +66,7 @@ export class FairPool {
 
   #makeRoom(holder: Holder, growth: number): boolean {
     if (holder.amount + growth > this.#holderMax) return false;
-    while (this.#used + growth > this.#max) {
+    while (this.#used + growth > this.max) {
       let largest = holder;
       for (const other of this.#holders.values()) if (other.amount > largest.amount) largest = other;
       const [evict] = largest.evictions;
@@ -77,9 +77,24 @@ export class FairPool {
   }
 }
 
-/** Gives a connection a place in the pool until it closes. Returns false if there is none for this address. */
-export function takePlace(pool: FairPool, address: string, socket: Socket): boolean {
-  const share = pool.open(address, () => socket.destroy());
-  socket.once('close', share.release);
-  return share.resize(1);
+/**
+ * Gives a connection a place in each of the pools until it closes, and returns the function that frees them at once.
+ * Returns undefined if a pool has no place for this address.
+ */
+export function takePlace(
+  pools: readonly FairPool[],
+  address: string,
+  socket: Socket,
+): (() => void) | undefined {
+  const release = (): void => {
+    for (const share of shares) share.release();
+  };
+  const evict = (): void => {
+    release();
+    socket.destroy();
+  };
+  const shares = pools.map((pool) => pool.open(address, evict));
+  if (!shares.every((share) => share.resize(1))) return void release();
+  socket.once('close', release);
+  return release;
 }

@@ -26,6 +26,7 @@ import { SAMPLE_MS } from '../metrics/samples.ts';
 import { isToken } from '../token.ts';
 import { createApp, problemResponse } from './app.ts';
 import { BodyBudget } from './body-budget.ts';
+import { descriptorsOf } from './descriptors.ts';
 import { EventHub } from './event-hub.ts';
 import { FairPool, takePlace } from './fair-pool.ts';
 import { type GuardOptions, guard, TokenCheck } from './guard.ts';
@@ -149,11 +150,11 @@ function takeSamples({ node, metrics, closing }: Api): void {
 
 /** Closes connections that exceed the limit, fairly, so that one address cannot lock out probes and other hosts. */
 function connectionLimit({ limits: { connections }, logger }: Api): Admission['connect'] {
-  const pool = new FairPool(connections);
+  const pools = [new FairPool(connections), descriptorsOf('operator')];
   const warn = rareWarnings(logger);
   return (socket) => {
-    if (takePlace(pool, socket.remoteAddress ?? '', socket)) return;
-    warn('http.full', { connections });
+    if (takePlace(pools, socket.remoteAddress ?? '', socket)) return;
+    warn('http.full', { connections: Math.min(...pools.map(({ max }) => max)) });
     socket.destroy();
   };
 }

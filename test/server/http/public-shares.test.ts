@@ -54,7 +54,7 @@ test('a full pool evicts the oldest shares of the largest holder, and only for o
 });
 
 test('when all connections are taken a new address gets one, and an address at its limit gives up an idle one', () => {
-  const connections = new Connections(6, 3);
+  const connections = new Connections(6, 3, new FairPool(100), false);
   const open = (address) => {
     const socket = Object.assign(new EventEmitter(), {
       destroyed: false,

@@ -19,18 +19,28 @@ export interface Connection {
   isRefunded?: boolean;
 }
 
+/** The connections of one kind of peer. */
+interface Group {
+  readonly pools: readonly FairPool[];
+  /** The open connections, oldest first, each with the function that frees its place. */
+  readonly places: Map<Socket, () => void>;
+}
+
 /** Limits the connections per address and in total. Configured proxies have a separate pool. */
 export class Connections {
   readonly #perAddress: number;
-  readonly #direct: FairPool;
-  readonly #proxied: FairPool;
+  readonly #direct: Group;
+  readonly #proxied: Group;
   readonly #states = new WeakMap<Socket, Connection>();
   readonly #byAddress = new Map<string, Set<Socket>>();
 
-  constructor(total: number, perAddress: number) {
+  /** Every connection also takes one of `descriptors`. If these are few, proxies keep three quarters of them. */
+  constructor(total: number, perAddress: number, descriptors: FairPool, hasProxies: boolean) {
+    const { max } = descriptors;
+    const group = (size: number): Group => ({ pools: [new FairPool(size), descriptors], places: new Map() });
     this.#perAddress = perAddress;
-    this.#direct = new FairPool(total);
-    this.#proxied = new FairPool(total);
+    this.#direct = group(hasProxies ? Math.min(total, Math.max(max / 4, max - total)) : total);
+    this.#proxied = group(total);
   }
 
   of(socket: Socket): Connection {
@@ -44,7 +54,7 @@ export class Connections {
 
   /** Admits a connection from a configured proxy. Returns false if the proxies' pool has no room. */
   addProxy(address: string, socket: Socket): boolean {
-    return takePlace(this.#proxied, address, socket);
+    return this.#place(this.#proxied, address, socket);
   }
 
   /** Returns false if the connection exceeds a limit. An address at its limit first loses an idle keep-alive connection. */
@@ -61,6 +71,26 @@ export class Connections {
     socket.once('close', () => {
       if (sockets.delete(socket) && sockets.size === 0) this.#byAddress.delete(address);
     });
-    return takePlace(this.#direct, address, socket);
+    return this.#place(this.#direct, address, socket);
+  }
+
+  /** If no address holds enough to lose a connection, the oldest idle one makes room. */
+  #place({ pools, places }: Group, address: string, socket: Socket): boolean {
+    const release =
+      takePlace(pools, address, socket) ?? (this.#closeIdle(places) && takePlace(pools, address, socket));
+    if (!release) return false;
+    places.set(socket, release);
+    socket.once('close', () => places.delete(socket));
+    return true;
+  }
+
+  #closeIdle(places: Group['places']): boolean {
+    for (const [socket, release] of places) {
+      if (socket.destroyed || this.#states.get(socket)?.requests !== 0) continue;
+      release();
+      socket.destroy();
+      return true;
+    }
+    return false;
   }
 }

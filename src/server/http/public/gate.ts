@@ -15,7 +15,7 @@ import { writeProblem } from '../server.ts';
 import { Allowance, RecentValues, SharedAllowance } from './allowance.ts';
 import { ClientAddresses } from './client-address.ts';
 import { Connections } from './connections.ts';
-import { HeldRequest, noMemory } from './held-request.ts';
+import { HeldRequest, noMemory, REQUEST_BYTES } from './held-request.ts';
 import { MemoryQueue } from './memory-queue.ts';
 import { atOnce, type PublicSettings } from './settings.ts';
 
@@ -57,7 +57,8 @@ type Limit = keyof PublicCounts['limited'];
 
 const HINTS: Readonly<Record<Limit, string>> = {
   address: 'public.rate sets the limit; if this is your proxy, name it in public.proxies',
-  connections: 'public.rate sets the limit; if this is your proxy, name it in public.proxies',
+  connections:
+    'public.rate sets the limit for one address, and the limit on open files that for all; if this is your proxy, name it in public.proxies',
   key: 'public.keyRate sets the limit',
   total: `all addresses together get ${ADDRESSES_AT_FULL_RATE} times public.rate`,
   memory: 'requests and unread responses fill the memory of the listener, and this address holds most of it',
@@ -66,6 +67,8 @@ const HINTS: Readonly<Record<Limit, string>> = {
 /** The limits for all clients of one public listener together. */
 export interface GateLimits {
   readonly connections: number;
+  /** The file descriptors that the connections share with those of other public listeners. */
+  readonly descriptors: FairPool;
   /** The memory for all requests, bodies and unread responses. One address may hold half of it. */
   readonly memoryBytes: number;
   readonly requestTimeoutMs: number;
@@ -90,6 +93,8 @@ export class Gate {
   readonly #commands: Allowance;
   readonly #connections: Connections;
   readonly #held = new WeakMap<IncomingMessage, HeldRequest>();
+  /** The read requests that have paid their token. */
+  readonly #admittedReads = new WeakSet<IncomingMessage>();
   /** The end of the last work that each address has queued with `inTurn`. */
   readonly #turns = new Map<string, Promise<unknown>>();
   /** Commands that were already charged to their keys. Replaying another client's command must not use up that client's rate. */
@@ -110,15 +115,20 @@ export class Gate {
     });
     this.#general = budget(rate, limits.memoryBytes, atOnce(settings));
     // Read requests get half of the memory. Every open request reserves memory, so this also keeps them from occupying
-    // more than half of the connections.
+    // more than half of the connections. With few descriptors they get less.
     this.#readers = budget(
       READER_RATE_FACTOR * rate,
-      limits.memoryBytes / 2,
+      Math.min(limits.memoryBytes, limits.descriptors.max * REQUEST_BYTES) / 2,
       READERS_OPEN_FACTOR * atOnce(settings),
     );
     this.#connects = new Allowance(atOnce(settings), monotonicMs);
     this.#commands = new Allowance(keyRate, monotonicMs);
-    this.#connections = new Connections(limits.connections, atOnce(settings));
+    this.#connections = new Connections(
+      limits.connections,
+      atOnce(settings),
+      limits.descriptors,
+      proxies.length > 0,
+    );
     this.reads = new MemoryQueue(limits.memoryBytes / 2);
   }
 
@@ -155,6 +165,11 @@ export class Gate {
     });
     const budget = this.#budgetOf(incoming);
     let bodyTokens = 0;
+    // The bodies of refused requests are read too, and only refusing further connections limits that work. Commands need
+    // those connections, so a reader's body counts against them only once it is known that the request was not admitted.
+    const chargeConnects = (tokens: number): void => {
+      if (!this.#admittedReads.has(incoming)) this.#connects.charge(address, tokens);
+    };
     const request = new HeldRequest({
       incoming,
       outgoing,
@@ -165,8 +180,7 @@ export class Gate {
       onRead: (chunks, bytes) => {
         const tokens = Math.floor(chunks / CHUNKS_PER_TOKEN) + Math.floor(bytes / BYTES_PER_TOKEN);
         if (tokens === bodyTokens) return;
-        // The bodies of refused requests are read too, and only refusing further connections limits that work.
-        this.#connects.charge(address, tokens - bodyTokens);
+        if (budget !== this.#readers || request.gone.aborted) chargeConnects(tokens - bodyTokens);
         if (request.gone.aborted) budget.tokens.charge(address, tokens - bodyTokens);
         bodyTokens = tokens;
       },
@@ -175,6 +189,7 @@ export class Gate {
     // commands in it need.
     const settle = (): void => {
       budget.tokens.charge(address, bodyTokens);
+      if (budget === this.#readers) chargeConnects(bodyTokens);
       if (request.evicted.aborted) this.#count('memory', address);
     };
     if (request.gone.aborted) settle();
@@ -281,6 +296,7 @@ export class Gate {
     const { address, gone } = this.held(incoming);
     const connection = this.#connections.of(incoming.socket);
     if (gone.aborted) return;
+    if (hasPaid) this.#admittedReads.add(incoming);
     if (hasPaid && connection.isRefunded !== true) this.#connects.charge(address, -1);
     connection.isRefunded ||= hasPaid;
     connection.reads += 1;

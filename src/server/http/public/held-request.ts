@@ -15,7 +15,7 @@ const CHUNKS_MAX = 4_096;
 const DISCARDED_CHUNKS_MAX = 2 * CHUNKS_MAX;
 const DISCARDED_BYTES_MAX = 4_194_304;
 /** The fixed memory cost of a request: its objects, its connection and a short response. */
-const REQUEST_BYTES = 32_768;
+export const REQUEST_BYTES = 32_768;
 const SHORT_ANSWER_BYTES = 16_384;
 /** Caps the memory that is counted for one payload, so that the longest allowed payload still fits into the share of one address. */
 const COUNTED_BYTES_MAX = 50_331_648;

@@ -6,8 +6,11 @@
 import { findSodium } from '../../../host/membership/identity/sodium.ts';
 import type { Logger, QuorumcastNode } from '../../../host/options/api.ts';
 import { formatAddress } from '../../../host/platform/address.ts';
+import { OPEN_FILES_ADVISED, openFilesMax } from '../../../host/platform/open-files.ts';
+import { OPEN_FILES_HINT } from '../../../host/platform/open-files-hint.ts';
 import type { NodeMetrics } from '../../metrics/metrics.ts';
 import { publicCountsOf } from '../../metrics/public.ts';
+import { descriptorsOf } from '../descriptors.ts';
 import { requireTarget } from '../guard.ts';
 import { apiOf, bind, parseListen, serverOf, shut } from '../server.ts';
 import { Cors } from './cors.ts';
@@ -50,7 +53,7 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
   const settings = publicSettings(options);
   const cors = new Cors(settings.origins);
   const counts = publicCountsOf(node);
-  const limits = { ...LIMITS, ...options.limits };
+  const limits = { ...LIMITS, descriptors: descriptorsOf('public'), ...options.limits };
   const gate = new Gate(settings, limits, counts, logger);
   const closing = new AbortController();
   // Refused public requests are routine, so they are counted in the metrics instead of logged.
@@ -83,6 +86,9 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
     record: String(settings.record),
     signatures: sodium.library === undefined ? `node:crypto (${sodium.missing})` : 'libsodium',
   });
+  const files = openFilesMax();
+  if (files < OPEN_FILES_ADVISED)
+    logger.warn('http.few-files', { files, connections: limits.descriptors.max, hint: OPEN_FILES_HINT });
   let closed: Promise<void> | undefined;
   return { address, close: () => (closed ??= shut(server, closing, api.limits.closeTimeoutMs)) };
 }
