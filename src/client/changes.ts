@@ -2,12 +2,12 @@ import { type Aborter, aborter } from '../base/abort.ts';
 import { onAbort, type Signal } from '../base/signal.ts';
 import { TOPICS_MAX, WATCHES_MAX } from '../proof/query.ts';
 import { ClientError } from './errors.ts';
-import { takeSlot } from './hold-slots.ts';
+import { onFreeze, takeSlot } from './hold-slots.ts';
 import type { Member } from './inquiry.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
 import { HttpError } from './requests/endpoint.ts';
-import { pause } from './requests/pause.ts';
+import { pause, within } from './requests/pause.ts';
 import { foreign, posting, Source } from './source.ts';
 
 /** How long a member holds a request while nothing changes. */
@@ -24,6 +24,8 @@ const FETCH_MS = 250;
  * its connection.
  */
 const RESTART_MS = 200;
+/** How long a request waits for the user's key to sign a watch anew. */
+const ENTRY_MS = 1_000;
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 5_000;
 /**
@@ -55,10 +57,18 @@ interface Wait {
 
 interface Subscription {
   readonly kind: Kind;
+  readonly failsInOutage: boolean | undefined;
   /** Undefined while the subscription fetches news. */
   wait: Wait | undefined;
   /** The monotonic time of the last hint. */
   hintedMs: number;
+}
+
+/** A subscription in one request. It has no `entry` until that is signed. */
+interface Asked {
+  readonly subscription: Subscription;
+  readonly wait: Wait;
+  entry?: object;
 }
 
 /** The state of the requests to one member. */
@@ -81,6 +91,8 @@ interface Line {
 export interface Follower<News> {
   readonly kind: Kind;
   readonly signal: Signal | undefined;
+  /** Whether every failure ends the subscription. While the client is offline, it then fetches without a hint. */
+  readonly failsInOutage?: boolean;
   /**
    * Returns the function that tells members what the subscription has already seen, so that they can report a change.
    * Returns undefined if the subscription should fetch at once instead of waiting for a change.
@@ -117,9 +129,20 @@ export class ChangeListener {
     this.#members = members;
   }
 
-  /** Yields a subscription's news until its signal fires. A failure that may pass is retried for ever. @throws ClientError */
-  async *follow<News>({ kind, signal, entry, fetch }: Follower<News>): AsyncGenerator<News, void> {
-    const subscription: Subscription = { kind, wait: undefined, hintedMs: Number.NEGATIVE_INFINITY };
+  /** Yields a subscription's news until its signal fires. By default a failure that may pass is retried. @throws ClientError */
+  async *follow<News>({
+    kind,
+    signal,
+    failsInOutage,
+    entry,
+    fetch,
+  }: Follower<News>): AsyncGenerator<News, void> {
+    const subscription: Subscription = {
+      kind,
+      failsInOutage,
+      wait: undefined,
+      hintedMs: Number.NEGATIVE_INFINITY,
+    };
     const life = aborter(signal);
     const leave = (): void => {
       subscription.wait?.resolve(undefined);
@@ -136,7 +159,7 @@ export class ChangeListener {
         if (life.signal.aborted) return;
         const startMs = performance.now();
         const news = await fetch(hint).catch(async (error: unknown) => {
-          if (!(error instanceof ClientError && error.retryable)) throw error;
+          if (failsInOutage || !(error instanceof ClientError && error.retryable)) throw error;
           await pause(REPEAT_MS, life.signal);
         });
         if (hint !== undefined) this.#judge(hint, news !== undefined, startMs);
@@ -152,12 +175,12 @@ export class ChangeListener {
   }
 
   /**
-   * Resolves to the first hint from any member that the subscription's data has changed. Resolves to undefined if too
-   * many members reject requests for changes.
+   * Resolves to the first hint from any member that the subscription's data has changed. Resolves to undefined if the
+   * subscription must fetch without a hint.
    */
   #wait(subscription: Subscription, entry: Wait['entry']): Promise<Hint | undefined> {
     return new Promise<Hint | undefined>((resolve, reject) => {
-      if (this.#isLacking) return resolve(undefined);
+      if (this.#isAlone(subscription)) return resolve(undefined);
       subscription.wait = { entry, resolve, reject };
       for (const line of this.#lines) line.onWait?.(subscription);
     }).finally(() => {
@@ -165,7 +188,9 @@ export class ChangeListener {
     });
   }
 
-  get #isLacking(): boolean {
+  /** Whether a subscription must not wait for hints: too many members reject requests for changes, or it must notice an outage. */
+  #isAlone({ failsInOutage }: Subscription): boolean {
+    if (failsInOutage && this.#isOnline === false) return true;
     const others = this.#lines.filter(({ state }) => state !== 'lacking').length;
     return others < this.#lines.length && others <= this.#members.f;
   }
@@ -259,21 +284,9 @@ export class ChangeListener {
     const { member } = line;
     const { machine, timeoutMs } = this.#settings;
     const startMs = performance.now();
-    const asked = [...this.#subscriptions].flatMap((one) =>
+    const asked: Asked[] = [...this.#subscriptions].flatMap((one) =>
       one.wait ? [{ subscription: one, wait: one.wait }] : [],
     );
-    const ofKind = (kind: Kind) => asked.filter(({ subscription }) => subscription.kind === kind);
-    const entriesOf = async (kind: Kind): Promise<object[]> => {
-      const entries = ofKind(kind).map(async ({ wait }) => {
-        try {
-          return await wait.entry();
-        } catch (error) {
-          wait.reject(error);
-          throw error;
-        }
-      });
-      return Promise.all(entries);
-    };
     const request = aborter(running);
     // Until a member has answered once, its requests do not wait, so that the client soon knows whether it is online.
     const mayWait = line.state === 'up' && asked.length > 0;
@@ -286,12 +299,24 @@ export class ChangeListener {
       const delayMs = isAsked ? REPEAT_MS : startMs + RESTART_MS - performance.now();
       if (mayWait) void pause(Math.max(0, delayMs), request.signal).then(() => request.abort());
     };
+    // A frozen page would keep its slot from the other tabs. Its timers stand still, so the pause lasts until it resumes.
+    onFreeze(request.signal, () => {
+      line.pausedUntilMs = performance.now() + REPEAT_MS;
+      request.abort();
+    });
     const free = mayWait ? await takeSlot(member.endpoint.url) : undefined;
     if (free !== undefined) void this.#abortAfterSleep(line, request);
     let hasNews = false;
     try {
       const waitMs = free === undefined ? 0 : WAIT_MS;
-      const body = { watches: await entriesOf('watches'), topics: await entriesOf('topics') };
+      const ready = await within(Promise.all(asked.map(fillIn)), ENTRY_MS, running);
+      // A watch whose key is slow to sign leaves the shared requests, and waits for the key in its own fetch.
+      if (!ready && !running.aborted)
+        for (const { entry, wait } of asked) if (!entry) wait.resolve(undefined);
+      const sent = asked.filter(({ entry }) => entry);
+      const ofKind = (kind: Kind) => sent.filter(({ subscription }) => subscription.kind === kind);
+      const entriesOf = (kind: Kind) => ofKind(kind).map(({ entry }) => entry);
+      const body = { watches: entriesOf('watches'), topics: entriesOf('topics') };
       const source = new Source(member.endpoint, request.signal, timeoutMs, waitMs + RETRY_MS_MAX);
       const path = `/v1/machines/${machine}/changes`;
       const answer = await source.held(path, { wait: `${waitMs}ms` }, posting(body));
@@ -334,18 +359,28 @@ export class ChangeListener {
 
   #note(line: Line, state: Line['state']): void {
     line.state = state;
-    if (this.#isLacking) for (const { wait } of this.#subscriptions) wait?.resolve(undefined);
     const count = (...states: Line['state'][]): number =>
       this.#lines.filter((one) => states.includes(one.state)).length;
     const needed = Math.min(this.#members.f + 1, this.#lines.length);
     const isOnline = count('up', 'lacking') >= needed;
     const isOpen = !isOnline && count('up', 'lacking', 'unknown') >= needed;
-    if (isOpen || isOnline === this.#isOnline) return;
-    this.#isOnline = isOnline;
+    const hasChanged = !isOpen && isOnline !== this.#isOnline;
+    if (hasChanged) this.#isOnline = isOnline;
+    for (const one of this.#subscriptions) if (this.#isAlone(one)) one.wait?.resolve(undefined);
+    if (!hasChanged) return;
     // The listener runs in its own promise, so its exception is reported as unhandled and ends no subscription.
     void Promise.resolve(isOnline ? ('online' as const) : ('offline' as const)).then(
       this.#settings.onConnection,
     );
+  }
+}
+
+/** A failure ends only the wait of that subscription. */
+async function fillIn(asked: Asked): Promise<void> {
+  try {
+    asked.entry = await asked.wait.entry();
+  } catch (error) {
+    asked.wait.reject(error);
   }
 }
 

@@ -5,6 +5,7 @@ import type { ErrorDetails } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { visible } from '../base/visible.ts';
 import type { DryRun } from '../machine/executor/rules.ts';
+import { stoppable } from '../node/calls/stoppable.ts';
 import { type EpochChain, newestEpoch } from '../proof/epochs.ts';
 import { checkTopic, type OutcomeEvents } from '../proof/events.ts';
 import { parseOutcomeOrigin } from '../proof/outcome.ts';
@@ -32,6 +33,7 @@ import { OrderReader } from './order.ts';
 import { QueryReader } from './queries.ts';
 import { callOf } from './query-call.ts';
 import { Recency } from './recency.ts';
+import { within } from './requests/pause.ts';
 import { claimed, foreign, Miss, posting, type Source } from './source.ts';
 import { Trust } from './trust.ts';
 import type {
@@ -102,6 +104,8 @@ class VerifyingClient implements Client {
   readonly #changes: ChangeListener;
   readonly #queries: QueryReader;
   readonly #lists: CommandLists;
+  /** One promise for each loop over events that has yet to learn where `now` is. */
+  readonly #starting = new Set<Promise<void>>();
 
   constructor(options: ClientOptions) {
     this.#settings = settingsOf(options);
@@ -132,7 +136,7 @@ class VerifyingClient implements Client {
     checkCall('submit', options, SIGNAL_ONLY);
     const { signal } = options;
     return this.#lists.during(async () => {
-      const signed = await this.sign(command, options);
+      const [signed] = await Promise.all([this.sign(command, options), this.#loopsStarted(signal)]);
       const epochs = await this.#trust.current(signal);
       if (signal?.aborted === true) throw aborted(signal.reason);
       return this.#send(signed, epochs, signal);
@@ -164,7 +168,7 @@ class VerifyingClient implements Client {
     };
     return {
       ...unsigned,
-      signature: await signWith(key, commandBytes(this.#trust.crypto.sha256, unsigned)),
+      signature: await signWith(key, commandBytes(this.#trust.crypto.sha256, unsigned), options.signal),
     };
   }
 
@@ -173,12 +177,23 @@ class VerifyingClient implements Client {
     const { signal } = options;
     const signed = argument('signed command', () => this.#checked(given));
     return this.#lists.during(async () => {
+      await this.#loopsStarted(signal);
       const epochs = await this.#trust.current(signal).catch((error: unknown) => {
         // The caller may have sent this command before, so its outcome is unknown.
         throw error instanceof ClientError ? afterSending(error, signed) : error;
       });
       return this.#send(signed, epochs, signal);
     });
+  }
+
+  /**
+   * Waits until the running loops over events know where `now` is, which could otherwise lie after the events of the next
+   * command. The wait ends without an error when the signal fires, and in time for the command not to expire.
+   */
+  async #loopsStarted(signal: Signal | undefined): Promise<void> {
+    const { timeoutMs, lifetimeMs } = this.#settings;
+    if (this.#starting.size > 0)
+      await within(Promise.all(this.#starting), Math.min(timeoutMs, lifetimeMs / 2), signal);
   }
 
   async #send(signed: SignedCommand, epochs: EpochChain, signal: Signal | undefined): Promise<Outcome> {
@@ -279,7 +294,7 @@ class VerifyingClient implements Client {
     const epochs = await trust.current(signal);
     const asked = { client: key.publicKey, id };
     const bytes = outcomeRequestBytes(trust.crypto.sha256, newestEpoch(epochs).policy.origin, machine, id);
-    const request = posting({ ...asked, signature: await signWith(key, bytes) });
+    const request = posting({ ...asked, signature: await signWith(key, bytes, signal) });
     const attempt = async (source: Source) => {
       const { outcome } = await source.held(`/v1/machines/${machine}/outcome`, {}, request);
       if (outcome === null) return undefined;
@@ -326,7 +341,8 @@ class VerifyingClient implements Client {
 
   watch(name: string, args?: unknown, options: CallOptions = {}): AsyncGenerator<QueryAnswer, void> {
     checkCall('watch', options, SIGNAL_ONLY);
-    return this.#queries.watch(callOf(name, args), options.signal);
+    const call = callOf(name, args);
+    return stoppable(options.signal, (signal) => this.#queries.watch(call, signal));
   }
 
   events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
@@ -347,11 +363,10 @@ class VerifyingClient implements Client {
       recency,
       changes: this.#changes,
       accept,
+      starting: this.#starting,
     };
-    return new EventReader(parts, topic, options.signal).events(from) as AsyncGenerator<
-      TopicEvent<Value>,
-      void
-    >;
+    const events = stoppable(options.signal, (signal) => new EventReader(parts, topic, signal).events(from));
+    return events as AsyncGenerator<TopicEvent<Value>, void>;
   }
 
   ordered(options: OrderedOptions = {}): AsyncGenerator<OrderedMessage, void> {
@@ -360,7 +375,9 @@ class VerifyingClient implements Client {
     if (from !== 'now' && !(Number.isSafeInteger(from) && from >= 1))
       throw usage('the option from must be an index, which counts from 1, or "now"');
     duration('pollMs', pollMs, TIMER_MS_MAX);
-    return new OrderReader(this.#members, this.#trust, options).messages();
+    return stoppable(options.signal, (signal) =>
+      new OrderReader(this.#members, this.#trust, options, signal).messages(),
+    );
   }
 
   memory(): string {

@@ -1,4 +1,5 @@
 import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
 import { visible } from '../base/visible.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
@@ -124,6 +125,19 @@ export function afterSending(error: ClientError, signed: SignedCommand): ClientE
 export function aborted(cause: unknown, signed?: SignedCommand): ClientError {
   const hint = signed === undefined ? '' : undecided();
   return new ClientError('ERR_ABORTED', 'the call was aborted', { cause, signed, hint });
+}
+
+/** Runs `work` unless the signal has fired, and stops waiting for it when it does. @throws ClientError ERR_ABORTED */
+export async function unlessAborted<Value>(
+  signal: Signal | undefined,
+  work: () => Value | Promise<Value>,
+): Promise<Value> {
+  if (signal?.aborted === true) throw aborted(signal.reason);
+  let forget: (() => void) | undefined;
+  return new Promise<Value>((resolve, reject) => {
+    forget = signal && onAbort(signal, () => reject(aborted(signal.reason)));
+    Promise.resolve(work()).then(resolve, reject);
+  }).finally(forget);
 }
 
 /** Returns the hint for a command whose outcome is unknown, followed by the hint for the cause. */

@@ -37,6 +37,8 @@ export interface EventReaderParts {
   readonly recency: Recency;
   readonly changes: ChangeListener;
   readonly accept: (seal: VerifiedSeal) => void;
+  /** A reader keeps a promise here until it knows where `now` is. The client's commands wait for these. */
+  readonly starting: Set<Promise<void>>;
 }
 
 /**
@@ -52,7 +54,7 @@ export class EventReader {
   readonly #topic: string;
   readonly #signal: Signal;
 
-  constructor(parts: EventReaderParts, topic: string, signal: Signal = new AbortController().signal) {
+  constructor(parts: EventReaderParts, topic: string, signal: Signal) {
     this.#parts = parts;
     this.#topic = topic;
     this.#signal = signal;
@@ -60,21 +62,33 @@ export class EventReader {
 
   async *events(given: string): AsyncGenerator<TopicEvent, void> {
     const [signal, topic] = [this.#signal, this.#topic];
+    const { changes, settings, starting, accept } = this.#parts;
     let from = given;
-    const pages = this.#parts.changes.follow({
+    let begin = (): void => undefined;
+    const begun: Promise<void> = new Promise<void>((resolve) => {
+      begin = resolve;
+    }).then(() => void starting.delete(begun));
+    if (from === 'now') starting.add(begun);
+    const pages = changes.follow({
       kind: 'topics',
       signal,
+      failsInOutage: settings.eventsFailInOutage,
       entry: () => (from === 'now' ? undefined : () => ({ topic, from })),
       fetch: async (hint) => {
         if (from !== 'now') return this.#next(from, hint?.member);
         from = await this.#end();
+        begin();
         return undefined;
       },
     });
-    for await (const page of pages) {
-      this.#parts.accept(page);
-      from = page.cursor;
-      for (const event of page.events) if (!signal.aborted) yield event;
+    try {
+      for await (const page of pages) {
+        accept(page);
+        from = page.cursor;
+        for (const event of page.events) if (!signal.aborted) yield event;
+      }
+    } finally {
+      begin();
     }
   }
 

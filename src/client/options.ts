@@ -15,6 +15,8 @@ export interface Settings extends MembersOptions {
   readonly maxAgeMs: number;
   readonly clock: () => number;
   readonly onConnection: ClientOptions['onConnection'];
+  /** True if the program has set a timeout, and has no other way to learn of an outage than an error of `events`. */
+  readonly eventsFailInOutage: boolean;
 }
 
 export const DEFAULT_MS = { patienceMs: 2_000, timeoutMs: 30_000, lifetimeMs: 60_000, maxAgeMs: 30_000 };
@@ -63,6 +65,7 @@ export function settingsOf(options: ClientOptions): Settings {
     fetch,
     onFault,
     onConnection,
+    eventsFailInOutage: Boolean(options.timeoutMs) && !onConnection,
     patienceMs: ms('patienceMs', TIMER_MS_MAX),
     timeoutMs: ms('timeoutMs', TIMER_MS_MAX),
     lifetimeMs: ms('lifetimeMs', COMMAND_LIFE_MS_MAX),

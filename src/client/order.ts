@@ -46,11 +46,11 @@ export class OrderReader {
   readonly #signal: Signal;
   #head: Head | undefined;
 
-  constructor(members: Members, trust: Trust, options: OrderedOptions) {
+  constructor(members: Members, trust: Trust, options: OrderedOptions, signal: Signal) {
     this.#members = members;
     this.#trust = trust;
     this.#options = options;
-    this.#signal = options.signal ?? new AbortController().signal;
+    this.#signal = signal;
   }
 
   async *messages(): AsyncGenerator<OrderedMessage, void> {

@@ -20,7 +20,8 @@ import { verifySignature } from './platform-crypto.ts';
 import { resultOf } from './query-call.ts';
 import type { Recency } from './recency.ts';
 import { HttpError } from './requests/endpoint.ts';
-import { pause } from './requests/pause.ts';
+import { pause, within } from './requests/pause.ts';
+import { SharedTask } from './shared-task.ts';
 import { foreign, Miss, posting, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { QueryAnswer } from './types.ts';
@@ -41,13 +42,20 @@ interface Parts {
   readonly key: ClientKey | undefined;
 }
 
+/** The signing of one request. If all callers give up on it, the next one asks the key again. */
+interface Signing {
+  readonly expires: number;
+  readonly task: SharedTask<QueryRequest>;
+  request?: QueryRequest;
+}
+
 type Agreed = QueryStatement & { readonly members: readonly string[] };
 
 /** Asks and watches queries. An answer counts once f+1 members of the newest epoch have signed the same statement. */
 export class QueryReader {
   readonly #parts: Parts;
   /** The signed requests, by name and arguments. */
-  readonly #signed = new Map<string, { readonly expires: number; readonly request: Promise<QueryRequest> }>();
+  readonly #signed = new Map<string, Signing>();
   /** By URL: how far a member's clock was ahead of this device's when it rejected an expiry. */
   readonly #offsets = new Map<string, number>();
 
@@ -59,14 +67,11 @@ export class QueryReader {
     return resultOf(call, await this.#agree(call, signal));
   }
 
-  async *watch(
-    call: QueryCall,
-    signal: Signal = new AbortController().signal,
-  ): AsyncGenerator<QueryAnswer, void> {
+  async *watch(call: QueryCall, signal: Signal): AsyncGenerator<QueryAnswer, void> {
     const { changes, trust, recency } = this.#parts;
     let last: { readonly index: number; readonly digest: string } | undefined;
     let target: QueryTarget;
-    const entry = async (): Promise<object> => ({ ...(await this.#request(target, call)), ...last });
+    const entry = async (): Promise<object> => ({ ...(await this.#request(target, call, signal)), ...last });
     const answers = changes.follow({
       kind: 'watches',
       signal,
@@ -99,13 +104,13 @@ export class QueryReader {
     const target = await this.#target(signal);
     const nonce = toHex(randomBytes(16));
     // Sign before any member is asked, so that a failure of the key is not blamed on the members.
-    await this.#request(target, call);
+    await this.#request(target, call, signal);
     if (members.count <= members.f)
       throw new ClientError('ERR_UNVERIFIED', `a query needs the answers of ${members.f + 1} members`, {
         hint: `give the option urls at least ${2 * members.f + 1} members`,
       });
     const attempt = async (source: Source, exact: number | undefined): Promise<Vote<QueryStatement>> => {
-      const request = await this.#request(target, call);
+      const request = await this.#request(target, call, source.signal);
       const body = { ...request, nonce, index: exact ?? least, exact: exact !== undefined };
       const response = await source
         .held(`/v1/machines/${settings.machine}/query`, {}, posting(body))
@@ -149,7 +154,11 @@ export class QueryReader {
   }
 
   /** Returns the request for a call, signed if the client has a key. */
-  #request(target: QueryTarget, call: QueryCall): QueryRequest | Promise<QueryRequest> {
+  #request(
+    target: QueryTarget,
+    call: QueryCall,
+    signal: Signal | undefined,
+  ): QueryRequest | Promise<QueryRequest> {
     const { key, trust, members, settings } = this.#parts;
     if (key === undefined) return call;
     // Correct the clock by the (f+1)-th largest offset that members have reported. A correct member has reported at
@@ -158,17 +167,22 @@ export class QueryReader {
     const expires = Math.max(0, Math.floor(settings.clock() + offsetMs + LIFE_MS));
     const name = `${call.name} ${call.args}`;
     const kept = this.#signed.get(name);
-    if (kept !== undefined && Math.abs(expires - kept.expires) < LIFE_MS / 2) return kept.request;
+    if (kept !== undefined && Math.abs(expires - kept.expires) < LIFE_MS / 2)
+      return kept.request ?? kept.task.join(signal);
     const unsigned = { ...call, client: key.publicKey, expires };
-    const sign = async (): Promise<QueryRequest> => ({
-      ...unsigned,
-      signature: await signWith(key, queryBytes(trust.crypto.sha256, target, unsigned)),
+    const task = new SharedTask(async (wanted): Promise<QueryRequest> => {
+      const bytes = queryBytes(trust.crypto.sha256, target, unsigned);
+      // A later signature would be of no use, since the request has expired by then.
+      const signature = await within(signWith(key, bytes), LIFE_MS, wanted);
+      if (signature === undefined)
+        throw new ClientError('ERR_TIMEOUT', 'the key has not signed the query', { retryable: true });
+      signing.request = { ...unsigned, signature };
+      return signing.request;
     });
-    const request = sign();
-    request.catch(() => this.#signed.delete(name));
+    const signing: Signing = { expires, task };
     if (this.#signed.size >= SIGNED_MAX) this.#signed.clear();
-    this.#signed.set(name, { expires, request });
-    return request;
+    this.#signed.set(name, signing);
+    return task.join(signal);
   }
 }
 

@@ -1,5 +1,5 @@
-import { onAbort, type Signal } from '../base/signal.ts';
-import { aborted } from './errors.ts';
+import type { Signal } from '../base/signal.ts';
+import { aborted, unlessAborted } from './errors.ts';
 
 /**
  * Runs one task on behalf of all concurrent callers of `join`. The task is aborted when no caller waits for it any
@@ -21,16 +21,11 @@ export class SharedTask<Value> {
     const leave = (): void => {
       if (this.#run === run) this.#run = undefined;
     };
-    let forget: (() => void) | undefined;
     run.waiting += 1;
     try {
-      return await new Promise((resolve, reject) => {
-        forget = signal && onAbort(signal, () => reject(aborted(signal.reason)));
-        // A caller that joins after the task has ended must start a new one, and not get the old result.
-        run.result.finally(leave).then(resolve, reject);
-      });
+      // A caller that joins after the task has ended must start a new one, and not get the old result.
+      return await unlessAborted(signal, () => run.result.finally(leave));
     } finally {
-      forget?.();
       run.waiting -= 1;
       if (run.waiting === 0) {
         leave();

@@ -4,6 +4,7 @@ import { visible } from '../base/visible.ts';
 import { ProofError } from '../proof/error.ts';
 import { fileBytesMax } from '../proof/layout.ts';
 import type { FetchPath } from '../proof/reader.ts';
+import { isBrowser } from './hold-slots.ts';
 import { copyOf } from './options.ts';
 import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from './requests/endpoint.ts';
 import type { FaultKind } from './types.ts';
@@ -26,6 +27,13 @@ const LIST_MAX = 32;
 
 /** The rate limit that each member last stated. */
 const rates = new WeakMap<Endpoint, number>();
+
+/**
+ * With text/plain a browser sends no CORS preflight, but web application firewalls refuse that type by default. So a
+ * browser tries the other type after a failure, and keeps for each member the one that got through.
+ */
+const [JSON_TYPE, TEXT_TYPE] = ['application/json', 'text/plain'];
+const bodyTypes = new WeakMap<Endpoint, string>();
 
 /** The failure of one attempt at one member. */
 export class Miss extends Error {
@@ -112,7 +120,25 @@ export class Source {
       .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
       .join('&');
     const held = { ...this.#request, ...request, deadlineMs: this.#holdMs + TRAVEL_MS };
-    return Object(await this.endpoint.json(`${path}?${search}`, held));
+    const { endpoint } = this;
+    const send = async (type: string): Promise<Readonly<Record<string, unknown>>> =>
+      Object(
+        await endpoint.json(
+          `${path}?${search}`,
+          held.body ? { ...held, headers: { 'content-type': type } } : held,
+        ),
+      );
+    if (!held.body || !isBrowser()) return send(JSON_TYPE);
+    const type = bodyTypes.get(endpoint) ?? TEXT_TYPE;
+    return send(type).catch(async (error: HttpError) => {
+      // A page cannot read a refusal that lacks CORS headers, so that looks like a failure of the network.
+      const isRefused = [403, 406, 415].includes(error.response?.status ?? 0) && !isOfMember(error);
+      if (!isRefused && error.failure !== 'unreachable') throw error;
+      const other = type === TEXT_TYPE ? JSON_TYPE : TEXT_TYPE;
+      const answer = await send(other);
+      bodyTypes.set(endpoint, other);
+      return answer;
+    });
   }
 
   /**
@@ -198,8 +224,8 @@ function isPage({ headers }: Pick<FetchResponse, 'headers'>): boolean {
   return /^text\/html/i.test(headers.get('content-type') ?? '');
 }
 
-/** Builds a request with a value, or with its JSON. With text/plain a browser sends the request without a CORS preflight. */
+/** Builds a request for `Source.held` with a value, or with its JSON. */
 export function posting(value: object | string): HttpRequest {
   const body = typeof value === 'string' ? value : JSON.stringify(value);
-  return { method: 'POST', body, headers: { 'content-type': 'text/plain' } };
+  return { method: 'POST', body };
 }

@@ -49,7 +49,10 @@ export interface ClientOptions {
   readonly memory?: string | null | undefined;
   /** How long a member may take before the next one is asked too. Default: 2,000. */
   readonly patienceMs?: number;
-  /** How long each step of a read keeps trying. Default: 30,000. */
+  /**
+   * How long each step of a read keeps trying. Default: 30,000. If it is given without `onConnection`, `events` throws in an
+   * outage instead of waiting for its end.
+   */
   readonly timeoutMs?: number;
   /**
    * How long a signed command stays valid, at most 600,000. It counts from the agreed time of the newest signed state,
@@ -265,7 +268,8 @@ export interface Client<Rules = unknown> {
   ): AsyncGenerator<AnswerFor<Rules, Name>, void>;
   /**
    * Follows the events of a topic, each verified, once and in order, until the signal fires. A read after an event
-   * includes its effects. The loop continues after an outage. @throws ClientError if retrying cannot help
+   * includes its effects. The loop continues after an outage, unless the client has `timeoutMs` and no `onConnection`.
+   * @throws ClientError
    */
   events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
   /** Follows the order without gaps, until the signal fires. @throws ClientError, ForkError */

@@ -1,3 +1,4 @@
+import { aborter } from '../../base/abort.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 
 /** Waits `ms` milliseconds, or until the signal fires. Never rejects. */
@@ -12,4 +13,14 @@ export function pause(ms: number, signal: Signal): Promise<void> {
     const timer = setTimeout(end, ms);
     const forget = onAbort(signal, end);
   });
+}
+
+/** Settles like `promise`, or resolves to undefined after `ms` milliseconds or when the signal fires. */
+export function within<Value>(
+  promise: Promise<Value>,
+  ms: number,
+  signal: Signal | undefined,
+): Promise<Value | undefined> {
+  const over = aborter(signal);
+  return Promise.race([promise, pause(ms, over.signal) as Promise<undefined>]).finally(() => over.abort());
 }

@@ -6,7 +6,7 @@ import { portableCrypto } from '../../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { ClientError, commandTooLong, lengthOf, RefusedError } from '../../client/errors.ts';
+import { ClientError, commandTooLong, lengthOf, RefusedError, unlessAborted } from '../../client/errors.ts';
 import type { ClientKey } from '../../client/key.ts';
 import { argument, copyOf, DEFAULT_MS, duration, isKey, usage } from '../../client/options.ts';
 import { callOf, resultOf } from '../../client/query-call.ts';
@@ -25,6 +25,7 @@ import { Subscription } from '../../machine/api/subscription.ts';
 import { type Access, OPEN, shownKeys } from '../../machine/executor/public-access.ts';
 import type { DryRun } from '../../machine/executor/rules.ts';
 import type { Replica } from '../../machine/replica/replica.ts';
+import { stoppable } from '../../node/calls/stoppable.ts';
 import { verifyCheckpoint } from '../../proof/checkpoint.ts';
 import { hexDigestWith, isShown } from '../../proof/events.ts';
 import type { QueryCall } from '../../proof/query.ts';
@@ -100,7 +101,11 @@ export class VirtualClient implements TestClient {
       version: replica.status().version,
       command,
     };
-    return { ...unsigned, signature: toHex(await this.#key.sign(commandBytes(platform.sha256, unsigned))) };
+    const bytes = commandBytes(platform.sha256, unsigned);
+    return {
+      ...unsigned,
+      signature: toHex(await unlessAborted(options.signal, () => this.#key.sign(bytes))),
+    };
   }
 
   async send(signed: SignedCommand, options: CallOptions = {}): Promise<Outcome> {
@@ -174,7 +179,8 @@ export class VirtualClient implements TestClient {
 
   watch(name: string, args?: unknown, options: CallOptions = {}): AsyncGenerator<QueryAnswer, void> {
     checkCall('watch', options, SIGNAL_ONLY);
-    return this.#watch({ ...callOf(name, args), client: this.publicKey }, options.signal);
+    const call = { ...callOf(name, args), client: this.publicKey };
+    return stoppable(options.signal, (signal) => this.#watch(call, signal));
   }
 
   /** Continues at another member if the current one fails, and ends when the cluster is closed. */
@@ -216,12 +222,19 @@ export class VirtualClient implements TestClient {
     }
   }
 
+  events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
+    return stoppable(options?.signal, (signal) => this.#events<Value>(topic, options, signal));
+  }
+
   /** Switches to another member if the current one goes down, and ends when the cluster is closed. */
-  async *events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
+  async *#events<Value>(
+    topic: string,
+    options: EventsOptions,
+    signal: Signal,
+  ): AsyncGenerator<TopicEvent<Value>, void> {
     checkCall('events', options, ['from', 'signal']);
-    const { signal } = options;
     let { from = 'start' } = options;
-    while (!this.#world.closed && signal?.aborted !== true) {
+    while (!this.#world.closed && !signal.aborted) {
       const replica = await this.#replica();
       const subscription = new Subscription(replica, topic, from, signal);
       requireTopic(replica, topic);

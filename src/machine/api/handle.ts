@@ -8,6 +8,7 @@ import { onAbort, type Signal } from '../../base/signal.ts';
 import type { HistoryPage, StateChanges } from '../../node/calls/feed.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import { noRecord } from '../../node/calls/record.ts';
+import { stoppable } from '../../node/calls/stoppable.ts';
 import { abortError, ignoreUnhandledClose } from '../../node/calls/wait.ts';
 import { discloseEvents } from '../../proof/events.ts';
 import { isCount } from '../../proof/tree.ts';
@@ -210,7 +211,11 @@ export class MachineHandle
   }
 
   events<Value>(topic: string, options: EventsOptions = {}): AsyncGenerator<TopicEvent<Value>, void> {
-    return this.subscribe(topic, options).events() as AsyncGenerator<TopicEvent<Value>, void>;
+    checkCall('events', options, ['from', 'signal']);
+    const events = stoppable(options.signal, (signal) =>
+      this.subscribe(topic, { ...options, signal }).events(),
+    );
+    return events as AsyncGenerator<TopicEvent<Value>, void>;
   }
 
   /** The form of `events` that the HTTP routes use, which read whole pages. */

@@ -1,0 +1,259 @@
+// What ends the waits of a client, and what one wait may do to the others. In virtual time.
+import { Readable } from 'node:stream';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { generateKey } from '../../src/client.ts';
+import { rejection } from '../kit/client.ts';
+import { clientOf, down, except, KEY, member, NOW, type Scripted } from './scripted.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
+afterEach(() => {
+  vi.useRealTimers();
+  vi.unstubAllGlobals();
+});
+
+const never = () => new Promise<never>(() => undefined);
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const DONE = { done: true, value: undefined };
+
+/** Lets virtual time pass in small steps until the condition holds, and returns how much has passed. */
+async function passUntil(condition: () => unknown, stepMs = 20): Promise<number> {
+  const startMs = performance.now();
+  while (!condition()) await vi.advanceTimersByTimeAsync(stepMs);
+  return performance.now() - startMs;
+}
+
+async function settled(promise: Promise<unknown>, stepMs = 20) {
+  let isSettled = false;
+  const outcome = promise.finally(() => {
+    isSettled = true;
+  });
+  outcome.catch(() => undefined);
+  await passUntil(() => isSettled, stepMs);
+  return outcome;
+}
+
+/** A member at which nothing changes. It answers a request for changes after at most a second, and notes its body. */
+function quiet(bodies = [], honest = member()): Scripted {
+  const changes: Scripted = async ({ searchParams }, { body }) => {
+    bodies.push(JSON.parse(body));
+    await sleep(Math.min(1_000, Number.parseInt(searchParams.get('wait'), 10)));
+    return Response.json({ index: 0, watches: [], topics: [] });
+  };
+  return except(
+    '/changes',
+    changes,
+    except('/events', () => Response.json({ events: [] }), honest),
+  );
+}
+
+/** Returns a signal that fires at the end of the test. */
+function forTest() {
+  const end = new AbortController();
+  onTestFinished(() => end.abort());
+  return { signal: end.signal };
+}
+
+const LOOPS = {
+  watch: (client, options) => client.watch('price', undefined, options),
+  events: (client, options) => client.events('paid', options),
+  'events from now': (client, options) => client.events('paid', { from: 'now', ...options }),
+  ordered: (client, options) => client.ordered(options),
+};
+
+test.each(Object.keys(LOOPS))(
+  'return, throw and the signal end %s while it waits, with no time passing',
+  async (name) => {
+    const { client, asked } = clientOf({ others: never });
+    const waiting = async (options = {}) => {
+      const before = asked.length;
+      const loop = LOOPS[name](client, options);
+      const next = loop.next();
+      await passUntil(() => asked.length > before, 0);
+      return { loop, next };
+    };
+    const returned = await waiting();
+    expect(await Promise.all([returned.loop.return(), returned.next])).toEqual([DONE, DONE]);
+    const thrown = await waiting();
+    await expect(thrown.loop.throw(new Error('mine'))).rejects.toThrow('mine');
+    expect(await thrown.next).toEqual(DONE);
+    const end = new AbortController();
+    const aborted = await waiting({ signal: end.signal });
+    end.abort();
+    expect(await aborted.next).toEqual(DONE);
+    await vi.advanceTimersByTimeAsync(0);
+    expect(vi.getTimerCount()).toBe(0);
+  },
+);
+
+test('watches that a stream has left give up their places', async () => {
+  const { client } = clientOf({ others: quiet() });
+  for (let page = 0; page < 66; page += 1) {
+    const stream = Readable.from(client.watch('price', page));
+    for await (const { result } of stream) {
+      expect(result).toBe(30);
+      break;
+    }
+    if (!stream.closed) await new Promise((resolve) => stream.once('close', resolve));
+  }
+});
+
+/** A key in a wallet, which answers no request that it gets while it is closed. */
+function wallet() {
+  const { publicKey, sign } = generateKey();
+  const key = {
+    publicKey,
+    isClosed: false,
+    ignored: 0,
+    sign(bytes) {
+      if (!key.isClosed) return sign(bytes);
+      key.ignored += 1;
+      return never();
+    },
+  };
+  return key;
+}
+
+test.each([
+  ['submit', (client, options) => client.submit({}, options)],
+  ['sign', (client, options) => client.sign({}, options)],
+  ['outcome', (client, options) => client.outcome('0'.repeat(32), options)],
+  ['query', (client, options) => client.query('price', undefined, options)],
+])(
+  'the signal ends %s while the key does not answer, and the next call asks the key again',
+  async (_, call) => {
+    const key = Object.assign(wallet(), { isClosed: true });
+    const { client } = clientOf({ others: member() }, { key });
+    for (const ignored of [1, 2]) {
+      const end = new AbortController();
+      const failure = rejection(call(client, { signal: end.signal }));
+      await passUntil(() => key.ignored === ignored, 0);
+      end.abort();
+      expect(await failure).toMatchObject({ code: 'ERR_ABORTED', definite: true });
+    }
+  },
+);
+
+test('a watch whose key does not answer stops no other subscription, and returns when the key does', async () => {
+  const [key, bodies] = [wallet(), []];
+  let aheadMs = 0;
+  const { client } = clientOf({ others: quiet(bodies) }, { key, clock: () => NOW + aheadMs });
+  const watch = client.watch('price', undefined, forTest());
+  await watch.next();
+  void watch.next();
+  void client.events('paid', forTest()).next();
+  const isAskedFor = (count) => () =>
+    bodies.splice(0).some(({ watches, topics }) => watches.length === count && topics.length === 1);
+  await passUntil(isAskedFor(1));
+
+  [key.isClosed, aheadMs] = [true, 61_000];
+  await passUntil(() => key.ignored > 0);
+  key.isClosed = false;
+  expect(await passUntil(isAskedFor(0))).toBeLessThan(1_100);
+  expect(await passUntil(isAskedFor(1), 500)).toBeGreaterThan(100_000);
+  expect(key.ignored).toBe(1);
+});
+
+test.each(['submit', 'send'])('%s waits until a running loop knows where `now` is', async (call) => {
+  const far = except('/events', () => sleep(1_500).then(() => Response.json({ events: [] })), quiet());
+  const { client, asked } = clientOf({ a: quiet(), b: quiet(), others: far });
+  const command = call === 'send' ? await client.sign({}) : {};
+  void client.events('paid', { from: 'now', ...forTest() }).next();
+  const outcome = client[call](command);
+  const isSent = () => asked.some(({ pathname }) => pathname.endsWith('/commands'));
+  expect(await passUntil(isSent)).toBeGreaterThanOrEqual(1_500);
+  expect((await settled(outcome)).result).toBe(30);
+});
+
+test('a loop that cannot find `now` holds a command for half of its lifetime at most, and none once it has ended', async () => {
+  const { client } = clientOf({ others: except('/events', never, quiet()) }, { lifetimeMs: 10_000 });
+  const loop = client.events('paid', { from: 'now' });
+  void loop.next();
+  const held = client.submit({});
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect((await held).result).toBe(30);
+  const released = client.submit({});
+  await loop.return();
+  expect((await released).result).toBe(30);
+});
+
+test.each([
+  ['with timeoutMs alone throws', { timeoutMs: 10_000 }, 'ERR_UNREACHABLE'],
+  ['with onConnection waits', { timeoutMs: 10_000, onConnection: () => undefined }, 'waits'],
+  ['without timeoutMs waits', { timeoutMs: undefined }, 'waits'],
+])('in an outage, a loop over events %s', async (_, options, expected) => {
+  const bodies = [];
+  const members = { others: quiet(bodies) };
+  const { client } = clientOf(members, { patienceMs: 2_000, ...options });
+  const next = client.events('paid', forTest()).next();
+  const ending = Promise.race([next.catch(({ code }) => code), sleep(120_000).then(() => 'waits')]);
+  await passUntil(() => bodies.length > 8);
+  members.others = down;
+  expect(await settled(ending, 1_000)).toBe(expected);
+});
+
+test('a loop with timeoutMs outlasts f members that are down', async () => {
+  const { client } = clientOf({ a: down, others: quiet() }, { patienceMs: 2_000, timeoutMs: 10_000 });
+  const next = client.events('paid', forTest()).next();
+  expect(await settled(Promise.race([next, sleep(60_000).then(() => 'waits')]), 1_000)).toBe('waits');
+});
+
+const forbidden = () => new Response('<h1>Forbidden</h1>', { status: 403 });
+
+/** A firewall that lets only one type of body through, and notes the types that it sees. */
+function firewall(allowed: string, refuse: Scripted, seen: string[]): Scripted {
+  return (url, init) => {
+    const type = init.headers['content-type'];
+    if (type !== undefined) seen.push(type);
+    return (type === undefined || type === allowed ? member() : refuse)(url, init);
+  };
+}
+
+test('outside browsers a body is sent as JSON', async () => {
+  const seen = [];
+  const { client } = clientOf({ others: firewall('application/json', forbidden, seen) });
+  await Promise.all([client.submit({}), client.query('price'), client.get(KEY)].map((call) => settled(call)));
+  expect(new Set(seen)).toEqual(new Set(['application/json']));
+});
+
+test.each([
+  ['no firewall', 'text/plain', down, ['text/plain', 'text/plain']],
+  ['a refusal', 'application/json', forbidden, ['text/plain', 'application/json', 'application/json']],
+  [
+    'a refusal that it may not read',
+    'application/json',
+    down,
+    ['text/plain', 'application/json', 'application/json'],
+  ],
+])(
+  'a page that meets %s keeps the type that gets through, and blames nobody',
+  async (_, allowed, refuse, types) => {
+    vi.stubGlobal('document', { hidden: false });
+    const seen = [];
+    const { client, faults } = clientOf({ others: firewall(allowed, refuse, seen) });
+    await client.submit({});
+    await client.submit({});
+    expect([seen, faults]).toEqual([types, []]);
+  },
+);
+
+test.each(['freeze', 'pagehide'])(
+  'on %s a page frees its slots for other tabs, and takes them again later',
+  async (type) => {
+    const [page, locked] = [new EventTarget(), new Set()];
+    const request = async (name, _, use) => {
+      await use(locked.add(name));
+      locked.delete(name);
+    };
+    vi.stubGlobal('document', { hidden: true });
+    vi.stubGlobal('navigator', { locks: { request } });
+    vi.stubGlobal('addEventListener', page.addEventListener.bind(page));
+    const holding: Scripted = (url, init) =>
+      url.searchParams.get('wait') === '20000ms' ? never() : quiet()(url, init);
+    void clientOf({ others: holding }).client.events('paid', forTest()).next();
+    await passUntil(() => locked.size === 4);
+    page.dispatchEvent(new Event(type));
+    await vi.advanceTimersByTimeAsync(0);
+    expect(locked.size).toBe(0);
+    expect(await passUntil(() => locked.size === 4)).toBeLessThan(2_000);
+  },
+);
