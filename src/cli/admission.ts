@@ -1,9 +1,9 @@
-import { rename } from 'node:fs/promises';
+import { access, constants, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toHex } from '../base/bytes.ts';
 import { reasonOf } from '../base/reason.ts';
 import { readEpochsOnDisk } from '../cluster/epochs/epochs-on-disk.ts';
-import { awaitAdmission } from '../cluster/votes/admission.ts';
+import { admit } from '../cluster/votes/admission.ts';
 import { namesDigest, plainDigest } from '../host/membership/definition/ballot.ts';
 import { describeChanges } from '../host/membership/definition/changes.ts';
 import {
@@ -17,14 +17,18 @@ import {
   loadIdentity,
   writeIdentity,
 } from '../host/membership/identity/identity.ts';
-import { syncFolder } from '../host/platform/durable-file.ts';
+import { CLOCK } from '../host/platform/clock.ts';
+import { makeFolder, syncFolder } from '../host/platform/durable-file.ts';
 import { QuorumcastError } from '../host/platform/errors.ts';
-import { type Config, requireIdentity } from '../server/config/load.ts';
+import { visit } from '../host/transport/visit.ts';
+import { type LoadedConfig, requireIdentity } from '../server/config/load.ts';
 import { requireAddress } from './addresses.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
 import { isShort } from './digest-check.ts';
 import { exists, pathFrom, replaceFile } from './files.ts';
+import { loadMachines, requireOrder } from './machine-modules.ts';
+import { holdPorts } from './ports.ts';
 
 /** The options of `run` for a member that has no definition yet. */
 export interface JoinOptions {
@@ -40,10 +44,11 @@ export interface JoinOptions {
  */
 export async function joinIfAsked(
   cli: Cli,
-  config: Config,
+  loaded: LoadedConfig,
   options: JoinOptions,
   signal: AbortSignal,
 ): Promise<string> {
+  const { config } = loaded;
   const { join: member, digest, lost, address: addresses } = options;
   if ([member, digest, lost, addresses].every((option) => option === undefined))
     return requireIdentity(config);
@@ -81,7 +86,7 @@ export async function joinIfAsked(
         },
       );
     }
-    // Refuse a short digest early. `awaitAdmission` refuses it too, but only after a new key file has been created.
+    // Refuse a short digest early. `admit` refuses it too, but only after a new key file has been created.
     if (lost !== undefined && isShort(digest))
       throw usage(
         '--lost needs the whole digest of the cluster definition in force',
@@ -92,24 +97,80 @@ export async function joinIfAsked(
     const isLost =
       lost !== undefined &&
       (addresses === undefined || { addresses: addresses.map((one) => one.toLowerCase()) });
-    const next = await awaitAdmission({
-      ...asked,
-      lost: isLost,
-      onProposal: (proposal, before) => {
-        refuseOtherFile(config.cluster, found, proposal);
-        tell(cli, proposal, before, lost !== undefined);
+    let prepared: ReturnType<typeof prepareStart> | undefined;
+    const next = await admit(
+      {
+        ...asked,
+        lost: isLost,
+        onProposal: (proposal, before) => {
+          refuseOtherFile(config.cluster, found, proposal);
+          tell(cli, proposal, before, lost !== undefined);
+          prepared ??= prepareStart(loaded, dataDir, proposal, before, identity);
+          prepared.catch(() => undefined);
+        },
+        onWaiting: (reasons) => cli.terminal.talk(reasons.join('\n')),
       },
-      onWaiting: (reasons) => cli.terminal.talk(reasons.join('\n')),
-    }).catch((error: unknown) => {
-      throw signal.aborted
-        ? new QuorumcastError('ERR_CLOSED', 'interrupted before the member started')
-        : error;
-    });
+      {
+        clock: CLOCK,
+        // The next question carries the signature, with which the others count on this member.
+        visit: async (question, address) => {
+          await prepared;
+          return visit(address, identity, question, signal);
+        },
+      },
+    )
+      .catch((error: unknown) => {
+        throw signal.aborted
+          ? new QuorumcastError('ERR_CLOSED', 'interrupted before the member started')
+          : error;
+      })
+      .finally(() =>
+        prepared?.then(
+          (release) => release(),
+          () => undefined,
+        ),
+      );
     await replaceFile(config.cluster, serializeClusterDefinition(next));
     cli.terminal.talk(`${next.shortDigest} has won, and is saved as ${config.cluster}`);
   }
   if (newPath !== keyPath && (await exists(newPath))) await promote(newPath, keyPath);
   return keyPath;
+}
+
+/**
+ * Checks that the member will be able to start in `next`, and holds its ports. Resolves to the function that releases them.
+ * @throws CommandError, QuorumcastError
+ */
+async function prepareStart(
+  loaded: LoadedConfig,
+  dataDir: string,
+  next: ClusterDefinition,
+  before: ClusterDefinition,
+  identity: Identity,
+): Promise<() => Promise<unknown>> {
+  const { cluster, machines } = loaded.config;
+  for (const [folder, code, flag] of [
+    [dataDir, 'ERR_DATA_DIR', '--data-dir'],
+    [dirname(cluster), 'ERR_CONFIG', '--cluster'],
+  ] as const) {
+    try {
+      if (folder === dataDir) await makeFolder(folder, 0o700);
+      await access(folder, constants.W_OK);
+    } catch (cause) {
+      throw new CommandError(code, `a joining member must write to ${folder}: ${reasonOf(cause)}`, {
+        hint: `allow that, or name another place with ${flag}`,
+        cause,
+      });
+    }
+  }
+  requireOrder(next, machines);
+  await loadMachines(machines);
+  // A member that takes over the address of another gets its ports only after that one has left.
+  const own = next.memberNamed(identity.name)?.addresses ?? [];
+  const isTaken = before.members.some(
+    ({ name, addresses }) => name !== identity.name && addresses.some((address) => own.includes(address)),
+  );
+  return isTaken ? async () => undefined : holdPorts(loaded, next, identity);
 }
 
 async function savedKey(...paths: readonly string[]): Promise<Identity | undefined> {

@@ -4,10 +4,12 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { codeOf } from '../base/realm.ts';
 import type { ClusterDefinition } from '../host/membership/definition/definition.ts';
+import { requireMember } from '../host/membership/definition/signatures.ts';
 import type { Identity } from '../host/membership/identity/identity.ts';
 import { formatAddress, listenHost, parseAddress } from '../host/platform/address.ts';
 import { QuorumcastError } from '../host/platform/errors.ts';
 import { listenAddress } from '../host/ports/links.ts';
+import { describeListenError } from '../host/transport/acceptor.ts';
 import type { Config, LoadedConfig } from '../server/config/load.ts';
 import { CommandError } from './command-error.ts';
 import { holderOf } from './port-holder.ts';
@@ -114,6 +116,37 @@ export async function requireHttpPort(loaded: LoadedConfig, { name }: Pick<Ident
   if (address === undefined || address.port === 0) return;
   if ((await listenError(address.host, address.port)) !== 'EADDRINUSE') return;
   throw await busy('http.listen', loaded, formatAddress(address), undefined, name);
+}
+
+/**
+ * Listens on all ports that this member of `cluster` needs, so that they are free when it starts. Resolves to the function that
+ * releases them.
+ * @throws CommandError ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function holdPorts(
+  loaded: LoadedConfig,
+  cluster: ClusterDefinition,
+  identity: Identity,
+): Promise<() => Promise<unknown>> {
+  const { config } = loaded;
+  requireTwoPorts(config, cluster, identity);
+  const addresses = [
+    ['listen', listenAddress(config.listen, cluster, requireMember(cluster, identity).id)],
+    ['http.listen', parseAddress(config.http.listen || '')],
+    ['public.listen', parseAddress(config.public.listen || '')],
+  ] as const;
+  const held: Server[] = [];
+  const release = (): Promise<unknown> => Promise.all(held.splice(0).map(closed));
+  for (const [key, address] of addresses) {
+    if (address === undefined || address.port === 0) continue;
+    try {
+      held.push((await listening(address.host, address.port)).on('connection', (socket) => socket.destroy()));
+    } catch (cause) {
+      await release();
+      return blameBusyPort(await describeListenError(address, cause), key, loaded);
+    }
+  }
+  return release;
 }
 
 /**

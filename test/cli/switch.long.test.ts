@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../src/cli/ports.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { serveHttp } from '../../src/server/serve.ts';
@@ -75,4 +76,38 @@ test('send waits for the next epoch beyond its first request, and broadcasts onc
   await Promise.all(NAMES.slice(1).map((name) => stage.start(name)));
   expect(await sending.result).toMatchObject({ code: 0, stdout: expect.stringContaining('p0#1 delivered') });
   expect(node.status().delivered).toBe(1);
+});
+
+test('a new member that could not start does not sign, so the change waits for it', async () => {
+  const stage = await EpochCluster.make(NAMES, true, undefined, 'quorum');
+  const nodes = await Promise.all(NAMES.slice(0, 3).map((name) => stage.start(name)));
+  const cwd = stage.folder;
+  const [port] = await freePorts(1);
+  const other = createServer();
+  await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
+  onTestFinished(() => void other.close());
+  await writeIdentity(stage.key('p4'), join(cwd, 'p4.key'));
+  writeFileSync(
+    join(cwd, 'quorumcast.json'),
+    JSON.stringify({ identity: 'p4.key', http: { listen: false } }),
+  );
+  await Promise.all(nodes.map((node) => node.whenReady()));
+  const { digest } = await nodes[0].propose({ cards: [stage.card('p4', `127.0.0.1:${port}`)] });
+  for (const node of nodes.slice(1)) await node.vote(digest);
+  const joining = ['run', '--join', nodes[0].address, '--digest', digest];
+
+  expect((await quorumcast(joining, { cwd })).stderr).toContain('ERR_ADDRESS_IN_USE');
+  await new Promise((resolve) => other.close(resolve));
+  const unwritable = await quorumcast([...joining, '--cluster', 'missing/cluster.json'], { cwd });
+  expect(unwritable.stderr).toContain('a joining member must write to');
+  await nodes[0].broadcast('meanwhile', { waitFor: 'ordered' });
+  expect(nodes[0].proposals()).toMatchObject({ epoch: 1, proposals: [{ state: 'open' }] });
+
+  const { child, result } = begin(joining, { cwd });
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await result;
+  });
+  await until('the next epoch', () => nodes[0].cluster.epoch === 2);
+  await nodes[0].broadcast('with the new member', { waitFor: 'ordered' });
 });

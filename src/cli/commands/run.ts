@@ -84,7 +84,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const { config } = loaded;
   await refuseRootIn(config.dataDir);
   const token = await tokenOf(config);
-  const identityPath = await joinIfAsked(cli, config, options, signal);
+  const identityPath = await joinIfAsked(cli, loaded, options, signal);
   const cluster = await loadClusterDefinition(config.cluster);
   const identity = await loadIdentity(identityPath);
   requireTwoPorts(config, cluster, identity);

@@ -60,7 +60,8 @@ export interface AdmissionPorts {
 
 /**
  * Signs the proposal that makes this key a member, and waits until it has won. Resolves to the complete definition: save it, and
- * start with it and an empty data directory.
+ * start with it and an empty data directory. The members count on this one from its signature on, so first make sure that its
+ * port is free and its data directory can be written.
  * @throws QuorumcastError ERR_UNREACHABLE if the member never answers, ERR_NOT_FOUND or ERR_CLUSTER_MISMATCH if the proposal is
  * unknown or has lost, ERR_NOT_A_MEMBER, ERR_UNVERIFIED if the member lies, ERR_USAGE for a short digest, ERR_ABORTED
  */

@@ -127,7 +127,8 @@ export class JoinRequests {
     // the signatures that matter. A joining node repeats its signature anyway.
     const isShared = voting.sharedDefinitions.some(({ digest }) => bytesEqual(digest, next.digest));
     this.#keepSignature(next, key, isShared ? question.signature : undefined);
-    if (voting.expectsKey(key)) voting.hear(key);
+    // A node asks without a signature before it has checked that it can start.
+    if (question.signature !== undefined && voting.expectsKey(key)) voting.hear(key);
     voting.scheduleStep();
     const tally = voting.find(toHex(next.digest));
     const reasons = tally === undefined ? [] : voting.viewOf(tally).reasons;

@@ -159,7 +159,8 @@ export class Acceptor {
   }
 }
 
-async function describeListenError(listen: Address, cause: unknown): Promise<QuorumcastError> {
+/** Turns the system's error of `listen` into ERR_ADDRESS_IN_USE or ERR_LISTEN. */
+export async function describeListenError(listen: Address, cause: unknown): Promise<QuorumcastError> {
   const code = codeOf(cause);
   const where = formatAddress(listen);
   if (code !== 'EADDRINUSE') {
