@@ -24,6 +24,7 @@ import { EXIT, type ExitCode, exitCodeOf } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
 import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
+import { awaitLastReaders } from '../last-readers.ts';
 import { loadMachines, refuseAgreed, requireOrder } from '../machine-modules.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../ports.ts';
 import { flagsOf, type SettingOptions } from '../setting-options.ts';
@@ -40,8 +41,6 @@ export interface RunCommandOptions extends JoinOptions, SettingOptions {
 
 /** How long a shutdown waits for this member's own broadcasts to be delivered before the node closes anyway. */
 const DRAIN_MS = 2_000;
-/** How long a removed member goes on answering, so that commands which wait for its change learn that it has left. */
-const LEFT_MS = 2_000;
 
 /** Runs a member until a signal, its removal from the cluster, the end of its parent, or a fatal error. */
 export async function run(cli: Cli, _args: readonly string[], options: RunCommandOptions): Promise<ExitCode> {
@@ -113,7 +112,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       onEpoch: ({ epoch }) => logger.setFields({ node: identity.name, epoch }),
       onLeft: (epoch) => {
         // A supervising parent decides itself when its members end.
-        if (options.exitWithParent !== true) setTimeout(() => left.emit('left', epoch), LEFT_MS);
+        if (options.exitWithParent !== true) left.emit('left', epoch);
       },
       onJoining: async (joining) => {
         const stop = (): void => void joining.close();
@@ -144,7 +143,12 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
     const { tokenFile } = config.http;
     if (http !== undefined && tokenFile !== undefined && token !== undefined)
       void node.closed.then(watchToken(tokenFile, token, http, logger));
-    return { loaded, node, http, forClients, logger, machines, left: hasLeft };
+    const isDone = hasLeft.then(async (epoch) => {
+      const hint = 'this member has left, and ends once its consumers have read its last messages';
+      await awaitLastReaders(node, () => logger.info('epoch.readers', { hint }));
+      return epoch;
+    });
+    return { loaded, node, http, forClients, logger, machines, left: isDone };
   } catch (error) {
     await early.http?.close();
     await node.close();

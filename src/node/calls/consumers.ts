@@ -18,6 +18,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
+import { MACHINE_CONSUMER_PREFIX } from '../machines.ts';
 import { cursorOf, type RecoveryMark } from './cursors.ts';
 import {
   type AnyReader,
@@ -88,6 +89,7 @@ export class Consumers {
   /** Batches that are being read for `find`, by sender and instance. */
   readonly #reads = new Map<string, Promise<StoredDelivery | undefined>>();
   readonly #readers = new OpenReaders();
+  #endedEarly = 0;
   readonly #slow = new WeakSet<AnyReader>();
   /** The consumers that `onForgotten` was called for. */
   readonly #forgotten = new Set<string>();
@@ -337,6 +339,18 @@ export class Consumers {
     return { named: places.length, lag, lost: this.#lost };
   }
 
+  /**
+   * How much is left to read. `messages` adds up the lag of open readers and of named consumers other than state machines.
+   * `endedEarly` counts the readers that have ended before the last delivery, as those that read one page do.
+   */
+  unread(): { readonly messages: number; readonly endedEarly: number } {
+    const lags = [
+      ...this.list().flatMap(({ name, lag }) => (name.startsWith(MACHINE_CONSUMER_PREFIX) ? [] : [lag])),
+      ...Array.from(this.#readers, ({ position }) => this.#log.deliveredCount - position),
+    ];
+    return { messages: lags.reduce((sum, lag) => sum + Math.max(0, lag), 0), endedEarly: this.#endedEarly };
+  }
+
   list(): readonly ConsumerView[] {
     const { deliveredCount } = this.#log;
     const own = [...this.#log.consumers()].filter(([name]) => !name.startsWith(ORDERED_PREFIX));
@@ -393,6 +407,7 @@ export class Consumers {
   }
 
   readonly #release = (reader: AnyReader): void => {
+    if (reader.position < this.#log.deliveredCount) this.#endedEarly += 1;
     this.#readers.delete(reader);
     this.#slow.delete(reader);
   };
