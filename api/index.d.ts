@@ -356,6 +356,7 @@ declare class ClusterDefinition {
     readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7;
     readonly changes: 'quorum' | 'all';
     readonly newKeys: readonly string[] | undefined;
+    readonly lastSeqs: ReadonlyMap<string, number>;
     readonly coinKeys: readonly Uint8Array[] | undefined;
     readonly record: RecordDefinition | undefined;
     readonly recovered: Recovery | undefined;
@@ -401,6 +402,16 @@ declare const clusterSchema: v.ObjectSchema<{
     readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7], "must be 2, 3, 4, 5, 6 or 7, or be left out">, undefined>;
     readonly changes: v.OptionalSchema<v.LiteralSchema<"quorum", "must be \"quorum\", or be left out">, undefined>;
     readonly newKeys: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
+    readonly lastSeqs: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
+        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+        readonly last: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+    }, undefined>, undefined>, v.MinLengthAction<{
+        name: string;
+        last: number;
+    }[], 1, "must name at least one member, or be left out">, v.MaxLengthAction<{
+        name: string;
+        last: number;
+    }[], 256, "must name at most 256 members">]>, undefined>;
     readonly record: v.OptionalSchema<v.ObjectSchema<{
         readonly origin: v.StringSchema<undefined>;
         readonly since: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
@@ -506,6 +517,7 @@ interface NextClusterOptions {
     readonly record?: boolean;
     readonly machines?: readonly string[];
     readonly rules?: RulesFiles;
+    readonly lastSeqs?: ReadonlyMap<string, number>;
 }
 declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
 

@@ -1,6 +1,7 @@
 import { fromHex } from '../base/bytes.ts';
 import { pause } from '../client/requests/pause.ts';
 import type { ProposalsView, ProposalView } from '../cluster/epochs/changing-node.ts';
+import type { FormerMember } from '../cluster/votes/former-members.ts';
 import type { KnownMachines } from '../cluster/votes/machine-list.ts';
 import { nextVersionOf } from '../cluster/votes/proposed-rules.ts';
 import { type Ballot, signBallot } from '../host/membership/definition/ballot.ts';
@@ -39,23 +40,28 @@ export const POLL_MS = 100;
 /** Before a node votes for rules, it downloads and loads them. */
 const BALLOT_MS = 60_000;
 
-/** The information from a node that is needed to build the next definition. Nodes of earlier releases omit `machines`. */
+/** The information from a node that is needed to build the next definition. Nodes of earlier releases omit `machines` and `formerMembers`. */
 interface NextParts {
   readonly recordKeys: readonly SignedRecordKey[];
   readonly machines: KnownMachines | undefined;
+  readonly formerMembers: readonly FormerMember[];
 }
 
 /** Asks a node for the definition in force. */
 export async function presentAt(
   client: NodeClient,
 ): Promise<{ readonly present: ClusterDefinition } & NextParts> {
-  const { definition, recordKeys, machines } = await client.json<{ definition: string } & NextParts>(
-    '/v1/epochs/present',
-  );
+  const {
+    definition,
+    recordKeys,
+    machines,
+    formerMembers = [],
+  } = await client.json<{ definition: string } & NextParts>('/v1/epochs/present');
   return {
     present: parseClusterDefinition(definition, `the definition of ${client.url}`),
     recordKeys,
     machines,
+    formerMembers,
   };
 }
 
@@ -65,6 +71,7 @@ export class Voter {
   readonly present: ClusterDefinition;
   readonly recordKeys: readonly SignedRecordKey[];
   readonly machines: KnownMachines | undefined;
+  readonly formerMembers: readonly FormerMember[];
   readonly signal = interruptSignal();
   readonly #client: NodeClient;
   readonly #identity: Identity;
@@ -81,6 +88,7 @@ export class Voter {
     this.present = at.present;
     this.recordKeys = at.recordKeys;
     this.machines = at.machines;
+    this.formerMembers = at.formerMembers;
   }
 
   /** @throws QuorumcastError ERR_IDENTITY, ERR_NOT_A_MEMBER; CommandError */

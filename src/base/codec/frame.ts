@@ -35,6 +35,8 @@ export const WIRE_VERSION_ORDER_6 = 10;
 export const WIRE_VERSION_ORDER_7 = 11;
 /** From this version on, a member supports revision 4 of the built-in behaviour of state machines. It adds no frame. */
 export const WIRE_VERSION_REVISION_4 = 12;
+/** From this version on, a member can read a definition with `lastSeqs`. It adds no frame. */
+export const WIRE_VERSION_LAST_SEQS = 12;
 /** The highest version that HELLO offers. It is used if both ends support it. */
 export const WIRE_VERSION_MAX = WIRE_VERSION_REVISION_4;
 

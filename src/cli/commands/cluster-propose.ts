@@ -1,4 +1,5 @@
 import { toHex } from '../../base/bytes.ts';
+import { lastSeqsOf } from '../../cluster/votes/former-members.ts';
 import { type KnownMachines, machinesToName } from '../../cluster/votes/machine-list.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
@@ -23,9 +24,16 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
   const given = await readAllRules(cli, options.rules);
   const voter = await Voter.of(cli, options);
   const rules = await voter.nextVersions(given);
-  const { present, recordKeys } = voter;
+  const { present, recordKeys, formerMembers } = voter;
+  const lastSeqs = lastSeqsOf(formerMembers);
   const machines = voter.machines && machinesOf(voter.machines, options);
-  const next = nextCluster(present, { ...change, recordKeys, rules, ...(machines && { machines }) });
+  const next = nextCluster(present, {
+    ...change,
+    recordKeys,
+    rules,
+    lastSeqs,
+    ...(machines && { machines }),
+  });
   await noteVote(voter.keyPath, present, next, options.instead === true);
   const digest = toHex(next.digest);
   const answer = await voter.cast({ action: 'propose', digest, definition: JSON.stringify(next) });
@@ -35,6 +43,11 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
     terminal.warn(
       `${name} is given up: make sure that it is stopped permanently. Its old key and data directory can never be used again`,
     );
+  for (const { name, lastSeq } of formerMembers)
+    if (lastSeq === undefined && next.memberNamed(name) !== undefined)
+      terminal.warn(
+        `${name} was a member before, and will number its messages from 1 again: readers may take them for duplicates. Prefer a new name`,
+      );
   const keyless = options.record === false ? [] : missingRecordKeys(present, { ...change, recordKeys });
   if (keyless.length > 0)
     terminal.warn(

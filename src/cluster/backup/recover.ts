@@ -168,6 +168,7 @@ export async function recoverCluster(
     epoch: before.epoch + 1,
     previous: toHex(before.digest),
     newKeys: undefined,
+    lastSeqs: undefined,
     recovered,
     machines: next.machines && machines.map(({ name }) => entryAfter(next, name, before.epoch + 1)),
   };

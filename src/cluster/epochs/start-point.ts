@@ -65,6 +65,14 @@ function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition
   );
 }
 
+/** By sender: the number of its first message in an epoch. `streams` has the last ones of the epoch before, by name. */
+export function startsAfter(
+  streams: ReadonlyMap<string, number> | undefined,
+  { members, lastSeqs }: ClusterDefinition,
+): readonly number[] {
+  return members.map(({ name }) => (streams?.get(name) ?? lastSeqs.get(name) ?? 0) + 1);
+}
+
 /** Returns the initial state of the log for an epoch whose streams begin with these message numbers. */
 export function firstLogStart(starts: readonly number[], self: NodeId, atMs: number): LogSummary {
   return {

@@ -19,7 +19,7 @@ import { EpochDirectory } from '../epochs/epoch-directory.ts';
 import type { Host } from '../epochs/internals.ts';
 import { type ClosedEpoch, historyFolder, ownerOf } from '../epochs/past-epochs.ts';
 import { refusedError } from '../epochs/refusals.ts';
-import { firstLogStart } from '../epochs/start-point.ts';
+import { firstLogStart, startsAfter } from '../epochs/start-point.ts';
 import {
   type DownloadContext,
   downloadManifest,
@@ -292,8 +292,7 @@ export class HistoryDownload {
     mayLack: boolean,
   ): Promise<readonly number[] | undefined> {
     const streams = earlier?.handover.streams ?? cluster.recovered?.streams;
-    if (streams !== undefined || cluster.previous === undefined)
-      return cluster.members.map(({ name }) => (streams?.get(name) ?? 0) + 1);
+    if (streams !== undefined || cluster.previous === undefined) return startsAfter(streams, cluster);
     // The handover of an epoch that needed every member does not say where the streams ended.
     const holders = new EpochHolders(this.#options.cluster, this.#context, cluster.digest);
     await this.#until(
@@ -507,7 +506,10 @@ export function logStartBehind(
 ): ReturnType<typeof firstLogStart> {
   const deliveredCount = past?.store.deliveredCount ?? 0;
   const gaps = cluster.members.flatMap(({ id: sender, name }) => {
-    const [fromSeq, toSeq] = [messagesOf(past, name) + 1, (starts[sender] ?? 1) - 1];
+    const [fromSeq, toSeq] = [
+      (messagesOf(past, name) || (cluster.lastSeqs.get(name) ?? 0)) + 1,
+      (starts[sender] ?? 1) - 1,
+    ];
     return past === undefined || toSeq < fromSeq
       ? []
       : { sender, fromSeq, toSeq, before: deliveredCount + 1 };

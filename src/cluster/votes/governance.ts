@@ -16,6 +16,7 @@ import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
+import { formerMembers, lastSeqsOf } from './former-members.ts';
 import { JoinRequests } from './join-requests.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
 import { withVersions } from './proposed-rules.ts';
@@ -157,6 +158,7 @@ export class Governance implements Votes, EpochListener {
     const made = nextCluster(cluster, {
       recordKeys: node.recordKeys(),
       ...(machines && { machines }),
+      lastSeqs: lastSeqsOf(formerMembers(node)),
       ...changes,
       ...(changes?.rules !== undefined && { rules: withVersions(node, changes.rules) }),
     });

@@ -503,6 +503,12 @@ export const SCHEMAS = {
         v.description('members whose release may be unable to read such a definition'),
       ),
     }),
+    formerMembers: v.pipe(
+      v.array(v.object({ name: v.string(), lastSeq: v.optional(v.number()) })),
+      v.description(
+        'names that have left, each with the number after which it continues if it is admitted again',
+      ),
+    ),
   }),
   ProposalEffects: v.object({
     effects: v.array(

@@ -1,7 +1,9 @@
 // No change with a quorum strands a member, or lets it show something false.
 import { expect, test } from 'vitest';
+import { WIRE_VERSION_ORDER_7 } from '../../../src/base/codec/frame.ts';
+import { formerMembers } from '../../../src/cluster/votes/former-members.ts';
 import { QuorumEpochs } from '../../kit/quorum.ts';
-import { inForce, vote } from '../../kit/votes.ts';
+import { inForce, knock, propose, vote } from '../../kit/votes.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {
@@ -132,3 +134,40 @@ test.each([{}, { history: 'available' }])(
     await cluster.expectOrder(four, ['first', 'second', 'joined', 'again']);
   },
 );
+
+/** A cluster that p3 has left after two messages, two epochs ago. */
+async function withFormerMember(wireVersionOfP1 = undefined) {
+  const cluster = new QuorumEpochs(4);
+  cluster.wireVersions.set('p1', wireVersionOfP1);
+  await cluster.run();
+  await cluster.order('p3', ['one', 'two']);
+  await cluster.change({ without: ['p3'] }, THREE);
+  cluster.kill('p3');
+  await cluster.change(cluster.retuning, THREE);
+  return cluster;
+}
+
+test('a name that is admitted again continues its numbers, at every member', async () => {
+  const cluster = await withFormerMember();
+  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
+  const admitted = knock(cluster, 'p0', { digest, identity: cluster.key('p3') });
+  await vote(cluster, ['p1'], digest);
+  const returned = { cluster: await cluster.settle(admitted), dataDir: '/again', history: true };
+  await inForce(cluster, ['p0', 'p1'], digest);
+  await cluster.run(['p3'], returned);
+  await cluster.order('p3', ['three']);
+  await cluster.propose({ cards: [cluster.card('p4')] });
+  await cluster.run(['p4'], { history: true });
+  const order = await cluster.expectOrder(cluster.names, ['one', 'two', 'three']);
+  expect(order).toEqual(['p3 1 one', 'p3 2 two', 'p3 3 three']);
+  const reader = cluster.node('p3').deliveries({ from: 'start' });
+  for (const seq of [1, 2, 3]) expect((await cluster.settle(reader.next())).value).toMatchObject({ seq });
+  expect(await cluster.verified('p4', 3)).toMatchObject({ from: 'p3', seq: 3 });
+});
+
+test('a proposal stays readable for a member of an earlier release', async () => {
+  const cluster = await withFormerMember(WIRE_VERSION_ORDER_7);
+  const { changes } = await cluster.settle(cluster.node('p0').propose({ cards: [cluster.card('p3')] }));
+  expect(changes.join()).not.toContain('continue');
+  expect(formerMembers(cluster.node('p0'))).toEqual([{ name: 'p3' }]);
+});

@@ -1,7 +1,7 @@
 import type { ClusterDefinition, ClusterMember } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { isSameDefinition } from '../../epochs/start-point.ts';
+import { isSameDefinition, startsAfter } from '../../epochs/start-point.ts';
 import type { ChainStore } from '../../sync/chain-store.ts';
 import type { Visitor } from './visitor.ts';
 
@@ -44,7 +44,7 @@ export class JoinAfterCut {
    * @throws QuorumcastError ERR_CLUSTER_MISMATCH if another definition has taken effect
    */
   starts(): readonly number[] | undefined {
-    const { digest, shortDigest, epoch, members } = this.#cluster;
+    const { digest, shortDigest, epoch } = this.#cluster;
     if (this.#winner !== undefined)
       throw new QuorumcastError(
         'ERR_CLUSTER_MISMATCH',
@@ -54,7 +54,7 @@ export class JoinAfterCut {
         },
       );
     const streams = this.#chain.handoverTo(digest)?.streams;
-    return streams && members.map(({ name }) => (streams.get(name) ?? 0) + 1);
+    return streams && startsAfter(streams, this.#cluster);
   }
 
   async #visit(member: ClusterMember): Promise<void> {

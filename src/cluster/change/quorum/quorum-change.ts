@@ -14,7 +14,7 @@ import { Alarm } from '../../epochs/alarm.ts';
 import { storedHandover } from '../../epochs/chain-files.ts';
 import type { EpochRecord } from '../../epochs/epoch-directory.ts';
 import type { VisitPort } from '../../epochs/internals.ts';
-import { firstLogStart, isSameDefinition } from '../../epochs/start-point.ts';
+import { firstLogStart, isSameDefinition, startsAfter } from '../../epochs/start-point.ts';
 import type { ChainStore } from '../../sync/chain-store.ts';
 import type { RecordServer } from '../../sync/record-server.ts';
 import {
@@ -658,7 +658,7 @@ export class QuorumChange implements EpochChange {
     const { store, name } = node.current;
     const self = next.memberNamed(name)?.id;
     assert(self !== undefined, 'a member switches only to an epoch that includes it');
-    const starts = next.members.map((member) => (handover.streams?.get(member.name) ?? 0) + 1);
+    const starts = startsAfter(handover.streams, next);
     const firstSeq = starts[self] ?? 1;
     const keys = [...(store.keys?.() ?? [])].filter(
       ([, { seq }]) => seq >= firstSeq && seq < firstSeq + resent,

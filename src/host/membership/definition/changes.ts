@@ -26,7 +26,10 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     const before = now.memberNamed(name);
     const at = addresses.join(', ');
     if (before === undefined) {
-      changes.push(`${name} joins at ${at}`);
+      const last = next.lastSeqs.get(name);
+      changes.push(
+        `${name} joins at ${at}${last === undefined ? '' : `, and its messages continue after number ${last}`}`,
+      );
       continue;
     }
     if (next.givenUp.includes(name)) changes.push(`${name} is given up, and returns with a new key`);

@@ -86,6 +86,11 @@ export class ClusterDefinition {
    * previous epoch had `changes: 'quorum'`.
    */
   readonly newKeys: readonly string[] | undefined;
+  /**
+   * By name of a member that this epoch admits again after it had left: the number of its last message. Its numbers continue
+   * there.
+   */
+  readonly lastSeqs: ReadonlyMap<string, number>;
   /** If there is a common coin: the public key of each member's share, 96 bytes, by NodeId. */
   readonly coinKeys: readonly Uint8Array[] | undefined;
   /** The origin and the keys of the record that anybody can verify; undefined if the cluster has none. */
@@ -138,6 +143,7 @@ export class ClusterDefinition {
     this.orderVersion = file.orderVersion ?? 1;
     this.changes = file.changes ?? 'all';
     this.newKeys = file.newKeys && Object.freeze([...file.newKeys]);
+    this.lastSeqs = new Map(file.lastSeqs?.map(({ name, last }) => [name, last]));
     this.limits = Object.freeze({ ...file.limits, ...(this.ordered ? { ordered: true } : {}) });
     this.coinKeys = file.coin?.keys.map((key) => fromHex(key) ?? NOTHING);
     this.committee = new Committee(file.members.length, file.faulty);
@@ -311,6 +317,9 @@ const machineSchema = v.object({
   ),
 });
 
+/** Leaves a returning member more numbers than it can use, whoever proposes where they continue. */
+const LAST_SEQ_MAX = 2 ** 47;
+
 /** What a disaster recovery keeps of the record, the streams and the machines: `docs/design/epochs.md`. */
 const recoveredSchema = v.object({
   size: countField,
@@ -355,6 +364,14 @@ const clusterSchema = v.object({
   /** The members whose keys are new in this epoch. Present if the previous epoch had `changes: 'quorum'`. */
   newKeys: v.optional(
     v.pipe(v.array(nameField), v.maxLength(MEMBERS_MAX, `must name at most ${MEMBERS_MAX} members`)),
+  ),
+  /** The members that return after they had left, each with the number of its last message. */
+  lastSeqs: v.optional(
+    v.pipe(
+      v.array(v.object({ name: nameField, last: integer(1, LAST_SEQ_MAX) })),
+      v.minLength(1, 'must name at least one member, or be left out'),
+      v.maxLength(MEMBERS_MAX, `must name at most ${MEMBERS_MAX} members`),
+    ),
   ),
   /** The origin and first epoch of the record (the Merkle log of ordered messages), if it began in an earlier epoch. */
   record: v.optional(
@@ -525,7 +542,7 @@ function checkRecord({ name, epoch, members, record, ordered, previous }: Cluste
 export const QUORUM_ORDER_VERSION = 6;
 
 function checkChanges(
-  { changes, newKeys, members, orderVersion, previous, recovered }: ClusterFile,
+  { changes, newKeys, lastSeqs = [], members, orderVersion, previous, recovered }: ClusterFile,
   report: Report,
 ): void {
   if (
@@ -538,6 +555,9 @@ function checkChanges(
     );
   if (newKeys !== undefined && (changes === undefined || previous === undefined || recovered !== undefined))
     report(['newKeys'], 'is only for a definition that follows a change with a quorum');
+  const returning = new Set(lastSeqs.map(({ name }) => name).filter((name) => newKeys?.includes(name)));
+  if (returning.size < lastSeqs.length)
+    report(['lastSeqs'], 'may name only members under "newKeys", each once');
 }
 
 function checkRecovered({ recovered, record, givenUp }: ClusterFile, report: Report): void {

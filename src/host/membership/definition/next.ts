@@ -68,6 +68,12 @@ export interface NextClusterOptions {
    * version after the one in force. Default: the version after the one that the present definition names, or 1.
    */
   readonly rules?: RulesFiles;
+  /**
+   * By name of a former member: the number of its last message. If `cards` admits that name again, its numbers continue there and
+   * do not begin at 1. Only for a cluster with `changes: 'quorum'`. `node.propose` fills this in, unless a member runs an earlier
+   * release, which cannot read such a definition.
+   */
+  readonly lastSeqs?: ReadonlyMap<string, number>;
 }
 
 /**
@@ -114,6 +120,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     allMachines: _7,
     rulesFiles: _8,
     newKeys: _9,
+    lastSeqs: _10,
     orderVersion,
     ...kept
   } = current.toJSON();
@@ -141,8 +148,15 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     ...withRules((listed ?? kept).machines ?? [], options.rules, { epoch: current.epoch + 1, isOrdered }),
   };
   const made = definitionOf(file);
+  const returning = made.members.flatMap(({ name }) => {
+    const last = current.memberNamed(name) === undefined ? (options.lastSeqs?.get(name) ?? 0) : 0;
+    return last === 0 ? [] : [{ name, last }];
+  });
+  const lastSeqs = returning.length === 0 ? undefined : returning;
   const next =
-    current.changes === 'quorum' ? definitionOf({ ...file, newKeys: newKeysIn(current, made) }) : made;
+    current.changes === 'quorum'
+      ? definitionOf({ ...file, newKeys: newKeysIn(current, made), lastSeqs })
+      : made;
   const wrong = whyNotWithout(current, next);
   if (wrong !== undefined) throw new QuorumcastError('ERR_USAGE', wrong.why, { hint: wrong.hint });
   return next;
@@ -397,6 +411,9 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
   compare('orderVersion', a.orderVersion, b.orderVersion);
   compare('changes', a.changes, b.changes);
   compare('newKeys', a.newKeys?.join(', ') ?? 'not listed', b.newKeys?.join(', ') ?? 'not listed');
+  const returning = (of: ClusterDefinition): string =>
+    [...of.lastSeqs].map((one) => one.join('#')).join(', ') || 'none';
+  compare('lastSeqs', returning(a), returning(b));
   // Show a new record as "new" and not by its origin. The origin is derived from the digest, so it would differ
   // whenever anything else does.
   const record = ({ record, epoch }: ClusterDefinition): string =>

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { quorums } from '../../../base/committee/quorum.ts';
+import { formerMembers } from '../../../cluster/votes/former-members.ts';
 import { knownMachines } from '../../../cluster/votes/machine-list.ts';
 import { effectsOfProposal } from '../../../cluster/votes/proposed-rules.ts';
 import { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
@@ -83,6 +84,7 @@ export const presentEpoch = route({
       definition,
       recordKeys: node.recordKeys(),
       machines: knownMachines(node),
+      formerMembers: formerMembers(node),
     });
   },
 });
