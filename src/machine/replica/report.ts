@@ -14,6 +14,8 @@ import type { StateFetcher } from './state-fetcher.ts';
 
 /** A replica is reported as lagging once it has been behind for this long. */
 const LAGGING_MS = 5_000;
+/** A healthy member may need this long to find a state. Only then does its report speak of a loss. */
+const ASKING_MS = 30_000;
 /** The text of an exception can quote a command, so reports cut it to this length. */
 const EXCEPTION_LENGTH = 200;
 const REORDERING =
@@ -122,7 +124,7 @@ function otherBeginnings({ applier, peers }: Observed): MachineWait[] {
   return others.length === 0 ? [] : [wait('differing', others, text)];
 }
 
-function fetcherWait(fetcher: StateFetcher, { name, peers, epoch, lackedVersion }: Observed): MachineWait {
+function fetcherWait(fetcher: StateFetcher, { name, peers, epoch, lackedVersion, nowMs }: Observed): MachineWait {
   const { providers, progress, isNewcomer, takesRecovered, possibleHolders } = fetcher;
   if (providers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
@@ -151,6 +153,8 @@ function fetcherWait(fetcher: StateFetcher, { name, peers, epoch, lackedVersion 
       : wait('pieces', holders, `it fetches the recovered state from ${holders.join(', ')}`);
   const others = peers.all.filter((peer) => !holders.includes(peer));
   const { obstacle } = fetcher;
+  if (obstacle?.kind === 'named' && holders.length <= epoch.f && nowMs - fetcher.sinceMs < ASKING_MS)
+    return wait('state', others, 'the definition names this machine: it asks its peers for the state');
   if (obstacle?.kind === 'named' && holders.length <= epoch.f)
     return wait(
       'state',

@@ -182,6 +182,11 @@ export class StateFetcher {
     return this.#options.hadState === true ? this.#options.order.consumer : undefined;
   }
 
+  /** When this fetch began, on the monotonic clock. */
+  get sinceMs(): number {
+    return this.#sinceMs;
+  }
+
   get isNewcomer(): boolean {
     return this.#options.newcomer !== undefined;
   }

@@ -83,6 +83,7 @@ test.each([
   await stage.pass(5_000);
   for (const name of joiners) expect(statusAt(stage, name).state).toBe('fetching');
   expect(statusAt(stage, 'q0').reasons[0]).toContain(way === 'votes' ? 'names this machine' : 'may exist');
+  expect(statusAt(stage, 'q0').reasons[0]).not.toContain('BEGIN ANEW');
   await stage.run(holders);
   await stage.settle(Promise.all(holders.map((name) => begin(stage, name))));
   for (const { state } of await stage.settle(Promise.all(begun))) expect(state).toEqual({ total: 5 });
