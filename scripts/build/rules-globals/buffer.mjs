@@ -24,6 +24,29 @@ Buffer.prototype.toString = function (encoding, start, end) {
     return decode.call(from(decode.call(this, 'latin1', start, end).replace(TRUNCATED, '\xff'), 'latin1'));
   return isUrlSafe(encoding) ? text.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '') : text;
 };
+// Node takes any Uint8Array where the package demands a Buffer. The view shares its memory, so `copy` writes through.
+const viewOf = (value) =>
+  value instanceof Uint8Array && !Buffer.isBuffer(value)
+    ? from(value.buffer, value.byteOffset, value.length)
+    : value;
+for (const name of ['copy', 'equals']) {
+  const method = Buffer.prototype[name];
+  Buffer.prototype[name] = function (other, ...rest) {
+    return method.call(this, viewOf(other), ...rest);
+  };
+}
+// `includes` calls `indexOf`. Node finds an empty value at the place where the search begins, and the package nowhere.
+for (const name of ['indexOf', 'lastIndexOf']) {
+  const search = Buffer.prototype[name];
+  Buffer.prototype[name] = function (given, offset, encoding) {
+    const value = viewOf(given);
+    if (value !== '' && !(Buffer.isBuffer(value) && value.length === 0))
+      return search.call(this, value, offset, encoding);
+    const start = typeof offset === 'string' ? Number.NaN : Math.trunc(offset);
+    if (Number.isNaN(start)) return name === 'indexOf' ? 0 : this.length;
+    return Math.max(0, Math.min(this.length, start < 0 ? this.length + start : start));
+  };
+}
 // Node has each of these methods under two names, and the package lacks some of the lower-case ones.
 for (const name of Object.keys(Buffer.prototype).filter((key) => key.includes('UInt')))
   Buffer.prototype[name.replace('UInt', 'Uint')] ??= Buffer.prototype[name];
