@@ -107,8 +107,7 @@ async function participate(invitation, name) {
     await group?.close();
     await ceremony?.finished.catch(() => {});
     if (seat.isConfirmed) {
-      const { name, members } = groupOptions(rosterOf(invitation, seat.seats));
-      await deleteGroup({ name, members, key, storage: 'indexeddb' });
+      await deleteGroup({ ...groupOptions(rosterOf(invitation, seat.seats)), key, storage: 'indexeddb' });
     }
     await Promise.all([seatStore.erase(), stateStore.erase()]);
     location.replace(location.pathname);

@@ -49,7 +49,6 @@ export function show({ invitation, link, name, seat, roster, view, status, sign 
   const round = view?.round ?? (seat.isConfirmed ? 'commit' : 'meet');
   document.title = `${name} · Key ceremony`;
   $('ceremony').hidden = false;
-  $('ceremony').dataset.round = round;
   $('invite').hidden = roster !== undefined;
   $('confirm').hidden = roster === undefined || seat.isConfirmed === true;
   $('signing').hidden = view?.publicKey === undefined;

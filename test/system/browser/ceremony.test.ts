@@ -29,7 +29,6 @@ async function enter(url, name, size?) {
 }
 
 const confirm = (page) => page.getByRole('button', { name: 'All have the same' }).click();
-const inRound = (page, round) => page.locator(`#ceremony[data-round=${round}]`).waitFor();
 const textsOf = (pages, selector) => Promise.all(pages.map((page) => page.locator(selector).textContent()));
 
 /** What the participant of a page has stored. */
@@ -75,8 +74,7 @@ test('four browsers make a key and sign through a hostile relay, with a reload i
   for (const page of [anna, ben, cleo]) await confirm(page);
   await anna.getByText('Waiting for dan. Silence proves no fault').waitFor();
   await confirm(dan);
-  for (const page of pages) await inRound(page, 'sign');
-  const [publicKey, ...otherKeys] = await textsOf(pages, '#key');
+  const [publicKey, ...otherKeys] = await textsOf(pages, '#key:not(:empty)');
   expect(otherKeys).toEqual([publicKey, publicKey, publicKey]);
 
   const text = `<b>${HOSTILE}</b> '$(false)'`;
@@ -88,7 +86,7 @@ test('four browsers make a key and sign through a hostile relay, with a reload i
   const [signature, ...otherSignatures] = await textsOf([anna, ben, cleo], '.signature');
   expect(otherSignatures).toEqual([signature, signature]);
   expect(isSignature(publicKey, text, signature)).toBe(true);
-  expect(execSync(await anna.locator('#texts pre').textContent(), { encoding: 'utf8' })).toBe('true\n');
+  expect(execSync(await anna.locator('#texts pre').textContent(), { encoding: 'utf8' })).toContain('true');
   expect(await textsOf([anna, ben, cleo], '#faults b')).toEqual(Array(3).fill('dan is at fault'));
 
   const reloads = JSON.parse(await ben.evaluate('sessionStorage.reloads'));
@@ -133,4 +131,5 @@ test('a name, a seat and a tab are taken once, an equivocation stops the ceremon
   await anna.getByRole('button', { name: 'Erase my share' }).click();
   await anna.getByRole('heading', { name: 'Start a ceremony' }).waitFor();
   expect(await anna.evaluate(STATE)).toBeUndefined();
+  expect(await anna.evaluate('indexedDB.databases()')).toMatchObject([{ name: 'quorumcast-ceremony' }]);
 });

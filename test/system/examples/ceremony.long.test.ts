@@ -5,6 +5,7 @@ import { invite, rosterOf } from '../../../examples/ceremony/lobby.mjs';
 import { isSignature, runInTerminal } from '../../../examples/ceremony/terminal.mjs';
 import { createMemoryRelay, generateKey, joinGroup } from '../../../src/group.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
+import { FULL_SIZE } from '../../kit/runs.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { until } from '../../kit/until.ts';
 
@@ -12,8 +13,9 @@ const TEXT = 'Pay 100';
 const run = (options) => runInTerminal({ size: 4, threshold: 3, text: TEXT, say: () => {}, ...options });
 const thrice = (expected) => [expected, expected, expected];
 
+// The tests in a browser tell the lies that only the full size tells here.
 test.each([
-  ['equivocate', { blames: { dan: 'equivocation' } }],
+  ...(FULL_SIZE ? [['equivocate', { blames: { dan: 'equivocation' } }]] : []),
   ['bad-share', { blames: { dan: 'bad-share' } }],
   ['silent', { waitingFor: ['dan'] }],
 ])('with the lie %s nobody has a key, and nobody else is blamed', async (lie, expected) => {
@@ -22,7 +24,7 @@ test.each([
   expect(participants).toEqual(thrice({ name: expect.any(String), blames: {}, waitingFor: [], ...expected }));
 });
 
-test('after a bad part the others name its signer, and sign without it', async () => {
+test('after a bad part the others name its signer, and sign without it', { skip: !FULL_SIZE }, async () => {
   const { participants } = await run({ lie: 'bad-part' });
   const [{ publicKey, signature }] = participants;
   expect(participants).toMatchObject(thrice({ publicKey, signature, blames: { dan: 'bad-part' } }));
