@@ -1,13 +1,17 @@
 // Runs whole nodes in virtual time beside a liar that knows no protocol, and replays what it has seen: docs/design/laboratory.md.
-// npm run lab -- replay [--minutes 60] [--from SEED] [--members N] [--json]   a campaign; Ctrl-C ends it after the present run
-// npm run lab -- replay SEED [--members N]                                    one run, with the logs of its members
+// npm run lab -- replay [--minutes 60] [--from SEED] [--members N] [--groups] [--json]   a campaign; Ctrl-C ends it after the present run
+// npm run lab -- replay SEED [--members N] [--groups]                                    one run, with the logs of its members
+// Every fourth seed runs groups in place of a cluster, and with --groups every seed does.
 import { parseArgs } from 'node:util';
+import { runGroupReplay } from '../../dist/lab/campaigns/replay/group-run.js';
 import { runReplay } from '../../dist/lab/campaigns/replay/run.js';
 import { flagsOf, numberIn, refuse } from './run.mjs';
 
-const USAGE = `usage: npm run lab -- replay [--minutes 60] [--from SEED] [--members N] [--json]
-       npm run lab -- replay SEED [--members N]`;
+const USAGE = `usage: npm run lab -- replay [--minutes 60] [--from SEED] [--members N] [--groups] [--json]
+       npm run lab -- replay SEED [--members N] [--groups]`;
 const PROGRESS_MS = 60_000;
+/** A campaign ends after so many failed runs. */
+const FAILURES_MAX = 10;
 
 const { values, positionals } = flagsOf(
   () =>
@@ -17,6 +21,7 @@ const { values, positionals } = flagsOf(
         minutes: { type: 'string' },
         from: { type: 'string' },
         members: { type: 'string' },
+        groups: { type: 'boolean' },
         json: { type: 'boolean' },
       },
     }),
@@ -25,11 +30,13 @@ const { values, positionals } = flagsOf(
 const wholes = [...positionals, values.from ?? '1', values.members ?? '4'];
 if (positionals.length > 1 || !wholes.every((text) => /^\d{1,9}$/.test(text))) refuse(USAGE);
 const n = numberIn(values.members, 'members', 4);
+/** @type {typeof runGroupReplay} */
+const run = (options) => (values.groups || options.seed % 4 === 0 ? runGroupReplay : runReplay)(options);
 const fixed = n === undefined ? {} : { n };
 
 /** @param {number} seed */
 async function repeat(seed) {
-  const { violations, ms } = await runReplay({ ...fixed, seed, log: console.log });
+  const { violations, ms } = await run({ ...fixed, seed, log: console.log });
   console.log(violations.length === 0 ? `All promises held, for ${ms} virtual ms.` : violations.join('\n'));
   if (violations.length > 0) process.exitCode = 1;
 }
@@ -50,7 +57,7 @@ async function campaign(from, minutes) {
   };
   do {
     const seed = from + runs;
-    const result = await runReplay({ ...fixed, seed });
+    const result = await run({ ...fixed, seed });
     runs += 1;
     virtualMs += result.ms;
     add(seen, result.seen);
@@ -62,7 +69,7 @@ async function campaign(from, minutes) {
     if (performance.now() - toldMs < PROGRESS_MS) continue;
     toldMs = performance.now();
     console.error(summary());
-  } while (!isInterrupted && performance.now() < minutes * 60_000);
+  } while (!isInterrupted && failed.length < FAILURES_MAX && performance.now() < minutes * 60_000);
   const kinds = Object.keys(replays).sort();
   const never = kinds.filter((kind) => replays[kind] === 0);
   if (values.json) console.log(JSON.stringify({ runs, failed, never, replays, seen, summary: summary() }));

@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { FRAME_KIND, isOfMember, TAG } from '../../../src/base/codec/frame.ts';
+import { PACKET_KIND, PACKET_VERSION } from '../../../src/group/links/packet.ts';
+import { runGroupReplay } from '../../../src/lab/campaigns/replay/group-run.ts';
 import { runReplay } from '../../../src/lab/campaigns/replay/run.ts';
 import { FULL_SIZE, variants } from '../../kit/runs.ts';
 import { loadPatched } from './patched.ts';
@@ -60,10 +62,24 @@ test('all promises hold beside a liar that replays every kind of message in ever
   expect(lacking()).toEqual([]);
 });
 
-// CI runs the sample above in place of these.
+test('all promises of a group hold beside a liar that also owns the relay', async () => {
+  const { violations, replays, seen } = await runGroupReplay({ seed: 1, n: 4, hasCopies: true });
+  expect(violations).toEqual([]);
+  // Only a member with other settings causes a `mismatch`.
+  const { mismatch: _, ...packets } = PACKET_KIND;
+  const kinds = [
+    ...Object.keys(replays),
+    ...Object.values(packets).map((kind) => `packet: ${PACKET_VERSION} ${kind}`),
+  ];
+  expect(kinds.filter((kind) => !(replays[kind] > 0))).toEqual([]);
+  expect(seen['lie: from another epoch']).toBeGreaterThan(0);
+});
+
+// CI runs the samples above in place of these.
 describe('drawn plans', { skip: !FULL_SIZE }, () => {
   test.each([1, 2, 3, 4])('all promises hold with seed %i', async (seed) => {
     expect((await runReplay({ seed })).violations).toEqual([]);
+    expect((await runGroupReplay({ seed })).violations).toEqual([]);
   });
 
   test('the same options give the same run', async () => {

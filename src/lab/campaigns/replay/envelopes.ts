@@ -27,7 +27,7 @@ export interface Epoch extends MessageBounds {
 
 /**
  * How a message travels: in a frame of a stream, of an agreement, of a channel or of another kind, as a message or mark
- * in the sender's own stream, or as the question or answer of a visit.
+ * in the sender's own stream, as the question or answer of a visit, or as a packet of a group's links.
  */
 export type Carrier =
   | 'stream'
@@ -37,7 +37,8 @@ export type Carrier =
   | 'ordered'
   | 'mark'
   | 'question'
-  | 'answer';
+  | 'answer'
+  | 'packet';
 
 export interface Envelope {
   readonly carrier: Carrier;

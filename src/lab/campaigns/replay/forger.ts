@@ -1,3 +1,4 @@
+import { concatBytes } from '../../../base/bytes.ts';
 import type { Sign } from '../../../base/crypto/digest.ts';
 import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
 import { Identity } from '../../../host/membership/identity/identity.ts';
@@ -14,10 +15,13 @@ const NUMBER_BYTES_MAX = 6;
  * signed. If a message with such a signature changes in one field, it makes the same change in the statement.
  */
 export class Forger {
-  /** How many signatures it has renewed. */
-  renewed = 0;
+  readonly #onRenewed: () => void;
   /** By signature in hex. */
   readonly #signed = new Map<string, { readonly statement: string; readonly sign: Sign }>();
+
+  constructor(onRenewed: () => void) {
+    this.#onRenewed = onRenewed;
+  }
 
   /** Returns a key whose statements are remembered. */
   identity(name: string, seed: Uint8Array): Identity {
@@ -40,6 +44,8 @@ export class Forger {
   renew({ message, before, after }: Exchange): unknown {
     if (!(message instanceof Uint8Array)) return message;
     const whole = textOf(message, 'latin1');
+    const signedWhole = this.#signWhole(message);
+    if (signedWhole !== undefined) return signedWhole;
     let text = whole;
     for (const encoding of ENCODINGS) {
       const found =
@@ -52,6 +58,16 @@ export class Forger {
     return Uint8Array.from(Buffer.from(text, 'latin1'));
   }
 
+  /** Renews a signature at the end of a message, if the statement was a tag followed by the rest of that message. */
+  #signWhole(message: Uint8Array): Uint8Array | undefined {
+    const unsigned = message.subarray(0, -SIGNATURE_BYTES);
+    const signed = this.#signed.get(textOf(message.subarray(-SIGNATURE_BYTES), 'hex'));
+    const tag = signed?.statement.slice(0, signed.statement.indexOf('\0') + 1) ?? '';
+    if (signed?.statement.length !== tag.length + unsigned.length) return undefined;
+    this.#onRenewed();
+    return concatBytes(unsigned, signed.sign(concatBytes(Buffer.from(tag, 'latin1'), unsigned)));
+  }
+
   #signAgain(signature: Uint8Array, before: unknown, after: unknown): Uint8Array | undefined {
     const signed = this.#signed.get(textOf(signature, 'hex'));
     if (signed === undefined) return undefined;
@@ -61,7 +77,7 @@ export class Forger {
       // The search begins at the end, because a statement begins with its tag.
       const [at, other] = [statement.lastIndexOf(old), spellings[way]];
       if (at < 0 || old === '' || other === undefined) continue;
-      this.renewed += 1;
+      this.#onRenewed();
       return sign(Buffer.from(statement.slice(0, at) + other + statement.slice(at + old.length), 'latin1'));
     }
     return undefined;

@@ -1,4 +1,3 @@
-import type { EncodedMark } from '../../../base/codec/mark.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import type { ClusterNode, NodeInternals, VisitHandler } from '../../../cluster/epochs/internals.ts';
@@ -8,12 +7,14 @@ import type { Identity } from '../../../host/membership/identity/identity.ts';
 import type { TransactRules } from '../../../machine/executor/rules.ts';
 import { allowReserved } from '../../../node/calls/reserved.ts';
 import { Node } from '../../../node/node.ts';
-import { markingBy } from '../../virtual/false-marks.ts';
 import type { World } from '../epochs/member.ts';
 import type { VirtualServer } from '../server.ts';
 import type { Envelope } from './envelopes.ts';
-import { type Outlets, type Plot, Replayer } from './replayer.ts';
+import { MarkReplayer } from './marks.ts';
+import type { Plot } from './plot.ts';
+import { type Outlets, Replayer } from './replayer.ts';
 import { SharedLinks } from './shared-links.ts';
+import type { Liar } from './waits.ts';
 
 /** How long the liar's links stay in an epoch that the correct members have left. */
 const LAG_MS = 3_000;
@@ -37,7 +38,7 @@ interface Copy {
   /** The epoch in which its process started. */
   epoch?: number | undefined;
   answer?: VisitHandler | undefined;
-  mark?: ((mark: EncodedMark) => void) | undefined;
+  readonly marks: MarkReplayer;
   calls: number;
 }
 
@@ -45,13 +46,14 @@ interface Copy {
  * A faulty member of a cluster. An honest node keeps it up to date and provides true messages, and a `Replayer` stands
  * between that node and the network. At times a second copy runs from a copy of the disk, and talks to some of the peers.
  */
-export class ReplayingMember {
+export class ReplayingMember implements Liar {
   readonly name: string;
   readonly identity: Identity;
   readonly replayer: Replayer;
   readonly #world: World;
   readonly #plot: Plot;
   readonly #internals: NodeInternals;
+  readonly #hasCopies: boolean;
   readonly #links: SharedLinks;
   readonly #copies: readonly [Copy, Copy];
   /** The peers that hear the second copy and not the first. */
@@ -61,7 +63,7 @@ export class ReplayingMember {
   #first: ClusterDefinition | undefined;
   #present: ClusterDefinition | undefined;
 
-  constructor(world: World, plot: Plot, name: string, internals: NodeInternals) {
+  constructor(world: World, plot: Plot, name: string, internals: NodeInternals, hasCopies: boolean) {
     const { cluster, prng } = world;
     const { network } = cluster;
     this.name = name;
@@ -70,6 +72,7 @@ export class ReplayingMember {
     this.#world = world;
     this.#plot = plot;
     this.#internals = internals;
+    this.#hasCopies = hasCopies;
     const links = new SharedLinks({
       name,
       port: network.portOf(name),
@@ -87,7 +90,7 @@ export class ReplayingMember {
         unplug: () => links.unplug(number),
         visitsOf: () => ({ ask, serve }),
       });
-      const copy: Copy = { server, calls: 0 };
+      const copy: Copy = { server, marks: new MarkReplayer(this.replayer), calls: 0 };
       return copy;
     };
     this.#copies = [copyOf(0), copyOf(1)];
@@ -106,18 +109,26 @@ export class ReplayingMember {
     if (cluster.memberNamed(this.name)) this.#newest = { cluster, sinceMs: this.#world.cluster.nowMs };
   }
 
-  /** Starts the second copy anew from the disk of the first, for some of the peers. */
-  split(): void {
+  /** At times this also starts the second copy anew from the disk of the first, for some of the peers. */
+  changeMood(): void {
     const { prng, auditor } = this.#world;
     const [first, second] = this.#copies;
-    this.unite();
+    this.replayer.changeMood();
+    if (!this.#hasCopies || prng.chance(1, 2)) return;
+    this.#unite();
+    if (prng.chance(1, 2)) return;
     second.server.disk.copyFrom(first.server.disk);
     this.#misled = new Set(this.#links.cluster?.committee.ids.filter(() => prng.chance(2, 5)));
     this.#start(second);
     auditor.note('lie: two copies');
   }
 
-  unite(): void {
+  rest(): void {
+    this.replayer.rest();
+    this.#unite();
+  }
+
+  #unite(): void {
     this.#misled.clear();
     this.#end(this.#copies[1]);
   }
@@ -169,7 +180,8 @@ export class ReplayingMember {
     for (const frame of this.replayer.bend(frames, peer, outlets)) this.#links.send(peer, frame);
   }
 
-  #post(peer: NodeId, { carrier, message, epoch }: Envelope): boolean {
+  #post(peer: NodeId, envelope: Envelope): boolean {
+    const { carrier, message, epoch } = envelope;
     const { prng, cluster } = this.#world;
     const copy = this.#copies[1].server.isRunning ? prng.pick(this.#copies) : this.#copies[0];
     const [node, members] = [nodeOf(copy), this.#present?.members ?? []];
@@ -181,7 +193,7 @@ export class ReplayingMember {
       call = cluster.network.visitsOf(this.name).ask(member, this.identity, message as Uint8Array, NEVER);
     } else if (node?.cluster.epoch !== epoch.epoch) return false;
     else if (carrier === 'ordered') call = node.broadcast(allowReserved((message as Uint8Array).slice()));
-    else return markIfValid(copy.mark, message as EncodedMark, epoch.committee.n);
+    else return copy.marks.send(envelope);
     const { server } = copy;
     const process = server.node;
     const done = (): void => {
@@ -196,14 +208,7 @@ export class ReplayingMember {
     const cluster = this.#first;
     if (cluster === undefined) return;
     const process = copy.server.start();
-    const marking: NodeInternals['marking'] = (honest) => {
-      copy.mark = (mark) => honest.mark(mark);
-      return markingBy(honest, (mark) => {
-        const epoch = this.#links.cluster ?? cluster;
-        const sent = this.replayer.instead({ carrier: 'mark', topic: '', message: mark, epoch });
-        if (sent !== undefined) markIfValid(copy.mark, sent.message as EncodedMark, mark.seen.length);
-      });
-    };
+    const marking = copy.marks.marking(() => this.#links.cluster ?? cluster);
     const ended = (error: unknown): void => {
       if (!process.isAlive()) return;
       this.#world.log?.(`${this.#world.cluster.nowMs} ${this.name} (liar) ends: ${reasonOf(error)}`);
@@ -222,25 +227,12 @@ export class ReplayingMember {
 
   #end(copy: Copy): void {
     if (copy.server.isRunning) copy.server.kill('before', false);
-    Object.assign(copy, { epoch: undefined, answer: undefined, mark: undefined, calls: 0 });
+    Object.assign(copy, { epoch: undefined, answer: undefined, calls: 0 });
   }
 }
 
 function nodeOf({ server: { node } }: Copy): ClusterNode | undefined {
   return node instanceof Node && node.hasBegun && node.state !== 'closed' ? node : undefined;
-}
-
-/** Broadcasts a mark if it can be encoded for `n` members. Any other would only stop the liar's own node. */
-function markIfValid(send: Copy['mark'], mark: EncodedMark, n: number): boolean {
-  const { round, decided, ordered = 0, seen, expected = seen, next } = mark;
-  const isVector = (list: unknown): boolean => Array.isArray(list) && list.length === n;
-  if (send === undefined || !isVector(seen) || !isVector(expected)) return false;
-  const areCounts = [round - 1, decided, ordered, ...seen, ...expected].every(
-    (count) => Number.isSafeInteger(count) && count >= 0,
-  );
-  if (!areCounts || (next !== undefined && (!/^[0-9a-f]{64}$/.test(next) || mark.expected))) return false;
-  send(mark);
-  return true;
 }
 
 function ignore(): void {}

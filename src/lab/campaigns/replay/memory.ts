@@ -8,8 +8,8 @@ export interface Shelf {
   readonly kind: string;
   readonly route: string;
   readonly envelopes: Envelope[];
-  /** By epoch: how many messages the shelf had before the first of that epoch. */
-  readonly starts: Map<number, number>;
+  /** By the digest of an epoch: how many messages the shelf had before the first of that epoch. */
+  readonly starts: Map<string, number>;
   /** How often a message of this kind has been sent again. */
   replays: number;
 }
@@ -54,7 +54,7 @@ export class Memory {
       replays: 0,
     };
     this.#shelves.set(kind, shelf);
-    const { epoch } = envelope.epoch;
+    const epoch = toHex(envelope.epoch.digest);
     if (!shelf.starts.has(epoch)) shelf.starts.set(epoch, shelf.envelopes.length);
     shelf.envelopes.push(envelope);
   }
@@ -67,7 +67,7 @@ export class Memory {
   /** Picks a recent message, one of the last from an earlier epoch, or any. */
   pick({ envelopes, starts }: Shelf, present: Epoch): Envelope {
     const prng = this.#prng;
-    const end = (prng.chance(1, 2) && starts.get(present.epoch)) || envelopes.length;
+    const end = (prng.chance(1, 2) && starts.get(toHex(present.digest))) || envelopes.length;
     return prng.pick(prng.chance(1, 3) ? envelopes : envelopes.slice(Math.max(0, end - RECENT), end));
   }
 

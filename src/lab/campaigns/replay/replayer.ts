@@ -1,27 +1,18 @@
-import { toHex } from '../../../base/bytes.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Sign } from '../../../base/crypto/digest.ts';
-import type { Prng } from '../../../base/prng.ts';
 import { type Envelope, type Epoch, envelopesIn, frameOf, routeOf, signedAs } from './envelopes.ts';
 import { exchange, relabel } from './fields.ts';
-import type { Forger } from './forger.ts';
-import type { Memory, Shelf } from './memory.ts';
+import type { Shelf } from './memory.ts';
+import type { Plot } from './plot.ts';
 
 /** What the liar can do at present. Each call returns false if the message has not left. */
 export interface Outlets {
   readonly epoch: Epoch;
   readonly self: NodeId;
   readonly send: (peer: NodeId, frame: Uint8Array) => boolean;
-  /** Broadcasts a message or a mark in the liar's own stream, or asks a peer the question of a visit. */
+  /** Broadcasts a message or a mark in the liar's own stream, or gives a peer a packet or the question of a visit. */
   readonly post: (peer: NodeId, envelope: Envelope) => boolean;
-}
-
-/** What all liars of a run share. */
-export interface Plot {
-  readonly prng: Prng;
-  readonly memory: Memory;
-  readonly forger: Forger;
-  readonly note: (event: string) => void;
 }
 
 /**
@@ -79,7 +70,8 @@ export class Replayer {
   }
 
   /** Sends nothing but kinds that it has never sent again, to all peers. Returns false once there are none. */
-  catchUp(outlets: Outlets): boolean {
+  catchUp(outlets: Outlets | undefined): boolean {
+    if (outlets === undefined) return false;
     const shelves = this.#plot.memory.shelves.filter(({ replays }) => replays === 0);
     for (const shelf of shelves) this.#replay(shelf, this.#peers(outlets, EVERYBODY), outlets);
     return shelves.length > 0;
@@ -146,8 +138,8 @@ export class Replayer {
     const envelope = prng.chance(1, 2) ? signedAs(moved, self, this.#sign) : moved;
     const isFramed = ['stream', 'agreement', 'channel', 'frame'].includes(envelope.carrier);
     const frame = isFramed ? frameOf(envelope) : undefined;
-    const told = (isFramed || envelope.carrier === 'question' ? peers : peers.slice(0, 1)).filter((peer) =>
-      isFramed ? frame !== undefined && send(peer, frame) : post(peer, envelope),
+    const told = (['ordered', 'mark'].includes(envelope.carrier) ? peers.slice(0, 1) : peers).filter(
+      (peer) => (isFramed ? frame !== undefined && send(peer, frame) : post(peer, envelope)),
     );
     if (told.length > 0 && (routeOf(envelope) === shelf.route || shelf.route === 'answer'))
       shelf.replays += 1;
@@ -156,14 +148,14 @@ export class Replayer {
   /** Returns an old message for the present epoch: as it was or with that epoch's label, and with up to two other fields. */
   #varied(old: Envelope, epoch: Epoch): Envelope {
     const { prng, note } = this.#plot;
-    if (old.epoch.epoch !== epoch.epoch) note('lie: from another epoch');
+    if (!bytesEqual(old.epoch.digest, epoch.digest)) note('lie: from another epoch');
     let envelope = prng.chance(3, 4) ? this.#relabelled(old, epoch) : { ...old, epoch };
     for (let count = prng.pick([0, 0, 1, 1, 2]); count > 0; count -= 1) envelope = this.#exchanged(envelope);
     return envelope;
   }
 
   #relabelled(old: Envelope, epoch: Epoch): Envelope {
-    if (old.epoch.epoch === epoch.epoch) return { ...old, epoch };
+    if (bytesEqual(old.epoch.digest, epoch.digest)) return { ...old, epoch };
     const digest = toHex(old.epoch.digest);
     const message = relabel(old.message, (name, value) => {
       if (value === digest) return toHex(epoch.digest);

@@ -1,5 +1,5 @@
 import { toHex } from '../../../base/bytes.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { faultyMax } from '../../../base/committee/quorum.ts';
 import type { NodeInternals } from '../../../cluster/epochs/internals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { initCluster } from '../../../host/membership/definition/init.ts';
@@ -13,24 +13,16 @@ import { Motion, type MotionOptions } from '../epochs/motion.ts';
 import { Traffic } from '../epochs/quorum/traffic.ts';
 import { sharedLoader } from '../ledger/agreed/loader.ts';
 import { Auditor } from '../ledger/auditor.ts';
-import { Forger } from './forger.ts';
+import { agreeOnce } from './agreements.ts';
 import { ReplayingMember } from './liar.ts';
 import { BOOKS, booksRules, CorrectMember } from './member.ts';
-import { Memory } from './memory.ts';
 import { type Act, type ReplayPlan, replayPlan } from './plan.ts';
-import type { Plot } from './replayer.ts';
+import { type Plot, plotOf, type ReplayResult, resultOf } from './plot.ts';
+import { LOOK_MS, STEP_MS, Waits } from './waits.ts';
 
-const STEP_MS = 10;
-/** How often members dial their peers and operators check their servers. */
-const LOOK_MS = 100;
 const STEPS_PER_MESSAGE = 50;
-const PATIENCE_MS = 120_000;
-/** The average time for which a liar keeps its mood. */
-const MOOD_MS = 700;
-/** After this long in one wait the liars keep their moods, so that a lie that stops the others is not ended by chance. */
-const STUBBORN_MS = 4_000;
 /** How long the liars go on between two acts. */
-const INTERLUDE_MS = 2_000;
+const INTERLUDE_MS = 1_500;
 /** The longest absence of a correct member. The liars may stop the others meanwhile, since f+1 members fail. */
 const ABSENCE_MS = 6_000;
 /** Loaded rules have no state, so all runs share them. */
@@ -45,18 +37,6 @@ export interface ReplayOptions extends Partial<ReplayPlan> {
   readonly log?: (line: string) => void;
 }
 
-/** The result of `runReplay`. */
-export interface ReplayResult {
-  /** The violated properties, as sentences that begin with the name of their checker. */
-  readonly violations: readonly string[];
-  /** The duration of the run, in virtual time. */
-  readonly ms: number;
-  /** How often each log event, act and way of lying occurred. */
-  readonly seen: Readonly<Record<string, number>>;
-  /** By each kind of message that occurred: how often the liars sent it again. */
-  readonly replays: Readonly<Record<string, number>>;
-}
-
 /**
  * Runs a cluster under load through changes, deployments and state transfers, while f members replay what they have seen.
  * The simulated operators only propose, vote and restart processes that have exited. The same options give the same run.
@@ -67,7 +47,7 @@ export function runReplay(options: ReplayOptions): Promise<ReplayResult> {
 
 class ReplayRun {
   readonly #plan: ReplayPlan;
-  readonly #patienceMs: number;
+  readonly #waits: Waits;
   readonly #world: World;
   readonly #plot: Plot;
   readonly #traffic: Traffic;
@@ -80,12 +60,11 @@ class ReplayRun {
   #motion: Motion | undefined;
   /** The member that is down, and when it returns. */
   #absent: { readonly member: CorrectMember; readonly untilMs: number } | undefined;
-  #isLying = false;
   #version = 1;
   #names = 0;
   #calls = 0;
 
-  constructor({ seed, log, patienceMs = PATIENCE_MS, ...given }: ReplayOptions) {
+  constructor({ seed, log, patienceMs, ...given }: ReplayOptions) {
     const plan = replayPlan(seed, given);
     log?.(JSON.stringify(plan));
     // The liars hear what correct members tell each other too, which is more than a faulty member receives.
@@ -94,28 +73,34 @@ class ReplayRun {
       stepMs: STEP_MS,
       dialMs: LOOK_MS,
       bend: (frames, from, _, epoch) => {
-        if (!this.#lies(from)) memory.hear(frames, epoch, true);
+        if (!this.#lies(from)) this.#plot.memory.hear(frames, epoch, true);
         return [frames];
       },
     });
     const { prng, network } = cluster;
-    const [auditor, memory] = [new Auditor(), new Memory(prng)];
     network.bendVisit = (answer, from, to, question) => {
       if (!this.#lies(from) && !this.#lies(to)) this.#overhear(question, answer);
       return answer;
     };
     this.#plan = plan;
-    this.#patienceMs = patienceMs;
-    this.#world = { prng, cluster, auditor, log };
-    this.#plot = { prng, memory, forger: new Forger(), note: (event) => auditor.note(event) };
+    this.#world = { prng, cluster, auditor: new Auditor(), log };
+    this.#plot = plotOf(this.#world);
     this.#traffic = new Traffic(this.#world, plan.hasShortLogs);
     this.#traffic.deliversInOrder = plan.changes === 'quorum';
-    const f = Math.floor((plan.n - 1) / 3);
+    const f = faultyMax(plan.n);
     const internals: NodeInternals = { loadRules };
     this.#liars = Array.from(
       { length: f },
-      () => new ReplayingMember(this.#world, this.#plot, this.#newName(), internals),
+      () => new ReplayingMember(this.#world, this.#plot, this.#newName(), internals, plan.hasCopies),
     );
+    this.#waits = new Waits({
+      world: this.#world,
+      liars: this.#liars,
+      patienceMs,
+      look: () => this.#look(),
+      step: () => this.#step(),
+      describe: () => this.#members.map((member) => member.describe()).join(' | '),
+    });
     const founders = [...this.#liars, ...Array.from({ length: plan.n - f }, () => this.#newMember())];
     const hasRecord = !plan.acts.includes('record');
     const unsigned = initCluster(
@@ -161,63 +146,41 @@ class ReplayRun {
     return this.#everybody.filter(({ name }) => this.#present.memberNamed(name) !== undefined);
   }
 
-  get #isWell(): boolean {
-    return this.#world.auditor.violations.size === 0;
-  }
-
   async run(): Promise<ReplayResult> {
-    const { auditor, cluster, log } = this.#world;
+    const { cluster, log } = this.#world;
     const { acts } = this.#plan;
     for (const [at, act] of [...acts, undefined].entries()) {
-      if (!this.#isWell) break;
+      if (!this.#waits.isWell) break;
       // With `changes: 'all'` one member can hold up a change by design, unless the change gives it up.
-      this.#setLying(this.#present.changes === 'quorum' || act === undefined || act === 'expel');
+      this.#waits.setLying(this.#present.changes === 'quorum' || act === undefined || act === 'expel');
       await this.#interlude();
       await this.#serve(`commands in epoch ${this.#present.epoch}`);
       log?.(`${cluster.nowMs} act ${at + 1}: ${act ?? 'the end'}`);
-      if (act !== undefined && this.#isWell) await this.#play(act);
+      if (act !== undefined && this.#waits.isWell) await this.#play(act);
     }
-    if (this.#isWell) await this.#finish();
+    if (this.#waits.isWell) await this.#finish();
     for (const one of [...this.#everybody, ...this.#liars]) one.stop();
-    const { memory, forger } = this.#plot;
-    return {
-      violations: [...auditor.violations],
-      ms: cluster.nowMs,
-      seen: { ...auditor.seen, ...(forger.renewed > 0 && { 'lie: signed again': forger.renewed }) },
-      replays: Object.fromEntries(memory.shelves.map(({ kind, replays }) => [kind, replays])),
-    };
-  }
-
-  #setLying(isLying: boolean): void {
-    this.#isLying = isLying;
-    for (const liar of this.#liars)
-      if (isLying) liar.replayer.changeMood();
-      else {
-        liar.replayer.rest();
-        liar.unite();
-      }
+    return resultOf(this.#world, this.#plot);
   }
 
   /** Lets the liars work on an epoch in which an agreement is made and one message is long enough for shards. */
   async #interlude(): Promise<void> {
-    const { cluster, prng, auditor } = this.#world;
-    const untilMs = cluster.nowMs + INTERLUDE_MS;
-    await this.#until('all members', () => this.#members.every((member) => this.#isHere(member)));
-    const topic = `topic ${++this.#calls}`;
+    const waits = this.#waits;
+    await waits.until('all members', () => this.#members.every((member) => this.#isHere(member)));
+    if (!waits.isWell) return;
     const nodes = this.#members.flatMap(({ node }) => node ?? []);
-    if (!this.#isWell) return;
-    prng
+    const long = new Uint8Array(CODED_BYTES_MIN + 1);
+    this.#world.prng
       .pick(nodes)
-      .broadcast(new Uint8Array(CODED_BYTES_MIN + 1))
+      .broadcast(long)
       .catch(() => undefined);
-    // The local coins of an agreement are random, so all members propose the same bit.
-    const bit = prng.pick([0, 1] as const);
-    const decided = await this.#await(
-      'an agreement',
-      Promise.all(nodes.map((node) => node.agree(topic, bit))),
+    await agreeOnce(
+      this.#world,
+      waits,
+      nodes,
+      this.#liars.flatMap((liar) => liar.nodes),
     );
-    if (decided?.some(({ value }) => value !== bit)) auditor.report(`agreement: "${topic}" is not ${bit}`);
-    await this.#until('time to pass', () => cluster.nowMs >= untilMs);
+    await waits.pass(INTERLUDE_MS);
   }
 
   async #play(act: Act): Promise<void> {
@@ -253,7 +216,7 @@ class ReplayRun {
   /** Keeps a member down while the others order messages, and drop them if their logs are short. */
   async #keepAway(member: CorrectMember): Promise<void> {
     this.#takeDown(member);
-    await this.#until('an absence to end', () => {
+    await this.#waits.until('an absence to end', () => {
       this.#order(this.#members.filter((one) => one !== member));
       for (const one of this.#members) this.#traffic.send(one, true);
       for (const { node } of this.#members) void node?.current.trim();
@@ -280,7 +243,7 @@ class ReplayRun {
     });
     this.#motion = motion;
     if (this.#plan.missesChanges && present.changes === 'quorum') this.#takeDown(prng.pick(voters.slice(1)));
-    await this.#until('a change', () => this.#definitions.has(present.epoch + 1));
+    await this.#waits.until('a change', () => this.#definitions.has(present.epoch + 1));
     const next = this.#definitions.get(present.epoch + 1);
     if (next === undefined) return;
     if (toHex(next.digest) !== motion.digest)
@@ -304,7 +267,7 @@ class ReplayRun {
   /** Waits until each correct member has had a new command of its own and one of its client answered. */
   async #serve(what: string): Promise<void> {
     this.#order(this.#members);
-    await this.#until(what, () =>
+    await this.#waits.until(what, () =>
       this.#members.every(
         (member) =>
           this.#isHere(member) &&
@@ -319,34 +282,31 @@ class ReplayRun {
   async #finish(): Promise<void> {
     const { auditor, cluster } = this.#world;
     const traffic = this.#traffic;
-    const untilMs = cluster.nowMs + INTERLUDE_MS;
     const liars = this.#liars.filter(({ name }) => this.#present.memberNamed(name) !== undefined);
-    await this.#until(
-      'the last replays',
-      () =>
-        cluster.nowMs >= untilMs ||
-        !liars.some(({ replayer, outlets }) => outlets && replayer.catchUp(outlets)),
+    await this.#waits.pass(
+      INTERLUDE_MS,
+      () => !liars.some(({ replayer, outlets }) => replayer.catchUp(outlets)),
     );
-    this.#setLying(false);
+    this.#waits.setLying(false);
     for (const { name } of this.#liars) cluster.network.partitioned.add(name);
     traffic.isOn = false;
     const members = this.#members;
-    await this.#until('accepted messages', () =>
+    await this.#waits.until('accepted messages', () =>
       members.every((member) => traffic.openCalls(member) + traffic.missing(member).length === 0),
     );
     await this.#serve('the last commands');
     for (const { node, name } of members) {
-      if (this.#isWell && node?.epochs().next !== undefined)
+      if (this.#waits.isWell && node?.epochs().next !== undefined)
         auditor.report(`consent: ${name} reports a change that nobody wants`);
-      await this.#await(`a receipt of ${name}`, node?.receipt(node.status().order?.ordered ?? 1));
+      await this.#waits.result(`a receipt of ${name}`, node?.receipt(node.status().order?.ordered ?? 1));
     }
-    await this.#until('equal states', () => {
+    await this.#waits.until('equal states', () => {
       const counts = members.map(
         ({ machine, books }) => `${machine?.get(['count'])} ${books?.get(['count'])}`,
       );
       return new Set(counts).size === 1;
     });
-    if (!this.#isWell) return;
+    if (!this.#waits.isWell) return;
     const twice = members[0]?.books?.get(['twice']);
     if (twice !== undefined) auditor.report(`once: the client's command ${twice} was applied again`);
     traffic.judge(this.#ends());
@@ -385,8 +345,17 @@ class ReplayRun {
     }
   }
 
-  /** What the operators and applications do, and the liars' own nodes. */
+  #step(): Promise<void> {
+    const { cluster, prng } = this.#world;
+    if (prng.chance(1, STEPS_PER_MESSAGE)) this.#traffic.send(prng.pick(this.#members));
+    // The liars go first, so that their answers arrive before the correct ones.
+    return cluster.step([...this.#liars, ...this.#everybody]);
+  }
+
+  /** Checks the correct members, and does what the operators and applications do. */
   #look(): void {
+    this.#judgeMembers();
+    for (const member of this.#everybody) this.#traffic.look(member);
     const absent = this.#absent;
     if (absent !== undefined && this.#world.cluster.nowMs >= absent.untilMs) {
       absent.member.isOff = false;
@@ -398,50 +367,6 @@ class ReplayRun {
     for (const node of this.#liars.flatMap(({ nodes }) => nodes)) {
       const open = node.proposals().proposals.find(({ digest }) => digest === motion?.digest);
       if (open?.votes.includes(node.name) === false) node.vote(open.digest).catch(() => undefined);
-    }
-  }
-
-  #changeMoods(): void {
-    const { prng } = this.#world;
-    for (const liar of this.#liars) {
-      if (!prng.chance(LOOK_MS, MOOD_MS)) continue;
-      liar.replayer.changeMood();
-      if (this.#plan.hasCopies && prng.chance(1, 4)) liar.split();
-      else if (prng.chance(1, 2)) liar.unite();
-    }
-  }
-
-  async #await<Value>(what: string, work: Promise<Value> | undefined): Promise<Value | undefined> {
-    let result: { readonly value: Value } | undefined;
-    work?.then(
-      (value) => {
-        result = { value };
-      },
-      (error: unknown) =>
-        this.#isWell && this.#world.auditor.report(`calls: ${what} fails: ${reasonOf(error)}`),
-    );
-    await this.#until(what, () => result !== undefined);
-    return result?.value;
-  }
-
-  async #until(what: string, isDone: () => boolean): Promise<void> {
-    const { auditor, cluster, prng } = this.#world;
-    for (const sinceMs = cluster.nowMs; this.#isWell; ) {
-      if (cluster.nowMs % LOOK_MS === 0) {
-        const waitedMs = cluster.nowMs - sinceMs;
-        this.#judgeMembers();
-        for (const member of this.#everybody) this.#traffic.look(member);
-        if (isDone()) return;
-        if (waitedMs >= this.#patienceMs)
-          auditor.report(
-            `progress: in vain for ${what}: ${this.#members.map((one) => one.describe()).join(' | ')}`,
-          );
-        if (this.#isLying && waitedMs < STUBBORN_MS) this.#changeMoods();
-        this.#look();
-      }
-      if (prng.chance(1, STEPS_PER_MESSAGE)) this.#traffic.send(prng.pick(this.#members));
-      // The liars go first, so that their answers arrive before the correct ones.
-      await cluster.step([...this.#liars, ...this.#everybody]);
     }
   }
 }
