@@ -9,7 +9,7 @@
 
 import { assert } from '../../base/assert.ts';
 import { concatBytes } from '../../base/bytes.ts';
-import type { PlainDisk } from './log-storage.ts';
+import type { Disk } from '../../host/storage/disk.ts';
 
 // The parts of IndexedDB that are used here. This project is compiled without the types of browsers.
 interface Request<Result> {
@@ -69,7 +69,7 @@ export function deleteDatabase(name: string): Promise<undefined> {
 }
 
 /** Opens a database, which the caller must have locked, and creates it if necessary. */
-export async function openDatabase(name: string): Promise<{ readonly disk: PlainDisk; close(): void }> {
+export async function openDatabase(name: string): Promise<{ readonly disk: Disk; close(): void }> {
   const opening = indexedDB.open(name, VERSION);
   opening.onupgradeneeded = () => {
     for (const store of STORES) opening.result.createObjectStore(store);
@@ -83,7 +83,7 @@ export async function openDatabase(name: string): Promise<{ readonly disk: Plain
   return { disk: diskOf(database, stored), close: () => database.close() };
 }
 
-function diskOf(database: Database, stored: readonly StoredFile[]): PlainDisk {
+function diskOf(database: Database, stored: readonly StoredFile[]): Disk {
   const files = new Map(stored.map((file) => [file.path, file]));
   const open = new Map<number, OpenFile>();
   let lastId = stored.reduce((last, { id }) => Math.max(last, id), 0);
@@ -139,13 +139,17 @@ function diskOf(database: Database, stored: readonly StoredFile[]): PlainDisk {
   }
 
   return {
+    // The caller holds the lock, and only the logs of past epochs are read synchronously.
+    lock: unsupported,
+    readNow: unsupported,
     makeDirectory: async () => undefined,
     syncDirectory: async () => undefined,
     list: async (dir) =>
       [...files.keys()].flatMap((path) => (path.startsWith(`${dir}/`) ? path.slice(dir.length + 1) : [])),
     async read(path) {
       const file = fileAt(path);
-      const bytes = new Uint8Array(file.length);
+      // The bundle for browsers has a `Buffer` of its own.
+      const bytes = Buffer.alloc(file.length);
       await readInto(file, bytes, 0);
       return bytes;
     },
@@ -195,6 +199,10 @@ function diskOf(database: Database, stored: readonly StoredFile[]): PlainDisk {
       open.delete(id);
     },
   };
+}
+
+function unsupported(): never {
+  throw new Error('a disk in IndexedDB does not support this call');
 }
 
 function resultOf<Result>(request: Request<Result>): Promise<Result> {

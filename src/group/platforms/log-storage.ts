@@ -10,27 +10,21 @@ import { markStaleLog, refuseStaleLog } from '../../host/storage/stale-log.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import type { GroupPlatform, GroupStorage } from './platform.ts';
 
-/** A disk whose files are plain bytes. */
-export interface PlainDisk extends Omit<Disk, 'read' | 'readNow' | 'lock'> {
-  read(path: string): Promise<Uint8Array>;
-}
-
 /** Options of `logStorage`. */
 export interface LogStorageOptions extends Pick<GroupPlatform, 'clock' | 'random'> {
   /** The member's directory, which the caller has made and locked. */
   readonly dir: string;
-  readonly disk: PlainDisk;
+  readonly disk: Disk;
   readonly retentionBytes: number;
 }
 
 export function logStorage({
   dir,
-  disk: plain,
+  disk,
   retentionBytes,
   clock,
   random,
 }: LogStorageOptions): GroupStorage {
-  const disk = { ...plain, read: async (path) => asBuffer(await plain.read(path)) } as Disk;
   const unlimited = Number.POSITIVE_INFINITY;
   const limits = {
     bytes: retentionBytes,
@@ -71,8 +65,4 @@ function passNotice(notice: StoreNotice, { dropped, warn }: StorageNotices): voi
       message: `the log has ${notice.bytes} bytes, more than \`retentionBytes\`, and its oldest file is still needed`,
       hint: '`status()` says for whom the group waits',
     });
-}
-
-function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }
