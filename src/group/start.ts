@@ -60,7 +60,8 @@ export async function startGroup(
     throw new QuorumcastError('ERR_CONFIG', '`transport` must have the functions `send` and `listen`');
   await checkKey(key);
   const { cluster, self, packetBytes, retentionBytes } = plan;
-  const { cipher, random } = platform;
+  const { random } = platform;
+  const cipher = platform.cipher();
   const held = await platform.openStorage(placeOf(plan), retentionBytes).catch(rethrow);
   const storage = held.durable ?? memoryStorage(retentionBytes, random);
   const clock = new GroupClock(platform.clock);

@@ -1,5 +1,5 @@
 // The part of Node's `Buffer` that the log uses. The package `buffer` would add 8 kB to every page.
-// `test/group/browser-bundle.test.ts` compares what the log writes and reads with this and with Node's own.
+// `test/system/browser/group.test.ts` continues in Node from a log that was written with this, and the reverse.
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

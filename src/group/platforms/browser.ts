@@ -86,7 +86,7 @@ function unusable(cause: unknown): QuorumcastError {
 /** What a browser provides for a group. The engine hashes and encrypts within a turn, so it cannot await WebCrypto. */
 export const PLATFORM: GroupPlatform = {
   clock,
-  cipher: portableCipher,
+  cipher: () => portableCipher,
   sha256: portableSha256,
   digestOf: (payload) => toHex(portableSha256(payload)),
   random: randomBytes,

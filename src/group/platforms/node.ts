@@ -1,4 +1,3 @@
-import { createCipheriv, createDecipheriv, getCiphers } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
@@ -6,36 +5,9 @@ import { CLOCK } from '../../host/platform/clock.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { type HeldDirectory, LOG_DISK } from '../../host/storage/disk.ts';
 import { lockDirectory, makeDirectory, unusable } from '../../host/storage/open-log.ts';
-import { type Cipher, nonceOf, portableCipher, TAG_BYTES } from '../links/cipher.ts';
+import { fastestCipher } from './node-ciphers.ts';
 import { logStorage } from './log-storage.ts';
 import type { GroupPlatform, StoragePlace } from './platform.ts';
-
-const ALGORITHM = 'chacha20-poly1305';
-const TAGGED = { authTagLength: TAG_BYTES };
-
-const nativeCipher: Cipher = {
-  seal(key, counter, associated, text) {
-    const plaintextLength = text.length - TAG_BYTES;
-    const cipher = createCipheriv(ALGORITHM, key, nonceOf(counter), TAGGED).setAAD(associated, {
-      plaintextLength,
-    });
-    text.set(cipher.update(text.subarray(0, plaintextLength)));
-    cipher.final();
-    text.set(cipher.getAuthTag(), plaintextLength);
-  },
-  open(key, counter, associated, sealed) {
-    const plaintextLength = sealed.length - TAG_BYTES;
-    try {
-      const decipher = createDecipheriv(ALGORITHM, key, nonceOf(counter), TAGGED);
-      decipher.setAAD(associated, { plaintextLength }).setAuthTag(sealed.subarray(plaintextLength));
-      const { buffer, byteOffset } = decipher.update(sealed.subarray(0, plaintextLength));
-      decipher.final();
-      return new Uint8Array(buffer, byteOffset, plaintextLength);
-    } catch {
-      return undefined;
-    }
-  },
-};
 
 /** Makes and locks the member's own folder in the directory that `storage` names. */
 async function hold({
@@ -55,8 +27,7 @@ async function hold({
 export const PLATFORM: GroupPlatform = {
   ...NODE_PLATFORM,
   clock: CLOCK,
-  // Runtimes that are built on BoringSSL lack this cipher.
-  cipher: getCiphers().includes(ALGORITHM) ? nativeCipher : portableCipher,
+  cipher: fastestCipher,
   async openStorage(place, retentionBytes) {
     if (place.storage === 'memory') return { durable: undefined, release: async () => undefined };
     const { dir, lock } = await hold(place);

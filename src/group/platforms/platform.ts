@@ -29,7 +29,7 @@ export interface HeldStorage {
 export interface GroupPlatform
   extends Pick<NodePlatform, 'sha256' | 'digestOf' | 'random' | 'listenerThrew' | 'allowListeners'> {
   readonly clock: PlatformClock;
-  readonly cipher: Cipher;
+  readonly cipher: () => Cipher;
   /** @throws QuorumcastError ERR_CONFIG, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
   openStorage(place: StoragePlace, retentionBytes: number): Promise<HeldStorage>;
   /** @throws QuorumcastError as `openStorage` */

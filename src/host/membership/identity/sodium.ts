@@ -9,6 +9,13 @@ export interface Sodium {
   crypto_sign_verify_detached(signature: Uint8Array, message: Uint8Array, publicKey: Uint8Array): boolean;
   crypto_sign_seed_keypair(publicKey: Uint8Array, secretKey: Uint8Array, seed: Uint8Array): void;
   crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;
+  /** Both take the output first. Decryption throws if the input is not authentic. */
+  readonly crypto_aead_chacha20poly1305_ietf_encrypt: (
+    ...call: [sealed: Uint8Array, plain: Uint8Array, associated: Uint8Array, unused: null, nonce: Uint8Array, key: Uint8Array]
+  ) => number;
+  readonly crypto_aead_chacha20poly1305_ietf_decrypt: (
+    ...call: [plain: Uint8Array, unused: null, sealed: Uint8Array, associated: Uint8Array, nonce: Uint8Array, key: Uint8Array]
+  ) => number;
 }
 
 /** The library and the script of a thread that uses it, or the reason why the library is not used. */

@@ -1,0 +1,67 @@
+// One measurement with all members in this process. The argument and the last line are JSON.
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { importBuilt } from '../kit/checkout.mjs';
+import { percentile } from '../kit/numbers.mjs';
+import { rateOf, startGroups, tally } from './load.mjs';
+
+const trial = JSON.parse(process.argv[2]);
+const processorSeconds = () => (process.cpuUsage().user + process.cpuUsage().system) / 1e6;
+const elapsedSeconds = () => performance.now() / 1_000;
+
+async function startBroadcasters(checkout) {
+  const { Committee, createBroadcaster } = await importBuilt(checkout, 'protocols.js');
+  const committee = new Committee(4, 1);
+  const delivered = tally(4);
+  const all = committee.ids.map((self) =>
+    createBroadcaster({
+      committee,
+      self,
+      send: (to, bytes) => setImmediate(() => all[to].receive(self, bytes)),
+      onDeliver: () => delivered.add(self),
+    }),
+  );
+  return { delivered, send: (bytes) => all[0].broadcast(bytes), close: () => all.map((member) => member.close()) };
+}
+
+/** The median time until the last member has delivered a single message, in one-way delays. */
+async function delaysOf({ send, delivered }) {
+  const times = [];
+  for (let count = 1; count <= trial.messages; count += 1) {
+    await sleep(Math.random() * 4 * trial.delayMs);
+    const startedMs = performance.now();
+    send(new Uint8Array(32));
+    await delivered.reached(count);
+    times.push(performance.now() - startedMs);
+  }
+  return percentile(times, 50) / trial.delayMs;
+}
+
+/** The memory that stays in use after each minute of load, in MiB. */
+async function memoryOf(members) {
+  const samples = [];
+  let sent = 0;
+  for (let minute = 0; minute < trial.minutes; minute += 1) {
+    for (const endMs = performance.now() + 60_000; performance.now() < endMs; await members.delivered.reached(sent))
+      for (const [bytes, count] of [[32, 400], [1_024, 100]])
+        for (const end = sent + count; sent < end; sent += 1) members.send(new Uint8Array(bytes));
+    globalThis.gc();
+    const { heapUsed, arrayBuffers } = process.memoryUsage();
+    samples.push(Math.round((heapUsed + arrayBuffers) / 2 ** 20));
+    console.error(`minute ${samples.length}: ${samples.at(-1)} MiB`);
+  }
+  return { messages: sent, mib: samples };
+}
+
+const dir = trial.storage === 'directory' ? await mkdtemp(join(tmpdir(), 'quorumcast-bench-')) : undefined;
+try {
+  const members = await (trial.checkout ? startBroadcasters(trial.checkout) : startGroups({ ...trial, storage: dir }));
+  const seconds = trial.clock === 'elapsed' ? elapsedSeconds : processorSeconds;
+  const measure = trial.minutes ? memoryOf : trial.delayMs ? delaysOf : (all) => rateOf(all, { ...trial, seconds });
+  console.log(JSON.stringify(await measure(members)));
+  await members.close();
+} finally {
+  if (dir !== undefined) await rm(dir, { recursive: true, force: true });
+}

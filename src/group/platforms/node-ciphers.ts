@@ -1,0 +1,57 @@
+import { createCipheriv, createDecipheriv, getCiphers } from 'node:crypto';
+import { findSodium, type Sodium } from '../../host/membership/identity/sodium.ts';
+import { type Cipher, nonceOf, portableCipher, TAG_BYTES } from '../links/cipher.ts';
+
+const ALGORITHM = 'chacha20-poly1305';
+const TAGGED = { authTagLength: TAG_BYTES };
+
+/** The cipher of Node itself. */
+export const nativeCipher: Cipher = {
+  seal(key, counter, associated, text) {
+    const plaintextLength = text.length - TAG_BYTES;
+    const cipher = createCipheriv(ALGORITHM, key, nonceOf(counter), TAGGED).setAAD(associated, {
+      plaintextLength,
+    });
+    text.set(cipher.update(text.subarray(0, plaintextLength)));
+    cipher.final();
+    text.set(cipher.getAuthTag(), plaintextLength);
+  },
+  open(key, counter, associated, sealed) {
+    const plaintextLength = sealed.length - TAG_BYTES;
+    try {
+      const decipher = createDecipheriv(ALGORITHM, key, nonceOf(counter), TAGGED);
+      decipher.setAAD(associated, { plaintextLength }).setAuthTag(sealed.subarray(plaintextLength));
+      const { buffer, byteOffset } = decipher.update(sealed.subarray(0, plaintextLength));
+      decipher.final();
+      return new Uint8Array(buffer, byteOffset, plaintextLength);
+    } catch {
+      return undefined;
+    }
+  },
+};
+
+/** For the short packets that carry votes, this takes a fifth of the time of Node's cipher, which builds objects for each. */
+function sodiumCipher(sodium: Sodium): Cipher {
+  return {
+    seal(key, counter, associated, text) {
+      const plain = text.subarray(0, -TAG_BYTES);
+      sodium.crypto_aead_chacha20poly1305_ietf_encrypt(text, plain, associated, null, nonceOf(counter), key);
+    },
+    open(key, counter, associated, sealed) {
+      try {
+        const plain = new Uint8Array(sealed.length - TAG_BYTES);
+        sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, sealed, associated, nonceOf(counter), key);
+        return plain;
+      } catch {
+        return undefined;
+      }
+    },
+  };
+}
+
+/** libsodium is optional, and runtimes that are built on BoringSSL lack the cipher. */
+export function fastestCipher(): Cipher {
+  const { library } = findSodium();
+  if (library !== undefined) return sodiumCipher(library);
+  return getCiphers().includes(ALGORITHM) ? nativeCipher : portableCipher;
+}
