@@ -15,7 +15,8 @@ export async function rateInChromium(trial) {
     write: false,
   });
   const server = createServer(({ url }, response) => {
-    const [type, body] = url === '/load.js' ? ['javascript', outputFiles[0].text] : ['html', '<!doctype html>'];
+    const [type, body] =
+      url === '/load.js' ? ['javascript', outputFiles[0].text] : ['html', '<!doctype html>'];
     response.writeHead(200, { 'Content-Type': `text/${type}` }).end(body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -27,8 +27,11 @@ export async function startGroups({ n = 4, storage = 'memory', delayMs = 0, loss
   const relay = createMemoryRelay();
   const send = (to, packet) => Math.random() >= loss && setTimeout(() => relay.send(to, packet), delayMs);
   const transport = delayMs === 0 ? relay : { ...relay, send };
-  const all = await Promise.all(keys.map((key) => joinGroup({ name: 'bench', members, key, transport, storage })));
-  while (all.some((group) => group.status().state !== 'ready')) await new Promise((resolve) => setTimeout(resolve, 20));
+  const all = await Promise.all(
+    keys.map((key) => joinGroup({ name: 'bench', members, key, transport, storage })),
+  );
+  while (all.some((group) => group.status().state !== 'ready'))
+    await new Promise((resolve) => setTimeout(resolve, 20));
   const delivered = tally(n);
   for (const [id, group] of all.entries())
     void (async () => {

@@ -36,7 +36,11 @@ const { values: flags } = parseArgs({
 
 async function inProcess(trial) {
   const script = fileURLToPath(new URL('trial.mjs', import.meta.url));
-  const running = promisify(execFile)(process.execPath, ['--expose-gc', script, JSON.stringify({ ...TIMES, ...trial })]);
+  const running = promisify(execFile)(process.execPath, [
+    '--expose-gc',
+    script,
+    JSON.stringify({ ...TIMES, ...trial }),
+  ]);
   running.child.stderr.pipe(process.stderr);
   return JSON.parse((await running).stdout);
 }
@@ -63,7 +67,10 @@ const PARTS = {
     ]),
   members: () =>
     [4, 7, 10, 16].flatMap((n) =>
-      forSizes((bytes) => [`${size(bytes)}, ${n} members, per second of processor time`, { group: () => inProcess({ n, bytes }) }]),
+      forSizes((bytes) => [
+        `${size(bytes)}, ${n} members, per second of processor time`,
+        { group: () => inProcess({ n, bytes }) },
+      ]),
     ),
   storage: () =>
     forSizes((bytes) => [
@@ -91,7 +98,10 @@ async function measure(title, trials) {
   if (second !== undefined) values.ratio = first.map((value, round) => value / second[round]);
   const figures = Object.entries(values).map(([name, all]) => [name, spread(all)]);
   if (flags.json) console.log(JSON.stringify({ title, ...Object.fromEntries(figures) }));
-  else console.log(`${title.padEnd(52)}${figures.map(([name, figure]) => `${name} ${show(figure)}`).join('   ')}`);
+  else
+    console.log(
+      `${title.padEnd(52)}${figures.map(([name, figure]) => `${name} ${show(figure)}`).join('   ')}`,
+    );
 }
 
 async function run(checkout) {
@@ -101,11 +111,19 @@ async function run(checkout) {
 const parts = flags.only?.split(',') ?? Object.keys(PARTS);
 const rounds = Number(flags.rounds);
 const isCount = (text) => /^[1-9]\d{0,3}$/.test(text);
-if (!parts.every((part) => Object.hasOwn(PARTS, part)) || !isCount(flags.rounds) || !isCount(flags.minutes ?? '1')) {
-  console.error(`--rounds and --minutes take a positive integer, and --only takes ${Object.keys(PARTS).join(', ')}`);
+if (
+  !parts.every((part) => Object.hasOwn(PARTS, part)) ||
+  !isCount(flags.rounds) ||
+  !isCount(flags.minutes ?? '1')
+) {
+  console.error(
+    `--rounds and --minutes take a positive integer, and --only takes ${Object.keys(PARTS).join(', ')}`,
+  );
   process.exit(64);
 }
 console.log(flags.json ? JSON.stringify(machine()) : machineLine(machine()));
-if (flags.minutes !== undefined) console.log(JSON.stringify(await inProcess({ minutes: Number(flags.minutes) })));
-else if (flags.checkout !== undefined || !parts.includes('processor')) await run(resolve(flags.checkout ?? '.'));
+if (flags.minutes !== undefined)
+  console.log(JSON.stringify(await inProcess({ minutes: Number(flags.minutes) })));
+else if (flags.checkout !== undefined || !parts.includes('processor'))
+  await run(resolve(flags.checkout ?? '.'));
 else await withCheckout(RELEASE, run);

@@ -20,7 +20,10 @@ async function startMember() {
   void (async () => {
     for await (const _ of group.deliveries()) onMessage();
   })();
-  return { send: group.broadcast, peers: () => group.status().peers.filter(({ state }) => state === 'connected').length };
+  return {
+    send: group.broadcast,
+    peers: () => group.status().peers.filter(({ state }) => state === 'connected').length,
+  };
 }
 
 if (task.role === 'relay') {

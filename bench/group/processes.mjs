@@ -12,7 +12,8 @@ const AHEAD = 1_000;
 
 export function installGossipsub() {
   const cwd = new URL('gossipsub/', import.meta.url);
-  if (!existsSync(new URL('node_modules', cwd))) execFileSync('npm', ['ci', '--ignore-scripts'], { cwd, stdio: ['ignore', 2, 2] });
+  if (!existsSync(new URL('node_modules', cwd)))
+    execFileSync('npm', ['ci', '--ignore-scripts'], { cwd, stdio: ['ignore', 2, 2] });
 }
 
 /** Returns the messages of one sender that all members deliver in a second. */
@@ -26,7 +27,10 @@ export async function rateOfProcesses(role, { bytes, warmUpMs, measureMs }) {
     children.push(child);
     child.on('message', ({ delivered }) => delivered !== undefined && onDelivered(delivered));
     child.send({ ...task, n: N, bytes, addresses });
-    const [{ address }] = await Promise.race([once(child, 'message'), once(child, 'exit').then(() => Promise.reject(new Error('a process has ended')))]);
+    const [{ address }] = await Promise.race([
+      once(child, 'message'),
+      once(child, 'exit').then(() => Promise.reject(new Error('a process has ended'))),
+    ]);
     if (address !== undefined) addresses.push(address);
   };
   try {

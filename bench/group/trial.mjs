@@ -23,7 +23,11 @@ async function startBroadcasters(checkout) {
       onDeliver: () => delivered.add(self),
     }),
   );
-  return { delivered, send: (bytes) => all[0].broadcast(bytes), close: () => all.map((member) => member.close()) };
+  return {
+    delivered,
+    send: (bytes) => all[0].broadcast(bytes),
+    close: () => all.map((member) => member.close()),
+  };
 }
 
 /** The median time until the last member has delivered a single message, in one-way delays. */
@@ -44,8 +48,15 @@ async function memoryOf(members) {
   const samples = [];
   let sent = 0;
   for (let minute = 0; minute < trial.minutes; minute += 1) {
-    for (const endMs = performance.now() + 60_000; performance.now() < endMs; await members.delivered.reached(sent))
-      for (const [bytes, count] of [[32, 400], [1_024, 100]])
+    for (
+      const endMs = performance.now() + 60_000;
+      performance.now() < endMs;
+      await members.delivered.reached(sent)
+    )
+      for (const [bytes, count] of [
+        [32, 400],
+        [1_024, 100],
+      ])
         for (const end = sent + count; sent < end; sent += 1) members.send(new Uint8Array(bytes));
     globalThis.gc();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
@@ -57,9 +68,15 @@ async function memoryOf(members) {
 
 const dir = trial.storage === 'directory' ? await mkdtemp(join(tmpdir(), 'quorumcast-bench-')) : undefined;
 try {
-  const members = await (trial.checkout ? startBroadcasters(trial.checkout) : startGroups({ ...trial, storage: dir }));
+  const members = await (trial.checkout
+    ? startBroadcasters(trial.checkout)
+    : startGroups({ ...trial, storage: dir }));
   const seconds = trial.clock === 'elapsed' ? elapsedSeconds : processorSeconds;
-  const measure = trial.minutes ? memoryOf : trial.delayMs ? delaysOf : (all) => rateOf(all, { ...trial, seconds });
+  const measure = trial.minutes
+    ? memoryOf
+    : trial.delayMs
+      ? delaysOf
+      : (all) => rateOf(all, { ...trial, seconds });
   console.log(JSON.stringify(await measure(members)));
   await members.close();
 } finally {

@@ -8,6 +8,7 @@ const RUNS = {
   epochs: ['scripts/lab/epochs.mjs', 'hundreds of epoch changes in virtual time'],
   changes: ['scripts/lab/changes.mjs', 'one simulated run of changes with a quorum'],
   replay: ['scripts/lab/replay.mjs', 'a liar that knows no protocol, and replays what it has seen'],
+  groups: ['scripts/lab/groups.mjs', 'simulated groups with a hostile relay, crashes and liars'],
   attack: ['scripts/lab/attack.mjs', 'the attacker, seed by seed'],
   fuzz: ['scripts/lab/fuzz.mjs', 'malformed input for the decoders'],
   kills: ['scripts/lab/kills.mjs', "find a seed that kills each of the simulator's mutants"],

@@ -18,13 +18,7 @@ export interface LogStorageOptions extends Pick<GroupPlatform, 'clock' | 'random
   readonly retentionBytes: number;
 }
 
-export function logStorage({
-  dir,
-  disk,
-  retentionBytes,
-  clock,
-  random,
-}: LogStorageOptions): GroupStorage {
+export function logStorage({ dir, disk, retentionBytes, clock, random }: LogStorageOptions): GroupStorage {
   const unlimited = Number.POSITIVE_INFINITY;
   const limits = {
     bytes: retentionBytes,

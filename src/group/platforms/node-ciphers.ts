@@ -40,7 +40,14 @@ function sodiumCipher(sodium: Sodium): Cipher {
     open(key, counter, associated, sealed) {
       try {
         const plain = new Uint8Array(sealed.length - TAG_BYTES);
-        sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, sealed, associated, nonceOf(counter), key);
+        sodium.crypto_aead_chacha20poly1305_ietf_decrypt(
+          plain,
+          null,
+          sealed,
+          associated,
+          nonceOf(counter),
+          key,
+        );
         return plain;
       } catch {
         return undefined;

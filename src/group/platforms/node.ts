@@ -5,8 +5,8 @@ import { CLOCK } from '../../host/platform/clock.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { type HeldDirectory, LOG_DISK } from '../../host/storage/disk.ts';
 import { lockDirectory, makeDirectory, unusable } from '../../host/storage/open-log.ts';
-import { fastestCipher } from './node-ciphers.ts';
 import { logStorage } from './log-storage.ts';
+import { fastestCipher } from './node-ciphers.ts';
 import type { GroupPlatform, StoragePlace } from './platform.ts';
 
 /** Makes and locks the member's own folder in the directory that `storage` names. */

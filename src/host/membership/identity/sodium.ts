@@ -11,10 +11,24 @@ export interface Sodium {
   crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;
   /** Both take the output first. Decryption throws if the input is not authentic. */
   readonly crypto_aead_chacha20poly1305_ietf_encrypt: (
-    ...call: [sealed: Uint8Array, plain: Uint8Array, associated: Uint8Array, unused: null, nonce: Uint8Array, key: Uint8Array]
+    ...call: [
+      sealed: Uint8Array,
+      plain: Uint8Array,
+      associated: Uint8Array,
+      unused: null,
+      nonce: Uint8Array,
+      key: Uint8Array,
+    ]
   ) => number;
   readonly crypto_aead_chacha20poly1305_ietf_decrypt: (
-    ...call: [plain: Uint8Array, unused: null, sealed: Uint8Array, associated: Uint8Array, nonce: Uint8Array, key: Uint8Array]
+    ...call: [
+      plain: Uint8Array,
+      unused: null,
+      sealed: Uint8Array,
+      associated: Uint8Array,
+      nonce: Uint8Array,
+      key: Uint8Array,
+    ]
   ) => number;
 }
 

@@ -35,7 +35,8 @@ export function turnHostile(world: GroupWorld): () => void {
       world.deliver(to, packet, 5);
       return;
     }
-    if (prng.chance(1, 400)) cutUntilMs.set(prng.pick([to, `${from} ${to}`]), world.nowMs + prng.below(15_000));
+    if (prng.chance(1, 400))
+      cutUntilMs.set(prng.pick([to, `${from} ${to}`]), world.nowMs + prng.below(15_000));
     const isCut = [to, `${from} ${to}`].some((way) => world.nowMs < (cutUntilMs.get(way) ?? 0));
     if (isCut || prng.chance(lossPercent, 100)) return;
     world.deliver(to, packet, 1 + prng.below(prng.chance(1, 50) ? 12_000 : delayMs));

@@ -51,14 +51,26 @@ export async function runGroup({ seed, n, f, strategy }: GroupScenario): Promise
   const world = new GroupWorld(n, seed);
   const { prng, names } = world;
   const common = { f, payloadBytes: 4_096, packetBytes: prng.pick([512, 16_384]) };
-  const { cluster } = planOf('runGroup', { ...common, name: 'virtual', members: world.members, key: at(world.keys, 0) });
+  const { cluster } = planOf('runGroup', {
+    ...common,
+    name: 'virtual',
+    members: world.members,
+    key: at(world.keys, 0),
+  });
   const { committee, limits, epoch } = cluster;
   const first = prng.below(n);
   const faulty = committee.ids.filter((id) => strategy !== undefined && (id + first) % n < f);
   const correct = committee.ids.filter((id) => !faulty.includes(id));
   const hasher = new PayloadHasher(nativeSha256, cluster.digest);
   // Marks are instances without messages.
-  const judge = new Judge({ n, f, faulty: new Set(faulty), window: limits.window, bytesMax: Number.POSITIVE_INFINITY, mayEnd: true });
+  const judge = new Judge({
+    n,
+    f,
+    faulty: new Set(faulty),
+    window: limits.window,
+    bytesMax: Number.POSITIVE_INFINITY,
+    mayEnd: true,
+  });
   const violations: string[] = [];
   const counts = { restarts: 0, relinks: 0, accusations: 0 };
   const tell = (event: TraceEvent): void => judge.see(event);
@@ -102,7 +114,16 @@ export async function runGroup({ seed, n, f, strategy }: GroupScenario): Promise
       const entry = running[node]?.parts.node.store.entry(sender, instance);
       if (entry === undefined) return;
       const { firstSeq, count } = entry;
-      tell({ e: 'deliver', t: world.nowMs, node, sender, instance, digest: toHex(entry.digest), firstSeq, count });
+      tell({
+        e: 'deliver',
+        t: world.nowMs,
+        node,
+        sender,
+        instance,
+        digest: toHex(entry.digest),
+        firstSeq,
+        count,
+      });
       row[sender] = instance + 1;
     }
   }
@@ -127,7 +148,11 @@ export async function runGroup({ seed, n, f, strategy }: GroupScenario): Promise
 
   async function start(node: NodeId): Promise<void> {
     const isCorrect = correct.includes(node);
-    const life = await world.start(node, { ...common, hooks: () => hooksOf(node), ...(isCorrect && { links: watched(node) }) });
+    const life = await world.start(node, {
+      ...common,
+      hooks: () => hooksOf(node),
+      ...(isCorrect && { links: watched(node) }),
+    });
     running[node] = life;
     if (!isCorrect) return;
     for (const sender of committee.ids) tellDeliveries(node, sender);
@@ -135,7 +160,8 @@ export async function runGroup({ seed, n, f, strategy }: GroupScenario): Promise
       counts.relinks += 1;
     });
     life.parts.node.addEventListener('peer:refused', ({ detail: { peer, reason, byPeer } }) => {
-      if (peer !== undefined && correct.includes(peer) && !byPeer) violations.push(`p${node} refuses p${peer}: ${reason}`);
+      if (peer !== undefined && correct.includes(peer) && !byPeer)
+        violations.push(`p${node} refuses p${peer}: ${reason}`);
     });
     void life.group.closed.then(({ error }) => violations.push(`p${node} has stopped: ${error?.message}`));
   }
@@ -178,26 +204,35 @@ export async function runGroup({ seed, n, f, strategy }: GroupScenario): Promise
   const decisions: string[] = [];
   for (const node of committee.ids) {
     const decided = at(running, node).group.agree('end', `value ${node % 2}`);
-    decided.then(({ value }) => correct.includes(node) && decisions.push(toHex(value)), () => undefined);
+    decided.then(
+      ({ value }) => correct.includes(node) && decisions.push(toHex(value)),
+      () => undefined,
+    );
   }
   const lacking = (): string[] =>
     readers.flatMap(({ name, ordered, secrets }) =>
       [...accepted].flatMap(([text, to]) =>
-        (to === undefined ? ordered.includes(text) : to !== name || secrets.includes(text)) ? [] : `${name} lacks "${text.slice(0, 12)}"`,
+        (to === undefined ? ordered.includes(text) : to !== name || secrets.includes(text))
+          ? []
+          : `${name} lacks "${text.slice(0, 12)}"`,
       ),
     );
-  const isDone = (): boolean => decisions.length === correct.length && !judge.lacking && lacking().length === 0;
+  const isDone = (): boolean =>
+    decisions.length === correct.length && !judge.lacking && lacking().length === 0;
   while (world.nowMs < healedMs + RECOVERY_MS && !isDone()) await world.pass(100);
   tell({ e: 'end', t: world.nowMs, quiescent: true });
 
   violations.push(...lacking());
-  if (decisions.length < correct.length || new Set(decisions).size > 1) violations.push(`the decisions are [${decisions}]`);
+  if (decisions.length < correct.length || new Set(decisions).size > 1)
+    violations.push(`the decisions are [${decisions}]`);
   for (const { name, ordered, secrets } of readers) {
     if (readers.some((other) => ordered.some((text, index) => text !== (other.ordered[index] ?? text))))
       violations.push(`${name} has another order`);
-    if (secrets.some((text) => accepted.has(text) && accepted.get(text) !== name)) violations.push(`${name} has read a secret`);
+    if (secrets.some((text) => accepted.has(text) && accepted.get(text) !== name))
+      violations.push(`${name} has read a secret`);
   }
-  for (const { property, finding, note } of judge.verdicts()) if (finding === 'violated') violations.push(`${property}: ${note}`);
+  for (const { property, finding, note } of judge.verdicts())
+    if (finding === 'violated') violations.push(`${property}: ${note}`);
   for (const life of running) life.kill();
   return { violations, messages: accepted.size, ...counts, recoveryMs: world.nowMs - healedMs };
 }

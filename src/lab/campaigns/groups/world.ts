@@ -101,7 +101,8 @@ export class GroupWorld {
       if (isDone()) return true;
       const disk = [...this.#openDisks].find(({ waiting }) => waiting > 0);
       const next = this.#agenda.at(-1);
-      if (disk !== undefined && (next === undefined || next.atMs > this.nowMs || this.prng.chance(1, 2))) disk.step();
+      if (disk !== undefined && (next === undefined || next.atMs > this.nowMs || this.prng.chance(1, 2)))
+        disk.step();
       else if (next === undefined || next.atMs > endMs) break;
       else {
         this.#agenda.pop();
@@ -142,7 +143,10 @@ export class GroupWorld {
       soon: (run) => void this.after(0, whileAlive(run)),
       after: (ms, run) => {
         const step = life.timerStepMs;
-        return this.after(step === 0 ? ms : Math.ceil((this.nowMs + ms) / step) * step - this.nowMs, whileAlive(run));
+        return this.after(
+          step === 0 ? ms : Math.ceil((this.nowMs + ms) / step) * step - this.nowMs,
+          whileAlive(run),
+        );
       },
     };
     const random = (length: number): Uint8Array => this.prng.bytes(length);
@@ -155,7 +159,10 @@ export class GroupWorld {
         if (calls === undefined) return { durable: undefined, release };
         this.#openDisks.add(calls);
         await calls.makeDirectory('/group');
-        return { durable: logStorage({ dir: '/group', disk: calls, retentionBytes, clock, random }), release };
+        return {
+          durable: logStorage({ dir: '/group', disk: calls, retentionBytes, clock, random }),
+          release,
+        };
       },
     };
     const transport: GroupOptions['transport'] = {

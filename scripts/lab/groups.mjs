@@ -1,0 +1,31 @@
+// Runs groups in virtual time with a hostile relay, crashes and the simulator's liars: docs/design/laboratory.md.
+// npm run lab -- groups [FIRST_SEED] [RUNS]
+import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
+import { COMMON_STRATEGIES } from '../../dist/lab/simulator/strategies/all.js';
+import { refuse } from './run.mjs';
+
+const SIZES = [4, 4, 4, 4, 5, 6, 7, 4, 4, 4, 7, 8, 4, 4, 4, 9, 4, 4, 10];
+const LIARS = [undefined, ...COMMON_STRATEGIES];
+
+const given = process.argv.slice(2);
+if (given.length > 2 || !given.every((text) => /^\d{1,9}$/.test(text)))
+  refuse('usage: npm run lab -- groups [FIRST_SEED] [RUNS]');
+const [first = 1, runs = 200] = given.map(Number);
+
+let failed = 0;
+for (let seed = first; seed < first + runs; seed += 1) {
+  const n = SIZES[seed % SIZES.length];
+  const strategy = LIARS[seed % LIARS.length];
+  const { violations, messages, restarts, recoveryMs } = await runGroup({
+    seed,
+    n,
+    f: Math.floor((n - 1) / 3),
+    strategy,
+  });
+  const result =
+    violations.join('; ') || `${messages} messages, ${restarts} restarts, complete after ${recoveryMs} ms`;
+  console.log(`seed ${seed}, ${n} members, ${strategy ?? 'no liar'}: ${result}`);
+  if (violations.length > 0) failed += 1;
+}
+console.log(`${runs - failed} of ${runs} runs kept all promises.`);
+process.exitCode = failed === 0 ? 0 : 1;

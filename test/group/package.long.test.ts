@@ -1,0 +1,59 @@
+// The programs of the manual, the size of the bundle, and members as processes that are killed.
+import { execFile, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild-wasm';
+import { expect, onTestFinished, test } from 'vitest';
+import { startRelay } from '../../examples/relay/relay.mjs';
+import { generateKey, joinGroup, webSocketTransport } from '../../src/group.ts';
+import { temporaryFolder } from '../kit/folder.ts';
+import { collect } from '../kit/groups.ts';
+import { ROOT, read } from '../kit/tree.ts';
+
+test.each([
+  ['README.md', [0, 1, 2, 3].map((id) => `p${id} delivers from p0: "hello"\n`).join('')],
+  ['docs/guides/groups.md', /```console\n(.*?)```/s.exec(read('docs/guides/groups.md'))[1]],
+])('the first program of %s prints what it should, and ends', async (page, expected) => {
+  const [, code] = /```js\n(.*?)```/s.exec(read(page));
+  const printed = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code], {
+    cwd: ROOT,
+  });
+  expect(printed).toEqual({ stdout: expected, stderr: '' });
+});
+
+test('a page gets all of quorumcast/group in at most 160 kB, and nothing of Node', async () => {
+  const stdin = { contents: "export * from 'quorumcast/group'", resolveDir: ROOT };
+  const { outputFiles } = await build({ stdin, bundle: true, minify: true, format: 'esm', write: false });
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(160_000);
+});
+
+test('a member that is killed again and again loses no accepted message, and contradicts nothing', async () => {
+  const relay = await startRelay();
+  onTestFinished(() => relay.close());
+  const keys = Array.from({ length: 4 }, generateKey);
+  const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
+  const others = await Promise.all(
+    keys
+      .slice(1)
+      .map((key) => joinGroup({ name: 'kill', members, key, transport: webSocketTransport(relay.url) })),
+  );
+  onTestFinished(() => Promise.all(others.map((group) => group.close())));
+  const readers = others.map((group) => collect(group.ordered()));
+  const setup = { members, key: keys[0].save(), url: relay.url, storage: temporaryFolder() };
+  const accepted = [];
+  for (const life of [1, 2, 3, 4]) {
+    const child = fork(new URL('sender.mjs', import.meta.url), [JSON.stringify({ ...setup, life })]);
+    onTestFinished(() => void child.kill('SIGKILL'));
+    child.on('message', (text) => accepted.push(`p0: ${text}`));
+    await expect.poll(() => readers[0].texts).toContain(`p0: ${life} 20`);
+    if (life === 4) break;
+    child.kill('SIGKILL');
+    await once(child, 'close');
+  }
+  const expected = [...accepted];
+  for (const { texts } of readers)
+    await expect.poll(() => expected.filter((text) => !texts.includes(text))).toEqual([]);
+  expect(new Set(readers[0].texts).size).toBe(readers[0].texts.length);
+  expect(others.flatMap((group) => group.evidence())).toEqual([]);
+});
