@@ -8,4 +8,20 @@ export const REPLAY_MUTANTS = [
     acts: ['limit'],
     checker: /^progress: .* the handover of epoch 2 needs/,
   },
+  {
+    name: "the ids of clients' commands are forgotten",
+    file: 'machine/executor/client-commands.js',
+    find: 'const known = this.#ids.commandOf(slot);',
+    replace: 'const known = undefined;',
+    acts: [],
+    checker: /^once:/,
+  },
+  {
+    name: 'the key of a private message does not depend on its sender',
+    file: 'group/private-messages.js',
+    find: 'Uint8Array.of(sender)',
+    replace: 'Uint8Array.of(0)',
+    isOfGroups: true,
+    checker: /^origin:/,
+  },
 ];

@@ -9,7 +9,13 @@ import { loadPatched } from './patched.ts';
 import { REPLAY_MUTANTS } from './replay-mutants.ts';
 
 const SOURCE = new URL('../../../src/', import.meta.url);
-const CALM = { hasShortLogs: false, missesChanges: false, hasCopies: false, fetchesHistory: false };
+const CALM = {
+  hasShortLogs: false,
+  missesChanges: false,
+  hasCopies: false,
+  fetchesHistory: false,
+  isHurried: false,
+};
 /** Together these plans make every kind of message occur. */
 const SAMPLE = [
   { ...CALM, n: 4, changes: 'all', acts: ['record', 'replace'], fetchesHistory: true },
@@ -89,10 +95,12 @@ describe('drawn plans', { skip: !FULL_SIZE }, () => {
 });
 
 test.each(variants(REPLAY_MUTANTS))('the liar finds out that $name', async (mutant) => {
-  const patched = await loadPatched('lab/campaigns/replay/run.js', [mutant], onTestFinished);
+  const entry = `lab/campaigns/replay/${mutant.isOfGroups ? 'group-run' : 'run'}.js`;
+  const patched = await loadPatched(entry, [mutant], onTestFinished);
+  const run = patched.runGroupReplay ?? patched.runReplay;
   const plan = { ...CALM, n: 4, changes: 'quorum', acts: mutant.acts, patienceMs: 10_000 };
   let violations = [];
   for (let seed = 1; seed <= SEEDS && !mutant.checker.test(violations[0] ?? ''); seed += 1)
-    ({ violations } = await patched.runReplay({ ...plan, seed }));
+    ({ violations } = await run({ ...plan, seed }));
   expect(violations[0]).toMatch(mutant.checker);
 });

@@ -17,6 +17,8 @@ export interface ReplayPlan {
   readonly hasCopies: boolean;
   /** Whether new members download the earlier epochs. */
   readonly fetchesHistory: boolean;
+  /** Whether each act follows as soon as all members have begun the epoch, without waiting for states and commands. */
+  readonly isHurried: boolean;
   readonly acts: readonly Act[];
 }
 
@@ -39,6 +41,7 @@ export function replayPlan(seed: number, given: Partial<ReplayPlan>): ReplayPlan
     missesChanges: prng.chance(1, 3),
     hasCopies: prng.chance(1, 2),
     fetchesHistory: prng.chance(1, 2),
+    isHurried: changes === 'quorum' && prng.chance(1, 2),
     acts: changes === 'all' ? opening : [...some, ...ending],
     ...given,
     n,

@@ -153,8 +153,11 @@ class ReplayRun {
       if (!this.#waits.isWell) break;
       // With `changes: 'all'` one member can hold up a change by design, unless the change gives it up.
       this.#waits.setLying(this.#present.changes === 'quorum' || act === undefined || act === 'expel');
-      await this.#interlude();
-      await this.#serve(`commands in epoch ${this.#present.epoch}`);
+      await this.#waits.until('all members', () => this.#members.every((member) => this.#isHere(member)));
+      if (at === 0 || act === undefined || !this.#plan.isHurried) {
+        await this.#interlude();
+        await this.#serve(`commands in epoch ${this.#present.epoch}`);
+      }
       log?.(`${cluster.nowMs} act ${at + 1}: ${act ?? 'the end'}`);
       if (act !== undefined && this.#waits.isWell) await this.#play(act);
     }
@@ -166,7 +169,6 @@ class ReplayRun {
   /** Lets the liars work on an epoch in which an agreement is made and one message is long enough for shards. */
   async #interlude(): Promise<void> {
     const waits = this.#waits;
-    await waits.until('all members', () => this.#members.every((member) => this.#isHere(member)));
     if (!waits.isWell) return;
     const nodes = this.#members.flatMap(({ node }) => node ?? []);
     const long = new Uint8Array(CODED_BYTES_MIN + 1);
@@ -194,8 +196,10 @@ class ReplayRun {
     else if (act === 'replace') await this.#change({ without: [chosen.name] }, 1);
     else if (act === 'grow') await this.#change({ faulty: this.#present.committee.f }, 1);
     else if (act === 'adopt') await this.#change({ changes: 'quorum' });
-    else if (act === 'expel') await this.#change({ without: liars, givenUp: liars }, liars.length);
-    else if (act === 'key' && elder.keyIn(this.#present) === elder.identity)
+    else if (act === 'expel') {
+      const isGivenUp = this.#present.changes === 'all' || prng.chance(1, 2);
+      await this.#change({ without: liars, givenUp: isGivenUp ? liars : [] }, liars.length);
+    } else if (act === 'key' && elder.keyIn(this.#present) === elder.identity)
       await this.#change({ cards: [cardOf(elder.nextIdentity)] });
     else if (act === 'record') {
       const recordKeys = [...this.#liars, ...this.#members].map(({ identity }) => signRecordKey(identity));
@@ -367,6 +371,9 @@ class ReplayRun {
     for (const node of this.#liars.flatMap(({ nodes }) => nodes)) {
       const open = node.proposals().proposals.find(({ digest }) => digest === motion?.digest);
       if (open?.votes.includes(node.name) === false) node.vote(open.digest).catch(() => undefined);
+      // A rival gives the liars other digests and signatures to exchange.
+      if (open !== undefined && this.#present.changes === 'quorum' && this.#world.prng.chance(1, 5))
+        node.propose({ limits: { window: 50 } }).catch(() => undefined);
     }
   }
 }
