@@ -71,11 +71,9 @@ test('all promises hold beside a liar that replays every kind of message in ever
 test('all promises of a group hold beside a liar that also owns the relay', async () => {
   const { violations, replays, seen } = await runGroupReplay({ seed: 1, n: 4, hasCopies: true });
   expect(violations).toEqual([]);
-  // Only a member with other settings causes a `mismatch`.
-  const { mismatch: _, ...packets } = PACKET_KIND;
   const kinds = [
     ...Object.keys(replays),
-    ...Object.values(packets).map((kind) => `packet: ${PACKET_VERSION} ${kind}`),
+    ...Object.values(PACKET_KIND).map((kind) => `packet: ${PACKET_VERSION} ${kind}`),
   ];
   expect(kinds.filter((kind) => !(replays[kind] > 0))).toEqual([]);
   expect(seen['lie: from another epoch']).toBeGreaterThan(0);

@@ -234,9 +234,14 @@ export class ReplayingGroupMember implements Liar {
     for (const { server } of this.#copies) server.step();
   }
 
-  stop(): void {
+  /** Ends both copies. The next `look` starts the first again. */
+  restart(): void {
     this.#unite();
     this.#copies[0].server.kill();
+  }
+
+  stop(): void {
+    this.restart();
     this.#joined = undefined;
   }
 

@@ -21,6 +21,7 @@ const GROUPS = 2;
 const ACTS = ['calm', 'restart', 'absence'] as const;
 const DELAY_MS_MAX = 20;
 const INTERLUDE_MS = 1_500;
+const LATE_MS = 1_000;
 /** The length of a message that takes several packets. */
 const LONG_BYTES = 40_000;
 
@@ -95,7 +96,7 @@ class GroupRun {
     const { prng, auditor } = this.#world;
     const waits = this.#waits;
     for (let number = 1; number <= GROUPS && waits.isWell; number += 1) {
-      this.#form(`group ${number}`);
+      await this.#form(`group ${number}`);
       waits.setLying(true);
       await this.#serve();
       const act = prng.pick(ACTS);
@@ -130,14 +131,19 @@ class GroupRun {
     };
   }
 
-  #form(name: string): void {
+  /** The liars stay in the earlier group for a while, so that members with other settings meet. */
+  async #form(name: string): Promise<void> {
+    const isFirst = this.#epoch === undefined;
     this.#name = name;
+    const { send: _, ...settings } = this.#settingsOf(this.#world.prng.pick(this.#correct).name);
+    const { cluster } = planOf('joinGroup', settings);
+    this.#epoch = cluster;
     for (const { server } of this.#correct) server.kill();
-    for (const liar of this.#liars) {
-      const { send, ...settings } = this.#settingsOf(liar.name);
-      this.#epoch = planOf('joinGroup', settings).cluster;
-      liar.join({ ...settings, send }, this.#epoch);
+    if (!isFirst) {
+      for (const liar of this.#liars) liar.restart();
+      await this.#waits.pass(LATE_MS);
     }
+    for (const liar of this.#liars) liar.join(this.#settingsOf(liar.name), cluster);
   }
 
   #relay(): void {
