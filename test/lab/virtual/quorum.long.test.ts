@@ -29,6 +29,29 @@ test.each(
       paths: ['won: key', 'won: payload', 'away at carrying', 'restart at fetching'],
     },
     {
+      title: 'a name returns in the next change but one, and members are started with wrong directories',
+      plan: {
+        n: 4,
+        liars: 0,
+        changes: [
+          { ...ONCE, kind: 'replace', step: 'fetching', isHasty: true },
+          { ...ONCE, kind: 'limit', step: 'begun', swaps: true, wrongDirectory: 'old' },
+          { ...ONCE, kind: 'replace', step: 'begun', readmits: true, swaps: true, wrongDirectory: 'empty' },
+        ],
+      },
+      paths: ['hasty', 'name admitted again', 'old directory', 'empty directory'],
+    },
+    {
+      title: 'two of seven members return together after a gap, while two others go down',
+      plan: {
+        n: 7,
+        liars: 0,
+        hasShortLogs: true,
+        changes: [{ ...ONCE, kind: 'limit', step: 'start', absence: 'crash', skips: false, swaps: true }],
+      },
+      paths: ['returned together'],
+    },
+    {
       title: 'rival votes have a quorum, and one of five members tells every lie',
       plan: {
         n: 5,

@@ -1,6 +1,7 @@
 import type { NodeInternals } from '../../../../cluster/epochs/internals.ts';
 import type { ClusterDefinition } from '../../../../host/membership/definition/definition.ts';
 import { Identity } from '../../../../host/membership/identity/identity.ts';
+import { VirtualDisk } from '../../../virtual/disk.ts';
 import { markingBy } from '../../../virtual/false-marks.ts';
 import type { Fault } from '../../server.ts';
 import { EpochMember, SIZES, type World } from '../member.ts';
@@ -38,6 +39,8 @@ export class QuorumMember extends EpochMember {
   readonly excused = new Set<number>();
   /** How this member is away; undefined while it takes part. */
   absence: Absence | undefined;
+  /** Whether this member runs with a wrong data directory, and whether it has been stopped for that. */
+  misplaced: 'running' | 'stopped' | undefined;
   /** Overrides of the node's internals, with which a lying member departs from the protocol. */
   hooks: NodeInternals | undefined;
   readonly #world: World;
@@ -68,6 +71,19 @@ export class QuorumMember extends EpochMember {
   /** Cancels a fault whose step was not reached. */
   spare(): void {
     this.#trap = undefined;
+  }
+
+  /** Returns a copy of this member's disk. */
+  copyDisk(): VirtualDisk {
+    const copy = new VirtualDisk(this.#world.prng);
+    copy.copyFrom(this.server.disk);
+    return copy;
+  }
+
+  /** Ends the process, and lets the next one start with the files of this disk, or with none. */
+  swapDisk(disk = new VirtualDisk(this.#world.prng)): void {
+    this.stop();
+    this.server.disk.copyFrom(disk);
   }
 
   reach(step: Step): void {
@@ -112,6 +128,13 @@ export class QuorumMember extends EpochMember {
 
   /** A joining member may exit with ERR_CLUSTER_MISMATCH, because a competing proposal may have won the vote. */
   protected override mayEndWith(code: string | undefined): boolean {
+    // A machine that was fetching its state reports the end of its node as an abort.
+    const isClosed = code === 'ERR_ABORTED' && this.server.node?.state === 'closed';
+    if (this.misplaced !== undefined && (isClosed || code === 'ERR_STATE_LOST' || code === 'ERR_STATE_ROLLED_BACK')) {
+      this.misplaced = 'stopped';
+      this.isOff = true;
+      return true;
+    }
     return super.mayEndWith(code) || (code === 'ERR_CLUSTER_MISMATCH' && this.server.node === undefined);
   }
 

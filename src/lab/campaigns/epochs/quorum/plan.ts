@@ -73,6 +73,14 @@ export interface ChangePlan {
   /** Whether one member has just skipped trimmed messages when the change begins. Requires `hasShortLogs`. */
   readonly skips: boolean;
   readonly lies: readonly Lie[];
+  /** Whether the next change is proposed as soon as one member has switched, while states are copied slowly. */
+  readonly isHasty: boolean;
+  /** Whether a new member takes the name of one that has left, if there is one. */
+  readonly readmits: boolean;
+  /** Whether all absent members return at once after the change, while as many others go down. */
+  readonly swaps: boolean;
+  /** The data directory with which one member is started by mistake after the change. `old` is a copy from before it. */
+  readonly wrongDirectory: 'none' | 'empty' | 'old';
 }
 
 /** All parameters that are fixed before a run starts. */
@@ -106,6 +114,8 @@ export function quorumPlan(seed: number, given: GivenPlan = {}): QuorumPlan {
     hasShortLogs,
     changes = Array.from({ length: CHANGES }, () => ({})),
   } = { ...drawn, ...given };
+  // A caller that scripts the changes gets only the further events that it names.
+  const isOpen = given.changes === undefined;
   const change = (fixed: Partial<ChangePlan>, at: number): ChangePlan => {
     const turn = Math.floor(seed / SIZES.length) * CHANGES + at;
     const restart = { step: prng.pick(STEPS), fault: prng.pick(FAULTS) };
@@ -127,6 +137,10 @@ export function quorumPlan(seed: number, given: GivenPlan = {}): QuorumPlan {
       restart: prng.chance(3, 4) ? restart : 'none',
       skips: prng.chance(1, 2) && hasShortLogs,
       lies: LIES.filter(() => prng.chance(1, 3)),
+      isHasty: isOpen && prng.chance(1, 3),
+      readmits: isOpen && prng.chance(2, 3),
+      swaps: isOpen && prng.chance(1, 3),
+      wrongDirectory: isOpen ? prng.pick(['none', 'empty', 'old']) : 'none',
       ...fixed,
     };
     // A member that fails later, or pretends to run, can leave the next epoch without a quorum until the joiner starts.

@@ -12,6 +12,7 @@ import { signCluster } from '../../../../host/membership/definition/signatures.t
 import { nativeSha256 } from '../../../../host/platform/sha256.ts';
 import { type EpochEnd, parseHandover, sameEnd } from '../../../../proof/handover.ts';
 import { followEpochs, verifyReceipt } from '../../../../proof/portable.ts';
+import type { VirtualDisk } from '../../../virtual/disk.ts';
 import { cardOf, VirtualCluster } from '../../cluster.ts';
 import { Auditor } from '../../ledger/auditor.ts';
 import type { World } from '../member.ts';
@@ -40,6 +41,8 @@ const LOOK_MS = 100;
 const STEPS_PER_MESSAGE = { ending: 3, usual: 40 };
 /** How long a late joiner waits before commands are tried without it. */
 const LATE_MS = 2_000;
+/** How long no piece of a state arrives after a change that another follows at once. */
+const SLOW_COPY_MS = 3_000;
 /** A member that returns may wait twenty seconds for each epoch whose messages nobody has. */
 const PATIENCE_MS = 120_000;
 
@@ -55,6 +58,11 @@ export const QUORUM_PATHS: readonly string[] = [
   'gap',
   'dropped',
   'receipts verified',
+  'hasty',
+  'name admitted again',
+  'returned together',
+  'empty directory',
+  'old directory',
 ];
 
 /** Options of `runQuorum`. Whatever they leave open is drawn from the seed. */
@@ -106,6 +114,11 @@ class QuorumRun {
   readonly #returns = new Map<QuorumMember, number>();
   #present: ClusterDefinition;
   #proposals: readonly (Motion | Filing)[] = [];
+  /** The proposals of earlier changes, whose new members may still ask for their admission. */
+  #earlier: readonly (Motion | Filing)[] = [];
+  /** The members that have run with a wrong data directory, and so may have contradicted themselves. */
+  readonly #strays = new Set<string>();
+  #piecesFromMs = 0;
   #names = 0;
   #commands = 0;
 
@@ -132,8 +145,7 @@ class QuorumRun {
   }
 
   /** Creates a member. Its name starts with a random letter, which varies its place in the rotation of leaders. */
-  #newMember(lies = false): QuorumMember {
-    const name = `${this.#world.prng.pick([...'abcdefgh'])}${this.#names++}`;
+  #newMember(lies = false, name = `${this.#world.prng.pick([...'abcdefgh'])}${this.#names++}`): QuorumMember {
     const member = new QuorumMember(this.#world, name, lies, this.#plan.hasShortLogs);
     if (lies) this.#liars.enlist(member);
     // Members run in list order. Liars go first, so that their answers to a request arrive before the correct ones.
@@ -181,8 +193,13 @@ class QuorumRun {
     for (const member of this.#everybody) member.spare();
     this.#bringBack(epoch, plan.restart);
     if (plan.skips) await this.#skip();
+    const lastSeqs = plan.readmits ? await this.#freeName() : undefined;
+    const copies = new Map(
+      plan.wrongDirectory === 'old' ? this.#active.map((one) => [one, one.copyDisk()]) : [],
+    );
     for (const member of this.#members) if (!this.#isSettled(member)) member.excused.add(epoch);
-    const { drafts, voters } = this.#cast(plan);
+    const { drafts, voters } = this.#cast(plan, lastSeqs);
+    this.#earlier = [...this.#earlier, ...this.#proposals];
     this.#proposals = drafts.map((draft, at) => {
       // Competing proposals need different proposers, since each member has one proposal at a time.
       const all = [...voters.slice(at), ...voters.slice(0, at)].filter(
@@ -206,14 +223,102 @@ class QuorumRun {
     for (const loser of drafts.flatMap(({ newcomers }, at) => (at === won ? [] : newcomers)))
       this.#dismiss(loser);
     this.#present = next;
+    if (next.lastSeqs.size > 0) auditor.note('name admitted again');
+    if (plan.isHasty) {
+      auditor.note('hasty');
+      this.#piecesFromMs = cluster.nowMs + SLOW_COPY_MS;
+      return;
+    }
     await this.#serve(`commands in epoch ${epoch + 1}`);
+    if (plan.swaps) await this.#swap();
+    if (plan.wrongDirectory !== 'none') await this.#misplace(plan.wrongDirectory, copies);
+  }
+
+  /** Takes a removed member out of the run once it has left. Returns its name with the number of its last message. */
+  async #freeName(): Promise<ReadonlyMap<string, number> | undefined> {
+    const traffic = this.#traffic;
+    const former = this.#everybody.find(
+      (one) => !one.lies && one.node !== undefined && !this.#returns.has(one) && !this.#members.includes(one),
+    );
+    if (former === undefined) return undefined;
+    await this.#until(
+      `${former.name} to leave`,
+      () =>
+        former.node?.epochs().left === true &&
+        traffic.openCalls(former) === 0 &&
+        traffic.missing(former).length === 0,
+    );
+    this.#dismiss(former);
+    const last = [...this.#ends.values()].map(({ streams }) => streams?.get(former.name) ?? 0);
+    return new Map([[former.name, Math.max(...last)]]);
+  }
+
+  /** Brings back all correct members that are away, while as many others go down. Short logs first drop what they lack. */
+  async #swap(): Promise<void> {
+    for (const member of this.#everybody) member.spare();
+    const absent = this.#members.filter(({ lies, absence }) => !lies && absence !== undefined);
+    if (absent.length === 0) return;
+    if (this.#plan.hasShortLogs) await this.#trimBeyond(this.#elder.node?.status().order?.ordered ?? 0);
+    await this.#serve('commands before members return');
+    const others = this.#shuffled(this.#active.filter((member) => member !== this.#elder));
+    const down = others.slice(0, absent.length);
+    for (const member of down) {
+      member.isOff = true;
+      member.stop();
+    }
+    for (const member of absent) {
+      member.comeBack();
+      this.#returns.delete(member);
+    }
+    if (absent.length > 1) this.#world.auditor.note('returned together');
+    await this.#serve('members that return while others are down');
+    for (const member of down) member.isOff = false;
+    await this.#serve('the members that were down');
+  }
+
+  /** Starts a member with a wrong data directory. It must stop before it confirms a message, and then returns with the right one. */
+  async #misplace(kind: 'empty' | 'old', copies: ReadonlyMap<QuorumMember, VirtualDisk>): Promise<void> {
+    const { auditor } = this.#world;
+    for (const member of this.#everybody) member.spare();
+    const member = this.#shuffled(this.#active).find(
+      (one) => one !== this.#elder && (kind === 'empty' || copies.has(one)),
+    );
+    if (member === undefined || this.#active.length <= this.#present.committee.quorums.correct) return;
+    // Only peers that have met a member in this epoch know its log.
+    await this.#until(`the links of ${member.name}`, () =>
+      this.#active.every(
+        ({ node }) =>
+          node === member.node ||
+          node?.peers().some(({ name, connected }) => connected && name === member.name),
+      ),
+    );
+    member.stop();
+    const right = member.copyDisk();
+    member.swapDisk(copies.get(member));
+    member.misplaced = 'running';
+    this.#strays.add(member.name);
+    const isStopped = (): boolean => member.misplaced === 'stopped';
+    await this.#until(`${member.name} to start`, () => member.node !== undefined || isStopped());
+    member.node?.broadcast('misplaced', { waitFor: 'ordered' }).then(
+      ({ seq }) => auditor.report(`order: ${member.name} confirms message ${seq} with its ${kind} directory`),
+      () => undefined,
+    );
+    await this.#until(`${member.name} to stop with its ${kind} directory`, isStopped);
+    auditor.note(`${kind} directory`);
+    member.swapDisk(right);
+    member.misplaced = undefined;
+    member.isOff = false;
+    await this.#serve(`${member.name} with the right directory`);
   }
 
   /**
    * Drafts the proposals of an epoch change, and chooses which members fail during it. The returned voters begin with
    * the members that stay available.
    */
-  #cast(plan: ChangePlan): { readonly drafts: readonly Draft[]; readonly voters: readonly QuorumMember[] } {
+  #cast(
+    plan: ChangePlan,
+    lastSeqs: ReadonlyMap<string, number> | undefined,
+  ): { readonly drafts: readonly Draft[]; readonly voters: readonly QuorumMember[] } {
     const { epoch, committee } = this.#present;
     const { step, absence, restart, hitsMovers, kind } = plan;
     const others = this.#shuffled(this.#members.filter((member) => member !== this.#elder));
@@ -224,11 +329,14 @@ class QuorumRun {
     const faulty = [...victims, ...gone];
     const staying = available.slice(0, -1);
     const removable = hitsMovers ? [...faulty, ...staying] : [...staying, ...faulty];
-    const candidates = { removable, faulty, available, newMember: () => this.#newMember() };
+    const freed = [...(lastSeqs?.keys() ?? [])];
+    const candidates = { removable, faulty, available, newMember: () => this.#newMember(false, freed.pop()) };
     const kinds = plan.hasRival
       ? [kind, this.#world.prng.pick(['limit', 'payload', 'replace'] as const)]
       : [kind];
-    const drafts = kinds.map((one, at) => draftOf(one, this.#present, candidates, 32 + at));
+    const drafts = kinds
+      .map((one, at) => draftOf(one, this.#present, candidates, 32 + at))
+      .map((draft) => ({ ...draft, changes: { ...draft.changes, ...(lastSeqs && { lastSeqs }) } }));
     // A joiner is made to fail only if it replaces a failing member and no other proposal competes, so neither epoch
     // has more than f faults.
     const { newcomers = [], leavers = [] } = drafts.length === 1 ? (drafts[0] ?? {}) : {};
@@ -274,6 +382,13 @@ class QuorumRun {
     const { ordered = 0 } = member.node?.status().order ?? {};
     member.isOff = true;
     member.stop();
+    await this.#trimBeyond(ordered);
+    member.isOff = false;
+    this.#world.auditor.note('skipped');
+  }
+
+  /** Sends long messages until the running members have dropped some after this index. */
+  async #trimBeyond(ordered: number): Promise<void> {
     await this.#until('trimmed logs', () => {
       for (const one of this.#active) this.#traffic.send(one, true);
       for (const { node } of this.#members) void node?.current.trim();
@@ -281,8 +396,6 @@ class QuorumRun {
         ({ node }) => (node?.status().order?.first ?? 0) > ordered + 2 * this.#plan.n,
       );
     });
-    member.isOff = false;
-    this.#world.auditor.note('skipped');
   }
 
   /** Keeps these joiners off until the others have answered commands without them. */
@@ -322,7 +435,8 @@ class QuorumRun {
   async #drain(): Promise<void> {
     const traffic = this.#traffic;
     const correct = this.#everybody.filter(({ lies }) => !lies);
-    const removed = correct.filter((member) => !this.#members.includes(member));
+    // A member without a definition was removed again before it had heard of its admission.
+    const removed = correct.filter((member) => !this.#members.includes(member) && member.file !== undefined);
     traffic.isOn = false;
     await this.#until('removed members to stop', () =>
       removed.every(({ node }) => node?.epochs().left === true),
@@ -401,7 +515,8 @@ class QuorumRun {
       if (end !== undefined && !proposed.includes(end.next))
         auditor.report(`consent: the order of ${name} ends with a definition that nobody has proposed`);
       for (const { name: accused, code } of node.evidence())
-        if (!this.#liars.has(accused)) auditor.report(`evidence: ${name} accuses ${accused} of ${code}`);
+        if (!this.#liars.has(accused) && !this.#strays.has(accused))
+          auditor.report(`evidence: ${name} accuses ${accused} of ${code}`);
       if (node.machines.all[0]?.status().state === 'diverged')
         auditor.report(`divergence: ${name} has diverged`);
     }
@@ -414,6 +529,7 @@ class QuorumRun {
   readonly #bend = (frame: Uint8Array, from: string): readonly Uint8Array[] => {
     const isChannel = frame[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel;
     const sent = isChannel ? channelMessageIn(frame.subarray(FRAME_HEADER_BYTES), nativeSha256) : undefined;
+    if (sent?.topic.startsWith('pieces/') && this.#world.cluster.nowMs < this.#piecesFromMs) return [];
     if (sent?.topic !== 'change' || sent.body.length === 0) return [frame];
     const message: ChangeMessage = JSON.parse(decodeUtf8(sent.body));
     const member = this.#everybody.find(({ name }) => name === from);
@@ -449,7 +565,7 @@ class QuorumRun {
         for (const member of this.#everybody) this.#traffic.look(member);
         if (isDone()) return;
         if (cluster.nowMs >= untilMs) auditor.report(`progress: in vain for ${what}: ${this.#describe()}`);
-        for (const one of [...this.#everybody, ...this.#proposals]) one.look();
+        for (const one of [...this.#everybody, ...this.#earlier, ...this.#proposals]) one.look();
       }
       const isEnding = this.#elder.node?.current.orderer?.isEnding === true;
       if (prng.chance(1, STEPS_PER_MESSAGE[isEnding ? 'ending' : 'usual']))

@@ -85,7 +85,7 @@ export class Traffic {
   send(member: QuorumMember, isLong = this.#world.prng.chance(1, 4)): void {
     const { prng, auditor } = this.#world;
     const { node } = member;
-    if (!this.isOn || node === undefined || member.isHung) return;
+    if (!this.isOn || node === undefined || member.isHung || member.misplaced !== undefined) return;
     const session = this.#sessionOf(node);
     if (session.calls >= CALLS_MAX) return;
     const all = this.#sent.get(member) ?? [];
@@ -142,6 +142,12 @@ export class Traffic {
     const { auditor } = this.#world;
     const order = [...this.#order].sort(([a], [b]) => a - b);
     const indexes = new Map(order.map(([index, { identity }]) => [identity, index]));
+    const numbers = new Set<string>();
+    for (const [, { sender, seq }] of order) {
+      if (numbers.has(`${sender}#${seq}`))
+        auditor.report(`once: two messages are ordered as ${sender}#${seq}`);
+      numbers.add(`${sender}#${seq}`);
+    }
     for (const { name, got } of this.deliversInOrder ? this.#deliveries : []) {
       const first = indexes.get(got[0] ?? '') ?? 0;
       const wrong = got.find((identity, at) => indexes.get(identity) !== first + at);
