@@ -1,6 +1,7 @@
 // Keeps the process of a removed member alive while its consumers finish reading.
 import type { ClusterNode } from '../cluster/epochs/internals.ts';
 import { pause } from '../node/clock.ts';
+import { MACHINE_CONSUMER_PREFIX } from '../node/machines.ts';
 
 /** The least wait. In it, commands that wait for the change learn that the member has left. */
 const LEFT_MS = 2_000;
@@ -12,7 +13,7 @@ const WAIT_MS_MAX = 600_000;
 /** Resolves once nobody reads on in the log of a member that has left. Calls `onWaiting` if that takes longer than usual. */
 export async function awaitLastReaders(node: ClusterNode, onWaiting: () => void): Promise<void> {
   const { clock } = node.ports;
-  const unread = () => node.readers.all.map((consumers) => consumers.unread());
+  const unread = () => node.readers.all.map((consumers) => consumers.unread(MACHINE_CONSUMER_PREFIX));
   const leftMs = clock.nowMs();
   const atFirst = unread();
   let [seen, changedMs] = [JSON.stringify(atFirst), leftMs];

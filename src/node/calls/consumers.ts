@@ -18,7 +18,6 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
-import { MACHINE_CONSUMER_PREFIX } from '../machines.ts';
 import { cursorOf, type RecoveryMark } from './cursors.ts';
 import {
   type AnyReader,
@@ -340,12 +339,12 @@ export class Consumers {
   }
 
   /**
-   * How much is left to read. `messages` adds up the lag of open readers and of named consumers other than state machines.
+   * How much is left to read. `messages` adds up the lag of open readers and of consumers whose names lack the prefix.
    * `endedEarly` counts the readers that have ended before the last delivery, as those that read one page do.
    */
-  unread(): { readonly messages: number; readonly endedEarly: number } {
+  unread(ignoredPrefix: string): { readonly messages: number; readonly endedEarly: number } {
     const lags = [
-      ...this.list().flatMap(({ name, lag }) => (name.startsWith(MACHINE_CONSUMER_PREFIX) ? [] : [lag])),
+      ...this.list().flatMap(({ name, lag }) => (name.startsWith(ignoredPrefix) ? [] : [lag])),
       ...Array.from(this.#readers, ({ position }) => this.#log.deliveredCount - position),
     ];
     return { messages: lags.reduce((sum, lag) => sum + Math.max(0, lag), 0), endedEarly: this.#endedEarly };
