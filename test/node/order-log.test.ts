@@ -274,3 +274,23 @@ test('an order that a new member has only downloaded does not show that its own 
   expect(await lastOrderedEpoch(dir, 'p4', DISK)).toBe(4);
   expect(await lastOrderedEpoch(dir, 'p0', DISK)).toBeUndefined();
 });
+
+test('what was ordered before a gap stays readable, also after compaction, until it is trimmed', async () => {
+  const written = new OrderLog();
+  written.place([{ number: 1, count: 2 }], 3);
+  written.skipTo(10);
+  written.place([{ number: 3, count: 1 }], 4);
+  written.skipTo(20);
+  await written.save({ epoch: 1, over: false, ordered: 20, checkpoint: undefined, gap: written.gap });
+  for (const log of [new OrderLog([...written.records()]), written]) {
+    expect([2, 11].map((index) => log.partWith(index).at(index)?.number)).toEqual([1, 3]);
+    expect([2, 3, 11, 12].map((index) => log.missingFrom(index))).toEqual([
+      undefined,
+      { from: 3, to: 10 },
+      undefined,
+      { from: 12, to: 20 },
+    ]);
+    log.dropBelow(3);
+    expect(log.missingFrom(1)).toEqual({ from: 1, to: 10 });
+  }
+});

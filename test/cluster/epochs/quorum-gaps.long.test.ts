@@ -78,6 +78,8 @@ test.each(['within an epoch', 'across a change'])(
     const cluster = await running();
     const seen = await cluster.settle(cluster.node('p3').deliveries({ consumer: 'app' }).next());
     await cluster.settle(seen.value.ack());
+    await cluster.order('p3', ['unread']);
+    await cluster.pass(300);
     await outrun(cluster, 'p3');
     if (when === 'across a change') await cluster.change(cluster.retuning, ['p0', 'p1', 'p2']);
     cluster.start('p3');
@@ -88,13 +90,18 @@ test.each(['within an epoch', 'across a change'])(
     await cluster.until(() => !cluster.server('p3').isRunning);
     await cluster.run(['p3']);
     const node = cluster.node('p3');
-    const strict = node.deliveries({ from: seen.value.cursor }).next();
-    await expect(cluster.settle(strict)).rejects.toMatchObject({ code: 'ERR_GAP' });
+    const strict = node.deliveries({ from: seen.value.cursor });
+    expect((await cluster.settle(strict.next())).value.text()).toBe('unread');
+    await expect(cluster.settle(strict.next())).rejects.toMatchObject({ code: 'ERR_GAP' });
+    const ordered = node.ordered({ from: 'o1' });
+    expect((await cluster.settle(ordered.next())).value.text()).toBe('unread');
+    await expect(cluster.settle(ordered.next())).rejects.toMatchObject({ code: 'ERR_RETENTION' });
     const gaps = [];
     const reader = node.deliveries({ consumer: 'app', onGap: (gap) => gaps.push(gap) });
+    expect((await cluster.settle(reader.next())).value.text()).toBe('unread');
     const { value } = await cluster.settle(reader.next());
     expect(gaps).toEqual([{ sender: 0, senderName: 'p0', from: 2, to: value.seq - 1 }]);
-    expect(value.index).toBe(value.seq);
+    expect(value.index).toBe(value.seq + 1);
     expect(node.status().storage.first).toBe(1);
   },
 );

@@ -16,7 +16,7 @@ export interface RecordEdge {
   readonly hashes: string;
 }
 
-/** Indexes that cannot be read because the order has continued after a gap. Both ends are included. */
+/** A range of indexes before the point at which the order has continued after a gap. Both ends are included. */
 export interface OrderGap {
   readonly from: number;
   readonly to: number;
@@ -100,6 +100,8 @@ export class OrderLog {
    */
   #uncounted: OrderState | undefined;
   #gap: OrderGap | undefined;
+  /** The runs of indexes within `gap` that this member had ordered before it skipped, oldest first. They can still be read. */
+  #runs: readonly OrderLog[] = [];
   readonly consumers = new Map<string, number>();
   /** The persistent storage; undefined if the log is kept only in memory. */
   readonly #journal: OrderJournal | undefined;
@@ -122,11 +124,14 @@ export class OrderLog {
     } else if (records.some((record) => record.kind === 'begin' && record.ordered === undefined)) {
       this.#begun = false;
     }
+    if (this.gap === undefined) this.#runs = [];
   }
 
   #apply(record: OrderRecord): void {
     if (record.kind === 'begin') {
-      // The order continues at a new index. Drop all earlier rows, because readers expect consecutive indexes.
+      // The order continues at a new index. Set all earlier rows aside, because readers expect consecutive indexes.
+      const runs = this.first > this.#length ? this.#runs : [...this.#runs, this.#copy()];
+      this.#runs = runs.filter(({ length }) => length <= (record.ordered ?? 0));
       for (const column of [this.#index, this.#number, this.#floor]) column.dropBelow(column.length);
       this.#begun = record.ordered !== undefined;
       this.#length = record.ordered ?? 0;
@@ -136,6 +141,12 @@ export class OrderLog {
     } else if (record.kind === 'placed') {
       for (const instance of record.instances) this.#push(instance, record.floor);
     }
+  }
+
+  #copy(): OrderLog {
+    const copy = new OrderLog();
+    for (const record of this.#rows()) copy.#apply(record);
+    return copy;
   }
 
   /** The storage error that has stopped the journal; undefined if there is none. */
@@ -175,10 +186,11 @@ export class OrderLog {
   begin(ordered: number | undefined): void {
     const record = { kind: 'begin', ordered } as const;
     this.#apply(record);
+    if (this.gap === undefined) this.#runs = [];
     this.#journal?.append(record);
   }
 
-  /** Continues the log after `ordered` messages, like `begin`, and saves the range of unreadable indexes as `gap`. */
+  /** Continues the log after `ordered` messages, like `begin`, and saves the range before that as `gap`. */
   skipTo(ordered: number): void {
     const from = this.gap?.from ?? this.first;
     this.#gap = this.#begun && from <= ordered ? { from, to: ordered } : undefined;
@@ -191,6 +203,19 @@ export class OrderLog {
    */
   get gap(): OrderGap | undefined {
     return this.#gap?.to === this.first - 1 ? this.#gap : undefined;
+  }
+
+  /** The part of this log that has this index: one that was ordered before a gap, or else the log itself. */
+  partWith(index: number): OrderLog {
+    return this.#runs.find(({ first, length }) => first <= index && index <= length) ?? this;
+  }
+
+  /** The indexes from this one on that cannot be read because of `gap`; undefined if this one is not among them. */
+  missingFrom(from: number): OrderGap | undefined {
+    const { gap } = this;
+    if (gap === undefined || from < gap.from || from > gap.to || this.partWith(from) !== this)
+      return undefined;
+    return { from, to: (this.#runs.find(({ first }) => first > from)?.first ?? this.first) - 1 };
   }
 
   /**
@@ -262,7 +287,10 @@ export class OrderLog {
         break;
     }
     for (const column of [this.#index, this.#number, this.#floor]) column.dropBelow(keep);
-    this.#journal?.shorten(this.#number.length - this.#number.first, () => this.records());
+    for (const run of this.#runs) run.dropBelow(number);
+    this.#runs = this.#runs.filter(({ first, length }) => first <= length && this.gap !== undefined);
+    const rows = [...this.#runs, this].reduce((sum, log) => sum + log.#number.length - log.#number.first, 0);
+    this.#journal?.shorten(rows, () => this.records());
   }
 
   /**
@@ -294,6 +322,12 @@ export class OrderLog {
 
   /** The records that recreate this log, for compacting the journal. */
   *records(): Iterable<OrderRecord> {
+    for (const log of [...this.#runs, this]) yield* log.#rows();
+    if (this.#state !== undefined) yield { kind: 'state', state: this.#state };
+    for (const [consumer, index] of this.consumers) yield { kind: 'consumer', consumer, index };
+  }
+
+  *#rows(): Iterable<OrderRecord> {
     yield { kind: 'begin', ordered: this.#begun ? this.first - 1 : undefined };
     for (let row = this.#number.first; row < this.#number.length; ) {
       const floor = this.#floor.at(row);
@@ -304,8 +338,6 @@ export class OrderLog {
       }
       yield { kind: 'placed', instances, floor };
     }
-    if (this.#state !== undefined) yield { kind: 'state', state: this.#state };
-    for (const [consumer, index] of this.consumers) yield { kind: 'consumer', consumer, index };
   }
 
   #push({ number, count }: OrderedInstance, floor: number): void {

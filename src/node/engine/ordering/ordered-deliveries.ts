@@ -57,11 +57,9 @@ export class OrderedDeliveries implements DeliveryLog {
   }
 
   skippedFrom(number: number): ReturnType<Required<DeliveryLog>['skippedFrom']> {
-    const { gap } = this.#order.log;
-    const from = number - this.#shift;
-    if (gap === undefined || number <= this.#offset.number || from < gap.from || from > gap.to)
-      return undefined;
-    return this.#gapsIn({ from, to: gap.to }).then((gaps) => ({ gaps, last: gap.to + this.#shift }));
+    const gap = this.#order.log.missingFrom(number - this.#shift);
+    if (gap === undefined || number <= this.#offset.number) return undefined;
+    return this.#gapsIn(gap).then((gaps) => ({ gaps, last: gap.to + this.#shift }));
   }
 
   append(record: CallerRecord): void {

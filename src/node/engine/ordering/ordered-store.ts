@@ -88,7 +88,7 @@ export class OrderedStore implements DeliveryLog {
    * delivery number after which messages are now retained.
    */
   #hold(consumer: string, index: number): number {
-    const number = index === 0 ? 0 : Math.max(1, this.log.floorAt(index) - 1);
+    const number = index === 0 ? 0 : Math.max(1, this.log.partWith(index).floorAt(index) - 1);
     this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + consumer, number });
     return number;
   }
@@ -102,11 +102,12 @@ export class OrderedStore implements DeliveryLog {
     limitMessages: number,
     limitBytes = PAGE_BYTES_MAX,
   ): Promise<StoredDelivery[]> {
-    if (from < this.firstNumber) throw dropped(from, this.firstNumber, this.#store.firstNumber);
+    const log = this.log.partWith(from);
+    if (from < log.first) throw dropped(from, this.firstNumber, this.#store.firstNumber);
     const page: StoredDelivery[] = [];
     let [messages, bytes] = [0, 0];
-    for (let place = this.log.at(from); place !== undefined && messages < limitMessages; ) {
-      const run = this.#run(place, limitMessages - messages);
+    for (let place = log.at(from); place !== undefined && messages < limitMessages; ) {
+      const run = this.#run(log, place, limitMessages - messages);
       const last = run.at(-1) ?? place;
       const found = await this.#store.deliveries(
         place.number,
@@ -122,7 +123,7 @@ export class OrderedStore implements DeliveryLog {
         bytes += delivery.payload.length;
         if (bytes >= limitBytes) return page;
       }
-      place = this.log.after(last);
+      place = log.after(last);
     }
     return page;
   }
@@ -144,7 +145,7 @@ export class OrderedStore implements DeliveryLog {
   }
 
   deliveredAtMs(index: number): number | undefined {
-    const place = this.log.at(index);
+    const place = this.log.partWith(index).at(index);
     return place && this.#store.deliveredAtMs(place.number + index - place.index);
   }
 
@@ -152,10 +153,10 @@ export class OrderedStore implements DeliveryLog {
    * The longest run of ordered instances that are also consecutive in the message log, so that one read gets
    * them all.
    */
-  #run(first: OrderedPlace, limitMessages: number): readonly OrderedPlace[] {
+  #run(log: OrderLog, first: OrderedPlace, limitMessages: number): readonly OrderedPlace[] {
     const run = [first];
     let messages = first.count;
-    for (let next = this.log.after(first); next !== undefined; next = this.log.after(next)) {
+    for (let next = log.after(first); next !== undefined; next = log.after(next)) {
       const before = run.at(-1) ?? first;
       if (next.number !== before.number + before.count || messages + next.count > limitMessages) break;
       run.push(next);
