@@ -73,6 +73,24 @@ export class QuorumMember extends EpochMember {
     this.#trap = undefined;
   }
 
+  /**
+   * Runs the skips that the status advises. Within an epoch a member skips by itself only if all peers but f lack the messages,
+   * and one that is behind too does not say so.
+   */
+  skipAsAdvised(): void {
+    const { node } = this;
+    if (node === undefined || !this.#hasShortLogs) return;
+    for (const [, name = '', seq] of node
+      .status()
+      .reasons.join()
+      .matchAll(/quorumcast skip "(\w+)#(\d+)"/g)) {
+      const sender = node.current.definition.memberNamed(name)?.id;
+      if (sender === undefined) continue;
+      this.#world.auditor.note('skip by the operator');
+      node.skip({ sender, seq: Number(seq) }).catch(() => undefined);
+    }
+  }
+
   /** Returns a copy of this member's disk. */
   copyDisk(): VirtualDisk {
     const copy = new VirtualDisk(this.#world.prng);
@@ -130,7 +148,10 @@ export class QuorumMember extends EpochMember {
   protected override mayEndWith(code: string | undefined): boolean {
     // A machine that was fetching its state reports the end of its node as an abort.
     const isClosed = code === 'ERR_ABORTED' && this.server.node?.state === 'closed';
-    if (this.misplaced !== undefined && (isClosed || code === 'ERR_STATE_LOST' || code === 'ERR_STATE_ROLLED_BACK')) {
+    if (
+      this.misplaced !== undefined &&
+      (isClosed || code === 'ERR_STATE_LOST' || code === 'ERR_STATE_ROLLED_BACK')
+    ) {
       this.misplaced = 'stopped';
       this.isOff = true;
       return true;

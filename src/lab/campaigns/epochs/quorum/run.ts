@@ -271,7 +271,11 @@ class QuorumRun {
       this.#returns.delete(member);
     }
     if (absent.length > 1) this.#world.auditor.note('returned together');
-    await this.#serve('members that return while others are down');
+    this.#pay();
+    await this.#until('members that return while others are down', () => {
+      for (const member of absent) member.skipAsAdvised();
+      return this.#active.every((member) => this.#isSettled(member));
+    });
     for (const member of down) member.isOff = false;
     await this.#serve('the members that were down');
   }
