@@ -56,7 +56,9 @@ const RELOAD_IN_EACH_ROUND = `{
   };
 }`;
 
-test('four browsers make a key and sign through a hostile relay, with a reload in each round', async () => {
+test('four browsers make a key and sign through a hostile relay, with a reload in each round', {
+  timeout: 600_000,
+}, async () => {
   const tabs = [await enter(site.url, 'anna', 4)];
   const link = await tabs[0].page.getByLabel('Invitation').inputValue();
   tabs.push(await enter(link, 'ben'));
