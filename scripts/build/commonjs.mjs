@@ -1,6 +1,6 @@
 /**
- * Writes prom-client as one ES module, `dist/bundled/prom-client.mjs`, for programs that are bundled: it is a CommonJS
- * package that requires modules of Node, which a bundled ES module cannot. All others use the package itself.
+ * Writes prom-client and ws as one ES module each, `dist/bundled/NAME.mjs`, for programs that are bundled: they are CommonJS
+ * packages that require modules of Node, which a bundled ES module cannot. All others use the packages themselves.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
@@ -8,8 +8,17 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const folder = fileURLToPath(new URL('../../dist/bundled', import.meta.url));
-const output = 'prom-client.mjs';
-const ENTRY = 'virtual:prom-client';
+const ENTRY = 'virtual:entry';
+const PACKAGES = [
+  {
+    name: 'prom-client',
+    names: 'Counter, collectDefaultMetrics, Gauge, Histogram, Registry',
+    licenses: 'LICENSES.md',
+  },
+  { name: 'ws', names: 'WebSocket', licenses: 'ws.LICENSES.md' },
+];
+/** Keeps ws from looking for its optional add-ons, which would need `require`. */
+const NO_ADD_ONS = { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' };
 
 /** Replaces it at once: tests run beside each other. @param {string} name @param {string | Uint8Array} content */
 function put(name, content) {
@@ -18,12 +27,13 @@ function put(name, content) {
   renameSync(fresh, join(folder, name));
 }
 
-/** @param {string} entry @param {string} banner */
-async function bundled(entry, banner) {
+/** @param {string} entry @param {string} banner @param {string} output @param {string} licenses */
+async function bundled(entry, banner, output, licenses) {
   const { build, esmExternalRequirePlugin } = await import('vite');
   const result = await build({
     configFile: false,
     logLevel: 'warn',
+    define: NO_ADD_ONS,
     plugins: [
       esmExternalRequirePlugin({ external: [/^node:/, ...builtinModules] }),
       {
@@ -37,7 +47,7 @@ async function bundled(entry, banner) {
       ssr: true,
       write: false,
       target: 'node20',
-      license: { fileName: 'LICENSES.md' },
+      license: { fileName: licenses },
       rolldownOptions: { input: ENTRY, output: { banner, entryFileNames: output } },
     },
   });
@@ -45,16 +55,21 @@ async function bundled(entry, banner) {
   return result.output;
 }
 
-/** Brings it up to date. */
-export async function buildPromClient() {
-  const manifest = createRequire(import.meta.url).resolve('prom-client/package.json');
+/** Brings them up to date. */
+export async function buildCommonJs() {
+  for (const one of PACKAGES) await buildPackage(one);
+}
+
+/** @param {(typeof PACKAGES)[number]} one */
+async function buildPackage({ name, names, licenses }) {
+  const output = `${name}.mjs`;
+  const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`);
   const { main, version } = JSON.parse(readFileSync(manifest, 'utf8'));
-  const banner = `// prom-client ${version}, with what it needs. Licenses: LICENSES.md`;
+  const banner = `// ${name} ${version}, with what it needs. Licenses: ${licenses}`;
   const made = join(folder, output);
   if (existsSync(made) && readFileSync(made, 'utf8').startsWith(banner)) return;
-  const names = 'Counter, collectDefaultMetrics, Gauge, Histogram, Registry';
   const entry = `export { ${names} } from ${JSON.stringify(join(dirname(manifest), main))};`;
-  const files = await bundled(entry, banner);
+  const files = await bundled(entry, banner, output, licenses);
   mkdirSync(folder, { recursive: true });
   for (const file of files) if (file.type === 'asset') put(file.fileName, file.source);
   // Last: it says that all is there.

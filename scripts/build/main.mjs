@@ -67,7 +67,7 @@ if (typescript !== undefined) {
   if (process.exitCode === 0) {
     await (await import('./browser-group.mjs')).buildBrowserGroup();
     await (await import('./web.mjs')).buildWeb();
-    await (await import('./commonjs.mjs')).buildPromClient();
+    await (await import('./commonjs.mjs')).buildCommonJs();
     await (await import('./rules-engine.mjs')).buildRulesEngine();
     await (await import('./rules-globals.mjs')).buildRulesGlobals();
     await (await import('./command.mjs')).buildCommand();

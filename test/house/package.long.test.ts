@@ -182,6 +182,20 @@ describe('a project that installed it', () => {
     expect(status).toBe(0);
   });
 
+  test('can bundle the WebSocket transport into an ES module for Node', () => {
+    const outfile = join(folderForTest(), 'program.mjs');
+    const contents =
+      "import { webSocketTransport } from 'quorumcast/group'; console.log(typeof webSocketTransport);";
+    buildSync({
+      stdin: { contents, resolveDir: consumer },
+      outfile,
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+    });
+    expect(runNode(dirname(outfile), [outfile]).text).toBe('function\n');
+  });
+
   test('runs the key ceremony', () => {
     const { status, text } = runNode(consumer, ['node_modules/quorumcast/examples/ceremony/main.mjs']);
     expect(text).toContain('node:crypto verifies it as an Ed25519 signature.');

@@ -1,5 +1,5 @@
 // @ts-expect-error: ws ships no types; `NodeWebSocket` declares what this file uses.
-import { WebSocket } from 'ws';
+import { WebSocket } from '#ws';
 import { closeReason, type Socket, type SocketEvents } from './socket.ts';
 
 interface NodeWebSocket {
