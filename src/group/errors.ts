@@ -12,7 +12,9 @@ const HINTS: Partial<Record<QuorumcastErrorCode, string>> = {
     'this member cannot go on: the others continue without it, or begin a group with a new name',
   ERR_STORAGE_FAILED: 'free space, then join again with the same storage: all that was accepted is there',
   ERR_DATA_DIR_LOCKED: 'this member is running in another process or tab: close that one first',
-  ERR_RETENTION: 'read faster, or raise the option `retentionBytes`',
+  ERR_RETENTION:
+    "raise the option `retentionBytes`, or save your state with a message's `cursor` and pass that as `from`; `from: 'start'` " +
+    'begins with the oldest message that is kept',
 };
 
 /** Hints that suit a group unless they name a command or one of a node's limits. */
@@ -21,17 +23,16 @@ const OF_NODES = /`quorumcast |limits\./;
 /** Returns the error with a hint for the user of a group. Other values are returned as they are. */
 export function forGroups<Thrown>(error: Thrown): Thrown | QuorumcastError {
   if (!(error instanceof QuorumcastError)) return error;
-  const { code, message, definite, retryable, cause } = error;
+  const { message, definite, retryable, cause } = error;
+  // A node without storage has another code for messages that it has dropped.
+  const code = error.code === 'ERR_BACKLOG_FULL' && !retryable ? 'ERR_RETENTION' : error.code;
   const hint = HINTS[code] ?? (OF_NODES.test(error.hint) ? otherHint(error) : error.hint);
   return hint === error.hint
     ? error
     : new QuorumcastError(code, message, { hint, definite, retryable, cause });
 }
 
-function otherHint({ code, retryable }: QuorumcastError): string {
-  if (code === 'ERR_BACKLOG_FULL')
-    return retryable
-      ? 'wait, and try again; `status()` says for whom the group waits'
-      : (HINTS.ERR_RETENTION ?? '');
+function otherHint({ code }: QuorumcastError): string {
+  if (code === 'ERR_BACKLOG_FULL') return 'wait, and try again; `status()` says for whom the group waits';
   return code === 'ERR_USAGE' ? 'broadcast the value, and agree on yes or no' : '';
 }

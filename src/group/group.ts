@@ -3,8 +3,10 @@ import { checkCall } from '../base/call-options.ts';
 import type { NodeId } from '../base/committee/committee.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { isBytes } from '../base/realm.ts';
+import type { Consumers } from '../node/calls/consumers.ts';
+import type { DeliveryReader } from '../node/calls/deliveries.ts';
 import { suggestName } from '../node/calls/events.ts';
-import type { CloseReport, Delivery } from '../node/calls/node.ts';
+import type { CloseReport, DeliveriesOptions, Delivery } from '../node/calls/node.ts';
 import { checkBroadcast, messageBytes } from '../node/calls/publisher.ts';
 import { withSignal } from '../node/calls/wait.ts';
 import type { Node } from '../node/node.ts';
@@ -30,6 +32,16 @@ export interface GroupParts {
   readonly failure: () => QuorumcastError | undefined;
   /** Resolves after the node has closed, once the storage is free. */
   readonly closed: Promise<CloseReport>;
+}
+
+/**
+ * By default a node's reader begins with the oldest message that is kept. A program that rebuilds its state after a reload must
+ * not miss earlier ones unnoticed, so a group's reader asks for the very first, and fails if that is gone.
+ */
+function open(consumers: Consumers, options: DeliveriesOptions = {}): DeliveryReader {
+  checkCall('deliveries', options, ['from', 'consumer', 'onGap', 'signal']);
+  const hasStart = options.from !== undefined || options.consumer !== undefined;
+  return consumers.open(hasStart ? options : { ...options, from: consumers.cursorAt(0) });
 }
 
 /** Gives a node the interface of a group. No method needs `this`, so all can be destructured. */
@@ -155,11 +167,11 @@ export function groupOf(parts: GroupParts): Group {
         return Promise.reject(error);
       }
     },
-    deliveries: (options) => new SelectedReader(node.deliveries(options), ordinary, onReaderEnd),
-    ordered: (options) => new SelectedReader(node.ordered(options), ordinary, onReaderEnd),
+    deliveries: (options) => new SelectedReader(open(node.readers.deliveries, options), ordinary, onReaderEnd),
+    ordered: (options) => new SelectedReader(open(node.readers.ordered, options), ordinary, onReaderEnd),
     agree: ((...call: Parameters<Group['agree']>) => settled(node.agree(...call))) as Group['agree'],
     sendPrivate: (to, payload, options = {}) => settled(sendPrivate(to, payload, options)),
-    privateMessages: (options) => new SelectedReader(node.deliveries(options), openPrivate, onReaderEnd),
+    privateMessages: (options) => new SelectedReader(open(node.readers.deliveries, options), openPrivate, onReaderEnd),
     status() {
       const status = statusOf(node, links, new Set(Array.from(waiting, ({ to }) => to)));
       const error = failure();

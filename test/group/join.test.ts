@@ -194,6 +194,14 @@ test('invalid calls are refused, and send nothing', async () => {
   expect((await next(anna.privateMessages())).payload).toEqual(reserved);
 });
 
+test('a reader does not begin later than the first message unless it is told to', async () => {
+  const anna = await stage({ members: { anna: members.anna }, f: 0, retentionBytes: 2 ** 23 }).start('anna');
+  for (let count = 0; count < 10; count += 1) await anna.broadcast(new Uint8Array(2 ** 20), { waitFor: 'ordered' });
+  for (const read of [anna.deliveries, anna.ordered, anna.privateMessages])
+    await expect(read().next()).rejects.toMatchObject({ code: 'ERR_RETENTION', hint: expect.stringContaining('retentionBytes') });
+  expect((await next(anna.deliveries({ from: 'start' }))).seq).toBeGreaterThan(1);
+});
+
 test('the digest is that of version 1, whatever the order of the members', async () => {
   const key = { ...keys.anna };
   const digestOf = async (list) =>

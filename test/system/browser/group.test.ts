@@ -151,7 +151,7 @@ test('Node continues from the log of a page, and the page from that of Node with
   );
   const returned = written.map(({ name }) => {
     const bytes = readFileSync(join(storage, folder, name));
-    if (name.endsWith('.qcl')) bytes.fill(7, -9);
+    if (name.endsWith('.qcl')) bytes.fill(7, bytes.length - 9);
     return { path: `${folder}/${name}`, bytes: bytes.toString('base64') };
   });
   await page.evaluate(`inDatabase((files, extents) => {
@@ -183,7 +183,8 @@ test('a page drops old files of its log, continues from the rest, and stops when
   await page.reload();
   expect(await start()).toBeUndefined();
   await page.evaluate(`group.broadcast('after', { waitFor: 'ordered' }).then(() => {})`);
-  expect(await page.evaluate('group.ordered().next().then(({ value }) => value.index)')).toBeGreaterThan(1);
+  expect(await page.evaluate('group.ordered().next().catch(({ code }) => code)')).toBe('ERR_RETENTION');
+  expect(await page.evaluate(`group.ordered({ from: 'start' }).next().then(({ value }) => value.index)`)).toBeGreaterThan(1);
 
   const devTools = await page.context().newCDPSession(page);
   await devTools.send('Storage.clearDataForOrigin', {
