@@ -40,8 +40,11 @@ export const initialState = () => ({
 });
 
 const isText = (text) => typeof text === 'string' && text.length > 0 && text.length <= TEXT_LENGTH_MAX;
-const slotOf = (from, { type, to, number }) =>
-  `${type} ${from}${{ share: ` ${to}`, nonce: ` ${number}`, part: ` ${number}` }[type] ?? ''}`;
+/** Reads only the field that `#hasSlot` has checked for this type: turning a liar's object into text can throw. */
+function slotOf(from, { type, to, number }) {
+  if (type === 'share') return `share ${from} ${to}`;
+  return type === 'nonce' || type === 'part' ? `${type} ${from} ${number}` : `${type} ${from}`;
+}
 
 export class Participant {
   #roster;

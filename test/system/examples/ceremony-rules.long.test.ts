@@ -162,6 +162,30 @@ describe('blame', () => {
       ]);
     }
   });
+
+  test('no field of a statement can make its reader throw', async () => {
+    const [commit, share, accept] = [['commit'], ['share', 'anna'], ['accept']].map((slot) =>
+      contentOf(statementOf('dan', ...slot)),
+    );
+    const nonce = {
+      type: 'nonce',
+      number: 0,
+      text: 'yes',
+      hiding: commit.points[0],
+      binding: commit.points[1],
+    };
+    const part = { type: 'part', number: 0, text: 'yes', nonces: [], part: share.share };
+    const unprintable = { toString: 0, valueOf: 0 };
+    const inside = { from: unprintable, body: unprintable, signature: unprintable };
+    for (const content of [commit, share, accept, nonce, part]) {
+      const { anna } = withKey();
+      for (const field of new Set([...Object.keys(content), 'to', 'number']))
+        for (const value of [inside, unprintable, [unprintable, unprintable], [inside, inside]])
+          anna.read(JSON.stringify(await byDan({ ...content, [field]: value })));
+      await exchange({ anna });
+      expect(new Set(blamesOf(anna).map((blame) => blame.split(':')[0]))).toEqual(new Set(['dan']));
+    }
+  });
 });
 
 describe('signing', () => {
