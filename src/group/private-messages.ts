@@ -39,11 +39,14 @@ export interface PrivateMessagesOptions {
   readonly random: (length: number) => Uint8Array;
 }
 
+type SharedSecrets = Map<NodeId, { readonly key: Uint8Array; readonly secret: Uint8Array | undefined }>;
+
 /** Encrypts and decrypts the private messages of one member. */
 export class PrivateMessages {
   readonly #options: PrivateMessagesOptions;
-  /** The last key that was used for each member, and its X25519 result with this member's key. */
-  readonly #shared = new Map<NodeId, { readonly key: Uint8Array; readonly secret: Uint8Array | undefined }>();
+  /** The X25519 results of this member's key with those of recipients, and with those of senders. */
+  readonly #recipients: SharedSecrets = new Map();
+  readonly #senders: SharedSecrets = new Map();
 
   constructor(options: PrivateMessagesOptions) {
     this.#options = options;
@@ -68,7 +71,7 @@ export class PrivateMessages {
     const head = concatBytes(MARKER, Uint8Array.of(to), key.publicKey, salt.subarray(0, SALT_BYTES));
     const message = concatBytes(head, payload, new Uint8Array(TAG_BYTES));
     // A faulty recipient's invalid key must neither fail the call nor disclose the text, so nobody can read such a message.
-    const secret = this.#secretWith(to, theirKey) ?? key.secret;
+    const secret = this.#secretWith(this.#recipients, to, theirKey) ?? key.secret;
     cipher.seal(this.#messageKey(secret, self, head), 0, head, message.subarray(TEXT_AT));
     return allowReserved(message);
   }
@@ -79,16 +82,18 @@ export class PrivateMessages {
     const isForSelf = message[RECIPIENT_AT] === self && bytesEqualAt(MARKER, message, 0);
     if (!isForSelf || message.length < PRIVATE_OVERHEAD_BYTES) return undefined;
     const head = message.subarray(0, TEXT_AT);
-    const secret = this.#secretWith(sender, message.subarray(SENDER_KEY_AT, SALT_AT));
+    const secret = this.#secretWith(this.#senders, sender, message.subarray(SENDER_KEY_AT, SALT_AT));
     return secret && cipher.open(this.#messageKey(secret, sender, head), 0, head, message.subarray(TEXT_AT));
   }
 
-  #secretWith(member: NodeId, key: Uint8Array): Uint8Array | undefined {
-    const known = this.#shared.get(member);
-    if (known !== undefined && bytesEqual(known.key, key)) return known.secret;
-    const secret = sharedSecret(this.#options.key, key);
-    this.#shared.set(member, { key: copyBytes(key), secret });
-    return secret;
+  /** A correct member has one key, so only the first counts. Otherwise each short message could cost a key exchange. */
+  #secretWith(secrets: SharedSecrets, member: NodeId, key: Uint8Array): Uint8Array | undefined {
+    const first = secrets.get(member) ?? {
+      key: copyBytes(key),
+      secret: sharedSecret(this.#options.key, key),
+    };
+    secrets.set(member, first);
+    return bytesEqual(first.key, key) ? first.secret : undefined;
   }
 
   #messageKey(secret: Uint8Array, sender: NodeId, head: Uint8Array): Uint8Array {

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
 import { decodeHandshake, PACKET_KIND } from '../../src/group/links/packet.ts';
+import { SendWindow } from '../../src/group/links/send-window.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { VirtualDisk } from '../../src/lab/virtual/disk.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
@@ -241,6 +242,36 @@ test('a member whose clock was set back gets its links again', async () => {
   expect(await world.until(() => parts.node.state === 'ready', 8_000)).toBe(true);
 });
 
+test('the leader, whose clock was set back, gets its links although its old requests are repeated', async () => {
+  const world = new GroupWorld(4, 19);
+  const packets = record(world);
+  const all = await world.startAll();
+  for (const _ of [1, 2]) {
+    all[0].kill();
+    all[0] = await world.start(0);
+    await world.pass(1_000);
+  }
+  all[0].kill();
+  const old = packets.filter(({ from, packet }) => from === 'p00' && packet[1] === PACKET_KIND.request);
+  for (let ms = 0; ms < 25_000; ms += 100) for (const { to, packet } of old) world.deliver(to, packet, ms);
+  await world.pass(5_000);
+  const { parts } = await world.start(0, { clockOffsetMs: -3_600_000 });
+  expect(await world.until(() => parts.node.state === 'ready', 15_000)).toBe(true);
+});
+
+test('a relay that has made the round trip look long does not slow the link afterwards', async () => {
+  const window = new SendWindow(100);
+  let [counter, nowMs] = [0, 0];
+  const flush = () => window.flush(nowMs, () => ++counter);
+  window.push(new Uint8Array(1));
+  flush();
+  nowMs = 600_000;
+  window.acknowledge({ unread: 1, newest: 1, held: new Uint8Array(16) }, nowMs);
+  window.push(new Uint8Array(1));
+  expect(window.roundTripMs).toBe(600_000);
+  expect(flush() - nowMs).toBeLessThanOrEqual(4_000);
+});
+
 describe('the status', () => {
   test.each([
     ['name', { name: 'virtuel' }],
@@ -349,9 +380,16 @@ describe('a faulty member', () => {
     expect(Buffer.from(payload).includes('secret')).toBe(false);
     const redirected = payload.map((byte, at) => (at === 10 ? 2 : byte));
     const weakKey = payload.map((byte, at) => (at > 10 && at < 43 ? 0 : byte));
+    // Only the first key of a sender counts, so this member's true key must come first.
+    await world.wait(all[3].group.sendPrivate('p01', 'first'));
     for (const copy of [payload.slice(), redirected, weakKey, payload.slice(0, 20)]) node.driver.submit(copy);
     await world.wait(all[3].group.sendPrivate('p01', 'true', { waitFor: 'ordered' }));
     await world.pass(100);
-    expect(secrets.map(({ texts }) => texts)).toEqual([[], ['p00: secret', 'p03: true'], [], []]);
+    expect(secrets.map(({ texts }) => texts)).toEqual([
+      [],
+      ['p00: secret', 'p03: first', 'p03: true'],
+      [],
+      [],
+    ]);
   });
 });

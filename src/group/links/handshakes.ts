@@ -39,6 +39,8 @@ const REPEAT_MS_MIN = 200;
 const REPEAT_MS_MAX = 2_000;
 /** How long one request is repeated before a new one replaces it. */
 const REQUEST_MS = 30_000;
+/** How long the leader prefers its own request to the peer's. The peer may not take it, if it looks like an old one. */
+const CROSSED_MS = 2_000;
 /** The least time between two responses to requests with the highest stamp, and to others. */
 const FRESH_MS = 250;
 const OTHER_MS = 1_000;
@@ -84,6 +86,8 @@ interface Request {
   packet: Uint8Array | undefined;
   dueMs: number;
   pauseMs: number;
+  /** When a request of the peer first arrived while this one was under way. */
+  crossedMs?: number;
 }
 
 interface Response {
@@ -197,8 +201,9 @@ export class Handshakes {
 
   #respond(origin: 'fresh' | 'stale', request: SignedHandshake, nowMs: number): void {
     const own = this.#request;
-    if (this.#owner.isLeader && own?.packet !== undefined) {
+    if (this.#owner.isLeader && own?.packet !== undefined && nowMs < (own.crossedMs ?? nowMs) + CROSSED_MS) {
       // Both sides have sent a request. The peer is there now, and responds to this member's.
+      own.crossedMs ??= nowMs;
       own.dueMs = nowMs;
       own.pauseMs = REPEAT_MS_MIN;
       return;

@@ -203,6 +203,8 @@ export class PeerLink implements Claimant {
   }
 
   #addCandidate(origin: Origin, session: Session): void {
+    // A faulty peer could search for a handshake whose id is that of another link's session.
+    if (this.#context.routes.has(session.id)) return;
     this.#removeCandidate(origin);
     this.#candidates.set(origin, session);
     this.#context.routes.set(session.id, [this, session]);
@@ -256,7 +258,11 @@ export class PeerLink implements Claimant {
     this.#endActive(undefined, 'replaced', '');
     this.#active = session;
     session.state = 'active';
-    for (const origin of this.#candidates.keys()) this.#removeCandidate(origin);
+    for (const [origin, candidate] of this.#candidates) {
+      // If the other side has chosen this one instead, it hears so at once, and need not wait for silence.
+      if (candidate.state === 'admitted') candidate.state = 'reset';
+      else this.#removeCandidate(origin);
+    }
     this.#handshakes.clear();
     this.#reader.frameBytesMax = this.#context.frameBytesMax;
     this.#changedMs = this.#context.nowMs();

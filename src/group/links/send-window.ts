@@ -23,6 +23,8 @@ const FIRST_ROUND_TRIP_MS = 100;
 export const ACK_DELAY_MS = 10;
 /** Timeouts double up to this length. */
 const BACKOFF_MS_MAX = 1_000;
+/** No wait is longer, whatever was measured. Otherwise a relay that has delayed packets would slow the link long afterwards. */
+const TIMEOUT_MS_MAX = 4_000;
 
 /** A part of the stream that fits into one packet. */
 export interface Segment {
@@ -207,5 +209,5 @@ export class SendWindow {
 }
 
 function backoffMs(usualMs: number, doublings: number): number {
-  return Math.max(usualMs, Math.min(BACKOFF_MS_MAX, usualMs * 2 ** doublings));
+  return Math.min(TIMEOUT_MS_MAX, Math.max(usualMs, Math.min(BACKOFF_MS_MAX, usualMs * 2 ** doublings)));
 }

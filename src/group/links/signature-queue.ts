@@ -1,11 +1,11 @@
 import { verifySignature } from '../../client/platform-crypto.ts';
 import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import { PACKET_KIND, type SignedHandshake, statementOf } from './packet.ts';
+import { type SignedHandshake, statementOf } from './packet.ts';
 
 /** Waiting packets that claim one sender. */
 const WAITING_MAX = 256;
-/** The milliseconds of each second that may go into invalid signatures. */
-const WASTED_MS_PER_SECOND = 200;
+/** The milliseconds of each second that may go into signatures. Valid ones count too, since a faulty member can make any number. */
+const MS_PER_SECOND = 200;
 /** The longest time for which the queue keeps the event loop from other work. */
 const SLICE_MS = 10;
 
@@ -22,7 +22,7 @@ export interface Claimant {
  */
 export class SignatureQueue {
   readonly #waiting = new Map<Claimant, SignedHandshake[]>();
-  readonly #wasted = new TokenBucket(WASTED_MS_PER_SECOND);
+  readonly #time = new TokenBucket(MS_PER_SECOND);
   readonly #nowMs: () => number;
   readonly #random: (length: number) => Uint8Array;
   readonly #onError: (error: unknown) => void;
@@ -69,18 +69,16 @@ export class SignatureQueue {
     const endMs = this.#nowMs() + SLICE_MS;
     for (const [claimant, waiting] of this.#waiting) {
       const startedMs = this.#nowMs();
-      if (startedMs >= endMs || this.#wasted.isOver(startedMs)) break;
+      if (startedMs >= endMs || this.#time.isOver(startedMs)) break;
       const handshake = waiting.shift();
       // A map also iterates over the entries that are added meanwhile, so this claimant comes again after the others.
       this.#waiting.delete(claimant);
       if (waiting.length > 0) this.#waiting.set(claimant, waiting);
       if (handshake === undefined || !claimant.wants(handshake)) continue;
-      const { from, unsigned, signature, kind } = handshake;
+      const { from, unsigned, signature } = handshake;
       const isValid = await verifySignature(from, statementOf(unsigned), signature);
       if (isValid && claimant.wants(handshake)) claimant.onHandshake(handshake);
-      // A valid `mismatch` can be repeated without end, too.
-      if (!isValid || kind === PACKET_KIND.mismatch)
-        this.#wasted.spend(this.#nowMs() - startedMs, this.#nowMs());
+      this.#time.spend(this.#nowMs() - startedMs, this.#nowMs());
     }
     this.#isRunning = false;
   }
