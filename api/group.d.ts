@@ -78,6 +78,10 @@ declare function createMemoryRelay(): GroupTransport;
 interface GroupTransport {
     send(to: string, packet: Uint8Array): void;
     listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
+    status?(): {
+        readonly connected: boolean;
+        readonly reason: string;
+    };
 }
 
 // group/types

@@ -59,8 +59,11 @@ export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): 
     /^(memory|indexed-?db)$/i.test(text) && !/^(memory|indexeddb)$/.test(text);
   if (typeof storage !== 'string' || storage === '' || isMisspelt(storage))
     throw invalid("`storage` must be 'memory', 'indexeddb' or the path of a directory");
-  if (validateValue !== undefined && typeof validateValue !== 'function')
-    throw invalid('`validateValue` must be a function');
+  if (
+    validateValue !== undefined &&
+    (typeof validateValue !== 'function' || validateValue.constructor.name === 'AsyncFunction')
+  )
+    throw invalid('`validateValue` must be a function that is not async');
   const members = membersOf(options.members);
   const committee = committeeOf(members.length, options.f);
   const self = committee.node(members.findIndex(({ publicKey }) => toHex(publicKey) === key.publicKey));

@@ -10,15 +10,19 @@ const HINTS: Partial<Record<QuorumcastErrorCode, string>> = {
   ERR_STATE_ROLLED_BACK: CANNOT_RETURN,
   ERR_STORAGE_CORRUPT:
     'this member cannot go on: the others continue without it, or begin a group with a new name',
-  ERR_STORAGE_FAILED: 'free space, then join again with the same storage: all that was accepted is there',
+  ERR_STORAGE_FAILED:
+    'if the storage is full, free space and join again: all that was accepted is there. If it was deleted, this member cannot return',
+  ERR_DATA_DIR:
+    'the storage must be writable, have room for a few MiB more, and not come from a later version of quorumcast',
+  ERR_CLOSED: '',
   ERR_DATA_DIR_LOCKED: 'this member is running in another process or tab: close that one first',
   ERR_RETENTION:
     "raise the option `retentionBytes`, or save your state with a message's `cursor` and pass that as `from`; `from: 'start'` " +
     'begins with the oldest message that is kept',
 };
 
-/** Hints that suit a group unless they name a command or one of a node's limits. */
-const OF_NODES = /`quorumcast |limits\./;
+/** The other hints suit a group unless they name a command, a limit or a method of a node. */
+const OF_NODES = /`quorumcast |limits\.|`peers\(\)`/;
 
 /** Returns the error with a hint for the user of a group. Other values are returned as they are. */
 export function forGroups<Thrown>(error: Thrown): Thrown | QuorumcastError {
@@ -33,6 +37,7 @@ export function forGroups<Thrown>(error: Thrown): Thrown | QuorumcastError {
 }
 
 function otherHint({ code }: QuorumcastError): string {
-  if (code === 'ERR_BACKLOG_FULL') return 'wait, and try again; `status()` says for whom the group waits';
+  if (code === 'ERR_BACKLOG_FULL' || code === 'ERR_TIMEOUT')
+    return '`status()` says for whom the group waits';
   return code === 'ERR_USAGE' ? 'broadcast the value, and agree on yes or no' : '';
 }

@@ -15,8 +15,9 @@ import { forGroups } from './errors.ts';
 import type { LinkedMembers, PacketLinks } from './links/links.ts';
 import type { MessageKeys } from './message-keys.ts';
 import { isReserved, type PrivateMessages } from './private-messages.ts';
-import { SelectedReader } from './selected-reader.ts';
+import { type ReaderContext, SelectedReader } from './selected-reader.ts';
 import { statusOf } from './status.ts';
+import type { GroupTransport } from './transport.ts';
 import type { Group, PrivateMessage } from './types.ts';
 
 type SendOptions = NonNullable<Parameters<Group['broadcast']>[1]>;
@@ -26,6 +27,7 @@ export interface GroupParts {
   readonly plan: GroupPlan;
   readonly node: Node<LinkedMembers>;
   readonly links: PacketLinks;
+  readonly transport: GroupTransport;
   readonly keys: MessageKeys;
   readonly privateMessages: PrivateMessages;
   /** Returns the error with which the node has stopped by itself; undefined if it has not. */
@@ -38,15 +40,30 @@ export interface GroupParts {
  * By default a node's reader begins with the oldest message that is kept. A program that rebuilds its state after a reload must
  * not miss earlier ones unnoticed, so a group's reader asks for the very first, and fails if that is gone.
  */
-function open(consumers: Consumers, options: DeliveriesOptions = {}): DeliveryReader {
-  checkCall('deliveries', options, ['from', 'consumer', 'onGap', 'signal']);
+function open(call: string, consumers: Consumers, options: DeliveriesOptions = {}): DeliveryReader {
+  checkCall(call, options, ['from', 'consumer', 'onGap', 'signal']);
   const hasStart = options.from !== undefined || options.consumer !== undefined;
   return consumers.open(hasStart ? options : { ...options, from: consumers.cursorAt(0) });
 }
 
+const STAGES = ['accepted', 'delivered', 'ordered'];
+const EVENTS = ['state', 'peer:connect', 'peer:disconnect', 'evidence', 'warning'];
+
+function checkWaitFor(options: SendOptions | undefined): void {
+  if (options?.waitFor !== undefined) checkName('`waitFor`', options.waitFor, STAGES);
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+function checkName(what: string, name: string, known: readonly string[]): void {
+  if (known.includes(name)) return;
+  throw new QuorumcastError('ERR_USAGE', `${what} cannot be "${String(name)}" in this group`, {
+    hint: suggestName(String(name), known),
+  });
+}
+
 /** Gives a node the interface of a group. No method needs `this`, so all can be destructured. */
 export function groupOf(parts: GroupParts): Group {
-  const { plan, node, links, keys, privateMessages, failure, closed } = parts;
+  const { plan, node, keys, privateMessages, failure, closed } = parts;
   const { cluster, payloadBytes } = plan;
   const members = Object.freeze(cluster.committee.ids.map((id) => cluster.member(id).name));
   /** The calls of `sendPrivate` that wait for a key, each with its recipient. */
@@ -64,10 +81,13 @@ export function groupOf(parts: GroupParts): Group {
     return told;
   }
 
-  function onReaderEnd(error?: unknown): void {
-    const thrown = error ?? failure();
-    if (thrown !== undefined) throw forGroups(thrown);
-  }
+  const reading: ReaderContext = {
+    soon: node.ports.clock.soon,
+    onEnd(error) {
+      const thrown = error ?? failure();
+      if (thrown !== undefined) throw forGroups(thrown);
+    },
+  };
 
   /** @throws QuorumcastError ERR_USAGE, ERR_PAYLOAD_TOO_LARGE */
   function checked(message: Uint8Array): Uint8Array {
@@ -104,12 +124,10 @@ export function groupOf(parts: GroupParts): Group {
     options: SendOptions,
   ): Promise<{ seq: number }> {
     checkCall('sendPrivate', options, ['idempotencyKey', 'waitFor', 'signal']);
+    checkWaitFor(options);
     checkBroadcast(options);
-    const id = cluster.memberNamed(to)?.id;
-    if (id === undefined)
-      throw new QuorumcastError('ERR_USAGE', `this group has no member ${JSON.stringify(to)}`, {
-        hint: suggestName(String(to), members),
-      });
+    checkName('the recipient', to, members);
+    const id = cluster.committee.member(members.indexOf(to));
     let text = checked(isBytes(payload) ? payload : messageBytes(payload));
     let key = queues.has(id) ? undefined : keys.of(id);
     if (key === undefined) {
@@ -160,6 +178,7 @@ export function groupOf(parts: GroupParts): Group {
     whenReady: (options) => settled(node.whenReady(options)),
     broadcast(payload, options) {
       try {
+        checkWaitFor(options);
         // A short text cannot be too long, and the node then need not copy its bytes.
         const isShort = typeof payload === 'string' && 3 * payload.length <= payloadBytes;
         return settled(node.broadcast(isShort ? payload : checked(messageBytes(payload)), options));
@@ -167,20 +186,26 @@ export function groupOf(parts: GroupParts): Group {
         return Promise.reject(error);
       }
     },
-    deliveries: (options) => new SelectedReader(open(node.readers.deliveries, options), ordinary, onReaderEnd),
-    ordered: (options) => new SelectedReader(open(node.readers.ordered, options), ordinary, onReaderEnd),
+    deliveries: (options) =>
+      new SelectedReader(open('deliveries', node.readers.deliveries, options), ordinary, reading),
+    ordered: (options) =>
+      new SelectedReader(open('ordered', node.readers.ordered, options), ordinary, reading),
     agree: ((...call: Parameters<Group['agree']>) => settled(node.agree(...call))) as Group['agree'],
     sendPrivate: (to, payload, options = {}) => settled(sendPrivate(to, payload, options)),
-    privateMessages: (options) => new SelectedReader(open(node.readers.deliveries, options), openPrivate, onReaderEnd),
+    privateMessages: (options) =>
+      new SelectedReader(open('privateMessages', node.readers.deliveries, options), openPrivate, reading),
     status() {
-      const status = statusOf(node, links, new Set(Array.from(waiting, ({ to }) => to)));
+      const status = statusOf(parts, new Set(Array.from(waiting, ({ to }) => to)));
       const error = failure();
       return error === undefined
         ? status
         : { ...status, reasons: [`stopped with ${error.code}: ${error.message}`] };
     },
     evidence: () => node.evidence(),
-    addEventListener: (kind, listener, options) => node.addEventListener(kind, listener, options),
+    addEventListener(kind, listener, options) {
+      checkName('an event', kind, EVENTS);
+      node.addEventListener(kind, listener, options);
+    },
     removeEventListener: (kind, listener) => node.removeEventListener(kind, listener),
     drain: (options) => settled(node.drain(options)),
     close,

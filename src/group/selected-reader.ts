@@ -1,26 +1,34 @@
-import type { Delivery } from '../node/calls/node.ts';
+import type { DeliveryReader } from '../node/calls/deliveries.ts';
+import type { OrderedDelivery } from '../node/calls/node.ts';
+
+/** After skipping this many messages in a row, the reader lets the event loop run. */
+const SKIPPED_MAX = 256;
+
+/** What the readers of one group share. */
+export interface ReaderContext {
+  /** Called when the node's reader ends or fails. Throws what the caller should see. */
+  readonly onEnd: (error: unknown) => void;
+  readonly soon: (run: () => void) => void;
+}
 
 /** Yields those deliveries of a node's reader for which `select` returns something. */
-export class SelectedReader<From extends Delivery, Item>
-  implements AsyncIterableIterator<Item>, AsyncDisposable
-{
-  readonly #reader: AsyncIterableIterator<From>;
-  readonly #select: (delivery: From) => Item | undefined;
-  readonly #onEnd: (error?: unknown) => void;
+export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncDisposable {
+  readonly #reader: DeliveryReader;
+  readonly #select: (delivery: OrderedDelivery) => Item | undefined;
+  readonly #context: ReaderContext;
   /** The number of calls of `next` that have not settled, and the last of them. Each waits for the one before. */
   #calls = 0;
   #last: Promise<unknown> | undefined;
   #isReturned = false;
 
-  /** `onEnd` is called when the node's reader ends or fails, and throws what the caller should see. */
   constructor(
-    reader: AsyncIterableIterator<From>,
-    select: (delivery: From) => Item | undefined,
-    onEnd: (error?: unknown) => void,
+    reader: DeliveryReader,
+    select: (delivery: OrderedDelivery) => Item | undefined,
+    context: ReaderContext,
   ) {
     this.#reader = reader;
     this.#select = select;
-    this.#onEnd = onEnd;
+    this.#context = context;
   }
 
   [Symbol.asyncIterator](): this {
@@ -28,14 +36,18 @@ export class SelectedReader<From extends Delivery, Item>
   }
 
   next(): Promise<IteratorResult<Item>> {
-    const result = this.#next(this.#calls > 0 ? this.#last : undefined);
+    const before = this.#calls > 0 ? this.#last : undefined;
+    const read = before === undefined ? this.#reader.nextInMemory() : undefined;
+    const value = read && this.#select(read.value);
+    if (value !== undefined) return Promise.resolve({ done: false, value });
+    const result = this.#next(before);
     this.#last = result;
     return result;
   }
 
   async return(): Promise<IteratorResult<Item>> {
     this.#isReturned = true;
-    await this.#reader.return?.();
+    await this.#reader.return();
     return { done: true, value: undefined };
   }
 
@@ -48,16 +60,19 @@ export class SelectedReader<From extends Delivery, Item>
     let failure: unknown;
     try {
       if (before !== undefined) await before.catch(() => undefined);
-      for (let read = await this.#reader.next(); read.done !== true; read = await this.#reader.next()) {
+      for (let skipped = 1; ; skipped += 1) {
+        const read = await this.#reader.next();
+        if (read.done === true) break;
         const value = this.#select(read.value);
         if (value !== undefined) return { done: false, value };
+        if (skipped % SKIPPED_MAX === 0) await new Promise<void>(this.#context.soon);
       }
     } catch (error) {
       failure = error;
     } finally {
       this.#calls -= 1;
     }
-    if (!this.#isReturned) this.#onEnd(failure);
+    if (!this.#isReturned) this.#context.onEnd(failure);
     return { done: true, value: undefined };
   }
 }

@@ -155,7 +155,7 @@ export async function startGroup(
       cipher,
       random,
     });
-    const parts = { plan, node, links, keys, privateMessages, failure: () => failure, closed };
+    const parts = { plan, node, links, transport, keys, privateMessages, failure: () => failure, closed };
     internals.onStarted?.(parts);
     return groupOf(parts);
   } catch (error) {

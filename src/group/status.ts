@@ -1,7 +1,9 @@
 import type { NodeId } from '../base/committee/committee.ts';
+import { visible } from '../base/visible.ts';
 import type { PeerView } from '../node/calls/node.ts';
 import type { Node } from '../node/node.ts';
 import type { LinkedMembers, PacketLinks } from './links/links.ts';
+import type { GroupTransport } from './transport.ts';
 import type { GroupStatus } from './types.ts';
 
 /** A message, the order or an agreement is reported once it has waited this long. */
@@ -13,12 +15,15 @@ interface Wait {
   readonly reason: string;
 }
 
+/** The parts of a member from which its status is computed. */
+interface Sources {
+  readonly node: Node<LinkedMembers>;
+  readonly links: PacketLinks;
+  readonly transport: GroupTransport;
+}
+
 /** `recipients` are the members whose keys private messages wait for. */
-export function statusOf(
-  node: Node<LinkedMembers>,
-  links: PacketLinks,
-  recipients: Iterable<string>,
-): GroupStatus {
+export function statusOf({ node, links, transport }: Sources, recipients: Iterable<string>): GroupStatus {
   const { state, margin, pending } = node.status();
   const peers = node.peers();
   const views = peers.map((peer) => ({ name: peer.name, state: stateOf(peer), rttMs: peer.rttMs }));
@@ -36,10 +41,12 @@ export function statusOf(
   const details = new Map(
     links.peers().map(({ member, lastFailure }) => [member.name, lastFailure?.detail ?? '']),
   );
+  const { connected = true, reason = '' } = transport.status?.() ?? {};
   return {
     state,
     waitingFor: [...new Set(waits.flatMap(({ names }) => names))].filter((name) => name !== node.name).sort(),
     reasons: [
+      ...(connected ? [] : [`the transport is not connected: ${visible(reason)}`]),
       ...(links.trouble === undefined ? [] : [links.trouble]),
       ...waits.map(({ reason }) => reason),
       ...peers.flatMap((peer) => (peer.connected ? [] : whyAbsent(peer, details.get(peer.name) ?? ''))),

@@ -13,4 +13,6 @@ export interface GroupTransport {
    * once, and the group calls the returned function when it closes.
    */
   listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
+  /** Whether the transport has its connection, and if not, why. The group's `status()` shows that before it names any member. */
+  status?(): { readonly connected: boolean; readonly reason: string };
 }

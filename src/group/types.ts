@@ -139,7 +139,7 @@ export interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
     kind: Kind,
     listener: (event: CustomEvent<GroupEvents[Kind]>) => void,
   ): void;
-  /** Refuses new messages, and waits until all accepted ones are delivered here. */
+  /** The step before `close`: refuses new messages and proposals for good, and waits until all accepted messages are delivered here. */
   drain(options?: { readonly signal?: Signal }): Promise<void>;
   /** Stops this member, within `timeoutMs` (default 5,000). Peers that lag may still need it. Idempotent. */
   close(options?: { readonly timeoutMs?: number }): Promise<CloseReport>;

@@ -168,6 +168,7 @@ test.each([
   [{ key: { publicKey: members.anna, sign: keys.ben.sign } }, 'ERR_IDENTITY', /do not match/],
   [{ storage: 'IndexedDB' }, 'ERR_CONFIG', /`storage`/],
   [{ storage: 'indexeddb' }, 'ERR_CONFIG', /only in browsers/],
+  [{ validateValue: async () => true }, 'ERR_CONFIG', /not async/],
   [{ packetBytes: 100 }, 'ERR_CONFIG', /`packetBytes`/],
   [{ transport: { send() {} } }, 'ERR_CONFIG', /`transport`/],
   [{ transport: { send() {}, listen() {} } }, 'ERR_CONFIG', /must return a function/],
@@ -185,6 +186,7 @@ test('invalid calls are refused, and send nothing', async () => {
     [anna.broadcast('é'.repeat(513)), 'ERR_PAYLOAD_TOO_LARGE'],
     [anna.sendPrivate('anna', new Uint8Array(1_025)), 'ERR_PAYLOAD_TOO_LARGE'],
     [anna.broadcast({}), 'ERR_USAGE'],
+    [anna.broadcast('x', { waitFor: 'certified' }), 'ERR_USAGE'],
     [anna.broadcast(reserved), 'ERR_USAGE'],
     [anna.sendPrivate('ana', 'x'), 'ERR_USAGE'],
     [anna.sendPrivate('anna', 'x', { key: 'k' }), 'ERR_USAGE'],
@@ -194,11 +196,26 @@ test('invalid calls are refused, and send nothing', async () => {
   expect((await next(anna.privateMessages())).payload).toEqual(reserved);
 });
 
+test('the status names a transport without connection first, and errors name nothing that only nodes have', async () => {
+  const status = () => ({ connected: false, reason: 'refused\u001b[2J' });
+  const anna = await stage().start('anna', { transport: { ...createMemoryRelay(), status } });
+  expect(anna.status().reasons[0]).toBe('the transport is not connected: refused\\u001b[2J');
+  await expect(anna.whenReady({ signal: AbortSignal.timeout(1) })).rejects.toMatchObject({
+    hint: expect.stringContaining('status()'),
+  });
+  expect(() => anna.ordered({ form: 'now' })).toThrow('ordered has no option');
+  expect(() => anna.addEventListener('skipped', () => {})).toThrow('an event cannot be "skipped"');
+});
+
 test('a reader does not begin later than the first message unless it is told to', async () => {
   const anna = await stage({ members: { anna: members.anna }, f: 0, retentionBytes: 2 ** 23 }).start('anna');
-  for (let count = 0; count < 10; count += 1) await anna.broadcast(new Uint8Array(2 ** 20), { waitFor: 'ordered' });
+  for (let count = 0; count < 10; count += 1)
+    await anna.broadcast(new Uint8Array(2 ** 20), { waitFor: 'ordered' });
   for (const read of [anna.deliveries, anna.ordered, anna.privateMessages])
-    await expect(read().next()).rejects.toMatchObject({ code: 'ERR_RETENTION', hint: expect.stringContaining('retentionBytes') });
+    await expect(read().next()).rejects.toMatchObject({
+      code: 'ERR_RETENTION',
+      hint: expect.stringContaining('retentionBytes'),
+    });
   expect((await next(anna.deliveries({ from: 'start' }))).seq).toBeGreaterThan(1);
 });
 

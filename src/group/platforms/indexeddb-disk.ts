@@ -95,12 +95,12 @@ function diskOf(database: Database, stored: readonly StoredFile[]): Disk {
   }
 
   function change(apply: (paths: ObjectStore, extents: ObjectStore) => void): Promise<void> {
-    return new Promise((resolve, reject) => {
+    return new Promise<void>((resolve, reject) => {
       const transaction = database.transaction(STORES, 'readwrite', { durability: 'strict' });
       transaction.oncomplete = () => resolve();
-      transaction.onabort = () => reject(transaction.error ?? new Error('the transaction was aborted'));
+      transaction.onabort = () => reject(transaction.error);
       apply(transaction.objectStore('files'), transaction.objectStore('extents'));
-    });
+    }).catch((cause: unknown) => Promise.reject(explained(cause)));
   }
 
   function remove(path: string, paths: ObjectStore, extents: ObjectStore): void {
@@ -199,6 +199,17 @@ function diskOf(database: Database, stored: readonly StoredFile[]): Disk {
       open.delete(id);
     },
   };
+}
+
+const CAUSES: Readonly<Record<string, string>> = {
+  QuotaExceededError: "this site's quota of storage is full",
+  InvalidStateError: "this site's storage was cleared",
+};
+
+/** The errors of IndexedDB may have no message. */
+function explained(cause: unknown): Error {
+  const { name = 'AbortError', message = '' } = (cause ?? {}) as Partial<Error>;
+  return Object.assign(new Error(CAUSES[name] ?? `${name} ${message}`.trim(), { cause }), { code: name });
 }
 
 function unsupported(): never {

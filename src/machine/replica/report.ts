@@ -124,7 +124,10 @@ function otherBeginnings({ applier, peers }: Observed): MachineWait[] {
   return others.length === 0 ? [] : [wait('differing', others, text)];
 }
 
-function fetcherWait(fetcher: StateFetcher, { name, peers, epoch, lackedVersion, nowMs }: Observed): MachineWait {
+function fetcherWait(
+  fetcher: StateFetcher,
+  { name, peers, epoch, lackedVersion, nowMs }: Observed,
+): MachineWait {
   const { providers, progress, isNewcomer, takesRecovered, possibleHolders } = fetcher;
   if (providers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;

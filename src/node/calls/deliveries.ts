@@ -240,10 +240,15 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
 
   /** @throws QuorumcastError ERR_RETENTION or ERR_BACKLOG_FULL if the next delivery is no longer kept */
   next(): Promise<IteratorResult<Item>> {
-    if (this.#waiting !== undefined || this.#gap() !== undefined) return this.#enqueue();
     // Avoids `await` for messages in memory: a turn of the microtask queue costs more than the read.
-    const unread = this.#buffered();
-    return unread === undefined ? this.#enqueue() : Promise.resolve(this.#yieldFrom(unread));
+    const read = this.nextInMemory();
+    return read === undefined ? this.#enqueue() : Promise.resolve(read);
+  }
+
+  /** Returns the next item if it is in memory already, and no call of `next` is waiting. */
+  nextInMemory(): IteratorResult<Item> | undefined {
+    const unread = this.#waiting === undefined && this.#gap() === undefined ? this.#buffered() : undefined;
+    return unread && this.#yieldFrom(unread);
   }
 
   return(): Promise<IteratorResult<Item>> {

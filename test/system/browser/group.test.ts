@@ -184,12 +184,16 @@ test('a page drops old files of its log, continues from the rest, and stops when
   expect(await start()).toBeUndefined();
   await page.evaluate(`group.broadcast('after', { waitFor: 'ordered' }).then(() => {})`);
   expect(await page.evaluate('group.ordered().next().catch(({ code }) => code)')).toBe('ERR_RETENTION');
-  expect(await page.evaluate(`group.ordered({ from: 'start' }).next().then(({ value }) => value.index)`)).toBeGreaterThan(1);
+  expect(
+    await page.evaluate(`group.ordered({ from: 'start' }).next().then(({ value }) => value.index)`),
+  ).toBeGreaterThan(1);
 
   const devTools = await page.context().newCDPSession(page);
   await devTools.send('Storage.clearDataForOrigin', {
     origin: new URL(page.url()).origin,
     storageTypes: 'indexeddb',
   });
-  expect(await page.evaluate(`group.broadcast('lost').catch(({ code }) => code)`)).toBe('ERR_STORAGE_FAILED');
+  expect(
+    await page.evaluate(`group.broadcast('lost').catch(({ code, message }) => code + ' ' + message)`),
+  ).toMatch(/^ERR_STORAGE_FAILED .*storage was cleared$/);
 });
