@@ -20,10 +20,11 @@ const CALM = {
 const SAMPLE = [
   { ...CALM, n: 4, changes: 'all', acts: ['record', 'replace'], fetchesHistory: true },
   { ...CALM, n: 4, changes: 'quorum', acts: ['deploy', 'replace'], hasCopies: true },
-  { ...CALM, n: 7, changes: 'quorum', acts: ['absence'], hasShortLogs: true },
+  { ...CALM, n: 4, changes: 'quorum', acts: ['absence'], hasShortLogs: true },
+  { ...CALM, n: 7, changes: 'quorum', acts: [] },
 ];
 /** How many seeds may be needed until chance has produced the rarer kinds, or exposed a bug. */
-const SEEDS = 12;
+const SEEDS = 24;
 
 /** The beginnings of the names of kinds that the source defines. */
 function definedKinds() {

@@ -211,21 +211,34 @@ class ReplayRun {
     } else await this.#change({ limits: { window: 32 + (this.#present.epoch % 2) } });
   }
 
+  /** Keeps a member down for `ABSENCE_MS`. */
   #takeDown(member: CorrectMember): void {
     member.isOff = true;
     member.stop();
     this.#absent = { member, untilMs: this.#world.cluster.nowMs + ABSENCE_MS };
   }
 
-  /** Keeps a member down while the others order messages, and drop them if their logs are short. */
+  /** Keeps a member down while the others order messages. If their logs are short, it returns once they have dropped some. */
   async #keepAway(member: CorrectMember): Promise<void> {
-    this.#takeDown(member);
-    await this.#waits.until('an absence to end', () => {
-      this.#order(this.#members.filter((one) => one !== member));
-      for (const one of this.#members) this.#traffic.send(one, true);
-      for (const { node } of this.#members) void node?.current.trim();
-      return this.#absent === undefined;
-    });
+    const { n, hasShortLogs } = this.#plan;
+    const others = this.#members.filter((one) => one !== member);
+    const { ordered = 0 } = member.node?.status().order ?? {};
+    const hasDropped = (): boolean => {
+      this.#order(others);
+      for (const one of others) this.#traffic.send(one, true);
+      for (const { node } of others) void node?.current.trim();
+      return others.every(({ node }) => (node?.status().order?.first ?? 0) > ordered + 2 * n);
+    };
+    member.isOff = true;
+    member.stop();
+    await this.#waits.pass(ABSENCE_MS / 2, hasDropped);
+    if (hasShortLogs) {
+      // The others cannot order enough without the liars' help.
+      this.#waits.setLying(false);
+      await this.#waits.pass(2 * ABSENCE_MS, hasDropped);
+      this.#waits.setLying(this.#present.changes === 'quorum');
+    }
+    member.isOff = false;
   }
 
   /** Makes a change by votes, with so many new members. */
