@@ -114,10 +114,16 @@ export async function buildRulesFile(
   };
 }
 
-/** Returns the comment that lets a machine skip `migrate` once it has run. Rules with a `stateVersion` need none. */
+/**
+ * Returns the comment that lets a machine skip `migrate` once it has run. Only an inline one without a `stateVersion` can be
+ * skipped. Other rules must keep their digest, or an unedited source would migrate again.
+ */
 function migrationMark(rules: LoadedRules): string {
-  const isUnnumbered = rules.hasMigrate && factsOf(rules, MACHINE_PLATFORM).stateVersion === undefined;
-  return isUnnumbered ? `  // engine:migration\n${SKIPS_LEFTOVER_MARK}\n` : '';
+  if (!rules.hasMigrate) return '';
+  const { stateVersion, isInline } = factsOf(rules, MACHINE_PLATFORM);
+  return stateVersion === undefined && isInline === true
+    ? `  // engine:migration\n${SKIPS_LEFTOVER_MARK}\n`
+    : '';
 }
 
 /** Assembles the rules file and loads it in the engine. Returns the error as a `Remark` if that fails. */
