@@ -99,6 +99,11 @@ export class Machines {
     return [...this.wireVersions].flatMap(([name, version]) => (version < wireVersion ? [name] : [])).sort();
   }
 
+  /** Those of `peers` that have had no link with at least this wire version since the start. Silence proves no upgrade. */
+  unconfirmed(wireVersion: number, peers: readonly string[]): string[] {
+    return peers.filter((name) => (this.wireVersions.get(name) ?? 0) < wireVersion);
+  }
+
   /** Accounts for a delivered batch of this size and number of messages. */
   delivered(bytes: number, messages: number): void {
     this.#deliveredBytes += bytes + messages * MESSAGE_BYTES;

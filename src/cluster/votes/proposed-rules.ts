@@ -64,13 +64,14 @@ export async function checkAndStoreProposedRules(node: Node, next: ClusterDefini
   await rulesStoreOf(node).keep(files);
 }
 
-/** Refuses rules with a leftover `migrate` while a member that stays runs a release that would not accept them. */
+/** Refuses rules with a leftover `migrate` while a member that stays may run a release that would not accept them. */
 function requireFourthRevision(node: Node, next: ClusterDefinition, machine: string): void {
-  const names = node.machines.peersBelow(WIRE_VERSION_REVISION_4).filter((name) => next.memberNamed(name));
+  const staying = node.peers().flatMap(({ name }) => (next.memberNamed(name) === undefined ? [] : name));
+  const names = node.machines.unconfirmed(WIRE_VERSION_REVISION_4, staying);
   if (names.length === 0) return;
   throw mismatch(
-    `earlier rules of "${machine}" had the same \`migrate\`, and the release of ${names.join(', ')} cannot skip it`,
-    'remove `migrate`, or upgrade all members',
+    `earlier rules of "${machine}" had the same \`migrate\`, and ${names.join(', ')} may run a release that cannot skip it`,
+    'remove `migrate`, or upgrade and start all members',
   );
 }
 

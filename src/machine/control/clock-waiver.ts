@@ -40,8 +40,11 @@ export class ClockWaiver {
     this.#sinceMs ??= nowMs;
     if (nowMs - this.#sinceMs < PATIENCE_MS || (!hasCommands && machine.clockWaivers(epoch) === 0))
       return false;
-    const earlier = node.machines.peersBelow(WIRE_VERSION_REVISION_4);
-    return machine.revisionIn(epoch).hasClockWaivers || !earlier.some((name) => epoch.names.includes(name));
+    const peers = epoch.names.filter((name) => name !== node.name);
+    return (
+      machine.revisionIn(epoch).hasClockWaivers ||
+      node.machines.unconfirmed(WIRE_VERSION_REVISION_4, peers).length === 0
+    );
   }
 
   /**

@@ -45,5 +45,16 @@ test('members do not vote for a leftover `migrate` while one of them runs an ear
   const node = bank.node('p0');
   node.machines.wireVersions.set('p3', 11);
   const rules = { state: bankRules(7, `${toCents()}\n${SKIPS_LEFTOVER_MARK}\n`) };
-  await expect(bank.settle(node.propose({ rules }))).rejects.toThrow('the release of p3 cannot skip it');
+  await expect(bank.settle(node.propose({ rules }))).rejects.toThrow('p3 may run a release');
+  // As after a restart while p3 is away.
+  node.machines.wireVersions.delete('p3');
+  await expect(bank.settle(node.propose({ rules }))).rejects.toThrow('p3 may run a release');
+});
+
+test('a `migrate` that cannot be skipped gets no mark, which would give unedited rules another digest', async () => {
+  const source = `function toCents(tx) { tx.put(['price'], 100); }
+    export default { name: 'shop', migrate: toCents, transact: () => 1 };`;
+  const { file } = await buildRules(join(folderWith({ 'rules.mjs': source }), 'rules.mjs'));
+  const isMarked = (built) => Buffer.from(built).includes('engine:migration');
+  expect([file, await build(1, TO_CENTS)].map(isMarked)).toEqual([false, true]);
 });
