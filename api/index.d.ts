@@ -71,6 +71,7 @@ export {
   PeerView,
   ProposalView,
   ProposalsView,
+  ProposeOptions,
   ProvenSeal,
   ProvenValue,
   PublicAccess,
@@ -278,10 +279,13 @@ declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOpti
 declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
 
 // cluster/epochs/changing-node
+interface ProposeOptions extends NextClusterOptions {
+    readonly continueNumbers?: boolean;
+}
 interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;
     epochs(): EpochsView;
-    propose(changes: NextClusterOptions): Promise<ProposalView>;
+    propose(changes: ProposeOptions): Promise<ProposalView>;
     proposals(): ProposalsView;
     vote(digest: string, options?: VoteOptions): Promise<void>;
     recordKeys(): readonly SignedRecordKey[];

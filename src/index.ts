@@ -13,6 +13,7 @@ export type {
   EpochsView,
   ProposalsView,
   ProposalView,
+  ProposeOptions,
   RecordedMessage,
   RecordedOptions,
   VoteOptions,

@@ -15,6 +15,7 @@ import { readAllRules } from '../rules/input.ts';
 interface ProposeOptions extends BallotOptions, ChangeOptions {
   readonly withoutMachine?: readonly string[];
   readonly nameMachines?: boolean;
+  readonly continueNumbers?: boolean;
 }
 
 /** Proposes the next epoch at this member's node, and votes for it. */
@@ -25,13 +26,12 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
   const voter = await Voter.of(cli, options);
   const rules = await voter.nextVersions(given);
   const { present, recordKeys, formerMembers } = voter;
-  const lastSeqs = lastSeqsOf(formerMembers);
   const machines = voter.machines && machinesOf(voter.machines, options);
   const next = nextCluster(present, {
     ...change,
     recordKeys,
     rules,
-    lastSeqs,
+    ...(options.continueNumbers === true && { lastSeqs: lastSeqsOf(formerMembers, change) }),
     ...(machines && { machines }),
   });
   await noteVote(voter.keyPath, present, next, options.instead === true);
@@ -44,9 +44,9 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
       `${name} is given up: make sure that it is stopped permanently. Its old key and data directory can never be used again`,
     );
   for (const { name, lastSeq } of formerMembers)
-    if (lastSeq === undefined && next.memberNamed(name) !== undefined)
+    if (lastSeq !== 0 && next.memberNamed(name) !== undefined && !next.lastSeqs.has(name))
       terminal.warn(
-        `${name} was a member before, and will number its messages from 1 again: readers may take them for duplicates. Prefer a new name`,
+        `${name} was a member before, and will number its messages from 1 again: readers may take them for duplicates. Prefer a new name${lastSeq === undefined ? '' : ', or upgrade all members and propose again with --continue-numbers'}`,
       );
   const keyless = options.record === false ? [] : missingRecordKeys(present, { ...change, recordKeys });
   if (keyless.length > 0)

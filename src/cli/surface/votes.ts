@@ -18,7 +18,11 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
     );
   changeOptions(propose)
     .option('--without-machine <name>', 'drop a state machine from the definition; repeatable', collect)
-    .option('--name-machines', 'name the state machines although a member may run an earlier release');
+    .option('--name-machines', 'name the state machines although a member may run an earlier release')
+    .option(
+      '--continue-numbers',
+      'a name that returns continues its message numbers; upgrade all members first',
+    );
   ballotOptions(propose)
     .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL}}`)
     .action(lazily(() => import('../commands/cluster-propose.ts')));

@@ -22,6 +22,15 @@ export type {
   VoteOptions,
 } from '../../node/calls/epochs.ts';
 
+/** How a proposed epoch differs from the present one. */
+export interface ProposeOptions extends NextClusterOptions {
+  /**
+   * Whether a name that `cards` admits again continues its message numbers. Upgrade all members first, also the one that returns:
+   * earlier releases cannot read such a definition. Default: false, and its numbers begin at 1 again.
+   */
+  readonly continueNumbers?: boolean;
+}
+
 /** The part of a node that changes epochs. */
 export interface ChangingNode {
   /**
@@ -40,7 +49,7 @@ export interface ChangingNode {
    * @throws QuorumcastError as `nextCluster`; ERR_CLUSTER_MISMATCH if another one has won, or this key has approved a
    * file
    */
-  propose(changes: NextClusterOptions): Promise<ProposalView>;
+  propose(changes: ProposeOptions): Promise<ProposalView>;
   proposals(): ProposalsView;
   /**
    * Votes for the proposal with this digest. A short digest is refused if the proposal brings a new key, or if two

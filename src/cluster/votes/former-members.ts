@@ -1,5 +1,8 @@
 // Readers identify a message by its sender's name and its number, so a name that is admitted again must not use its numbers again.
 import { WIRE_VERSION_LAST_SEQS } from '../../base/codec/frame.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import type { Node } from '../../node/node.ts';
 import { parseHandover } from '../../proof/handover.ts';
@@ -11,31 +14,69 @@ export interface FormerMember {
   readonly lastSeq?: number;
 }
 
-/**
- * Lists the former members in the definitions that this member has. Only the handover of an epoch with `changes: 'quorum'` states
- * their last numbers, and only a definition after such an epoch can carry them.
- */
+/** Lists the former members in the definitions that this member has. */
 export function formerMembers(node: Node): readonly FormerMember[] {
-  const present = new Set(namesIn(node.current.definition));
+  const present = namesIn(node.current.definition);
   const isReadable = [...node.machines.wireVersions].every(
-    ([name, version]) => !present.has(name) || version >= WIRE_VERSION_LAST_SEQS,
+    ([name, version]) => !present.includes(name) || version >= WIRE_VERSION_LAST_SEQS,
   );
-  const former = new Map<string, FormerMember>();
+  return [...lastSeqsInChain(node)].map(([name, lastSeq]) =>
+    lastSeq !== undefined && (isReadable || lastSeq === 0) ? { name, lastSeq } : { name },
+  );
+}
+
+/** By former member: the number of its last message. Only the handover of an epoch with `changes: 'quorum'` states it. */
+function lastSeqsInChain(node: Node): ReadonlyMap<string, number | undefined> {
+  const present = new Set(namesIn(node.current.definition));
+  const former = new Map<string, number | undefined>();
   for (const { definition, handover } of node.chain().toReversed()) {
     for (const name of namesIn(definition)) {
       if (present.has(name) || former.has(name)) continue;
-      const lastSeq = handover === undefined ? undefined : parseHandover(handover).streams?.get(name);
-      former.set(name, lastSeq !== undefined && (isReadable || lastSeq === 0) ? { name, lastSeq } : { name });
+      former.set(name, handover === undefined ? undefined : parseHandover(handover).streams?.get(name));
     }
   }
-  return [...former.values()];
+  return former;
 }
 
 function namesIn(definition: EpochDefinition): readonly string[] {
   return definition.committee.ids.map((id) => definition.member(id).name);
 }
 
-/** The option `lastSeqs` of `nextCluster`. */
-export function lastSeqsOf(former: readonly FormerMember[]): ReadonlyMap<string, number> {
-  return new Map(former.map(({ name, lastSeq = 0 }) => [name, lastSeq]));
+/**
+ * The option `lastSeqs` of `nextCluster`, with which the former members among `cards` continue their numbers.
+ * @throws QuorumcastError ERR_USAGE if one of them cannot
+ */
+export function lastSeqsOf(
+  former: readonly FormerMember[],
+  { cards = [] }: NextClusterOptions,
+): ReadonlyMap<string, number> {
+  const lastSeqs = new Map<string, number>();
+  for (const { name, lastSeq } of former) {
+    if (!cards.some((card) => card.name === name)) continue;
+    if (lastSeq === undefined)
+      throw new QuorumcastError('ERR_USAGE', `the message numbers of ${name} cannot continue`, {
+        hint: 'either a member runs an earlier release, or the name left without "changes": "quorum"; upgrade all members, or choose a new name',
+      });
+    lastSeqs.set(name, lastSeq);
+  }
+  return lastSeqs;
+}
+
+/**
+ * Refuses a definition whose `lastSeqs` this member's own handovers do not confirm.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ */
+export function requireTrueLastSeqs(node: Node, next: ClusterDefinition): void {
+  if (next.lastSeqs.size === 0) return;
+  const known = lastSeqsInChain(node);
+  for (const [name, claimed] of next.lastSeqs) {
+    const last = known.get(name);
+    if (last === claimed) continue;
+    const truth = last === undefined ? 'this member has no handover that says so' : `its last was ${last}`;
+    throw new QuorumcastError(
+      'ERR_CLUSTER_MISMATCH',
+      `${next.shortDigest} continues the messages of ${name} after number ${claimed}, but ${truth}`,
+      { hint: 'propose the change again at this member, with --continue-numbers' },
+    );
+  }
 }

@@ -3,7 +3,7 @@ import { checkCall } from '../../base/call-options.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { type Ballot, namesDigest, signBallot } from '../../host/membership/definition/ballot.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { type NextClusterOptions, nextCluster } from '../../host/membership/definition/next.ts';
+import { nextCluster } from '../../host/membership/definition/next.ts';
 import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { ProposalsView, ProposalView, VoteOptions } from '../../node/calls/epochs.ts';
@@ -13,6 +13,7 @@ import { within } from '../../node/clock.ts';
 import type { Votes } from '../../node/epochs.ts';
 import type { EpochListener, EpochManager } from '../change/epoch-manager.ts';
 import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
+import type { ProposeOptions } from '../epochs/changing-node.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
@@ -150,7 +151,7 @@ export class Governance implements Votes, EpochListener {
     });
   }
 
-  async propose(changes: NextClusterOptions): Promise<ProposalView> {
+  async propose(changes: ProposeOptions): Promise<ProposalView> {
     const voting = await this.#present();
     const { cluster } = voting;
     const { node } = this.#options;
@@ -158,7 +159,7 @@ export class Governance implements Votes, EpochListener {
     const made = nextCluster(cluster, {
       recordKeys: node.recordKeys(),
       ...(machines && { machines }),
-      lastSeqs: lastSeqsOf(formerMembers(node)),
+      ...(changes?.continueNumbers === true && { lastSeqs: lastSeqsOf(formerMembers(node), changes) }),
       ...changes,
       ...(changes?.rules !== undefined && { rules: withVersions(node, changes.rules) }),
     });

@@ -26,6 +26,7 @@ import { unupgradedError } from '../epochs/refusals.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
+import { requireTrueLastSeqs } from './former-members.ts';
 import { requireAllMachines } from './machine-list.ts';
 import { checkAndStoreProposedRules, holdsProposedRules, requireNewMachines } from './proposed-rules.ts';
 import {
@@ -400,6 +401,7 @@ export class Voting {
     }
     const { proposal, winner } = this.#saved;
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
+    requireTrueLastSeqs(this.#options.node, definition);
     const changesOrder = digest !== winner && definition.orderVersion > this.cluster.orderVersion;
     const refusal = changesOrder ? unupgradedError(this.#options.node, definition) : undefined;
     if (refusal !== undefined) throw refusal;

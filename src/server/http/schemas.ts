@@ -506,7 +506,7 @@ export const SCHEMAS = {
     formerMembers: v.pipe(
       v.array(v.object({ name: v.string(), lastSeq: v.optional(v.number()) })),
       v.description(
-        'names that have left, each with the number after which it continues if it is admitted again',
+        'names that have left, each with the number after which it can continue if it is admitted again',
       ),
     ),
   }),

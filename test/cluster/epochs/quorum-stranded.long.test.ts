@@ -1,9 +1,12 @@
 // No change with a quorum strands a member, or lets it show something false.
 import { expect, test } from 'vitest';
+import { toHex } from '../../../src/base/bytes.ts';
 import { WIRE_VERSION_ORDER_7 } from '../../../src/base/codec/frame.ts';
 import { formerMembers } from '../../../src/cluster/votes/former-members.ts';
+import { proposalText } from '../../../src/cluster/votes/stance.ts';
+import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { QuorumEpochs } from '../../kit/quorum.ts';
-import { inForce, knock, propose, vote } from '../../kit/votes.ts';
+import { bendStances, inForce, knock, propose, vote } from '../../kit/votes.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {
@@ -149,7 +152,7 @@ async function withFormerMember(wireVersionOfP1 = undefined) {
 
 test('a name that is admitted again continues its numbers, at every member', async () => {
   const cluster = await withFormerMember();
-  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
+  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')], continueNumbers: true });
   const admitted = knock(cluster, 'p0', { digest, identity: cluster.key('p3') });
   await vote(cluster, ['p1'], digest);
   const returned = { cluster: await cluster.settle(admitted), dataDir: '/again', history: true };
@@ -165,9 +168,31 @@ test('a name that is admitted again continues its numbers, at every member', asy
   expect(await cluster.verified('p4', 3)).toMatchObject({ from: 'p3', seq: 3 });
 });
 
-test('a proposal stays readable for a member of an earlier release', async () => {
+test('by default a proposal that admits a name again stays readable for earlier releases', async () => {
+  const cluster = await withFormerMember();
+  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
+  expect(JSON.stringify(cluster.node('p0').votes.find(digest).definition)).not.toContain('lastSeqs');
+});
+
+test('nobody votes for a last number that the handovers do not confirm', async () => {
+  const cluster = await withFormerMember();
+  for (const [window, name, last, truth] of [
+    [40, 'p3', 1, 'its last was 2'],
+    [41, 'p3', 2 ** 47, 'its last was 2'],
+    [42, 'p4', 2, 'no handover'],
+  ]) {
+    const changes = { cards: [cluster.card(name)], lastSeqs: new Map([[name, last]]) };
+    const next = nextCluster(cluster.cluster, changes);
+    await expect(propose(cluster, 'p1', changes)).rejects.toThrow(truth);
+    bendStances(cluster, 'p0', (stance) => ({ ...stance, proposal: proposalText(next) }));
+    await propose(cluster, 'p0', { limits: { window } });
+    await expect(vote(cluster, ['p1'], toHex(next.digest))).rejects.toThrow(truth);
+  }
+});
+
+test('numbers cannot continue while a member is known to run an earlier release', async () => {
   const cluster = await withFormerMember(WIRE_VERSION_ORDER_7);
-  const { changes } = await cluster.settle(cluster.node('p0').propose({ cards: [cluster.card('p3')] }));
-  expect(changes.join()).not.toContain('continue');
+  const changes = { cards: [cluster.card('p3')], continueNumbers: true };
+  await expect(propose(cluster, 'p0', changes)).rejects.toThrow('numbers of p3 cannot continue');
   expect(formerMembers(cluster.node('p0'))).toEqual([{ name: 'p3' }]);
 });

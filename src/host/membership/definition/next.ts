@@ -70,8 +70,8 @@ export interface NextClusterOptions {
   readonly rules?: RulesFiles;
   /**
    * By name of a former member: the number of its last message. If `cards` admits that name again, its numbers continue there and
-   * do not begin at 1. Only for a cluster with `changes: 'quorum'`. `node.propose` fills this in, unless a member runs an earlier
-   * release, which cannot read such a definition.
+   * do not begin at 1. Only for a cluster with `changes: 'quorum'`. Earlier releases cannot read such a definition.
+   * `node.propose` fills this in if it is given `continueNumbers`.
    */
   readonly lastSeqs?: ReadonlyMap<string, number>;
 }
