@@ -1,8 +1,6 @@
 // Members in one program, and the load that the benchmarks put on them. This file also runs in Chromium.
 import { createMemoryRelay, generateKey, joinGroup } from 'quorumcast/group';
 
-const BURST = 500;
-
 /** Counts deliveries, and lets one caller wait until every member has a number of them. */
 export function tally(n) {
   const counts = new Array(n).fill(0);
@@ -45,11 +43,11 @@ export async function startGroups({ n = 4, storage = 'memory', delayMs = 0, loss
 }
 
 /** Sends bursts, each after all members have delivered the one before. Returns messages per second of `seconds`. */
-export async function rateOf({ send, delivered }, { bytes, warmUpMs, measureMs, seconds }) {
+export async function rateOf({ send, delivered }, { bytes, burst = 500, warmUpMs, measureMs, seconds }) {
   let sent = 0;
   const load = async (ms) => {
     for (const until = seconds() + ms / 1_000; seconds() < until; await delivered.reached(sent))
-      for (const end = sent + BURST; sent < end; sent += 1) send(new Uint8Array(bytes));
+      for (const end = sent + burst; sent < end; sent += 1) send(new Uint8Array(bytes));
   };
   await load(warmUpMs);
   const before = { sent, seconds: seconds() };

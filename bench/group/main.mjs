@@ -22,7 +22,7 @@ import { show, size, spread } from '../kit/numbers.mjs';
 import { installGossipsub, rateOfProcesses } from './processes.mjs';
 
 const RELEASE = 'bd10f5b7';
-const TIMES = { warmUpMs: 3_000, measureMs: 4_000 };
+const TIMES = { warmUpMs: 5_000, measureMs: 3_000 };
 
 const { values: flags } = parseArgs({
   options: {
@@ -50,11 +50,17 @@ const forSizes = (row) => [32, 1_024].map(row);
 
 /** Each row has a title, and the measurements that are compared. With two, the ratio of the first to the second is shown. */
 const PARTS = {
+  // A group sends 500 messages in one instance and then waits, so only the longer bursts keep it busy.
   processor: (checkout) =>
-    forSizes((bytes) => [
-      `${size(bytes)}, per second of processor time`,
-      { group: () => inProcess({ bytes }), createBroadcaster: () => inProcess({ bytes, checkout }) },
-    ]),
+    [500, 4_000].flatMap((burst) =>
+      forSizes((bytes) => [
+        `${size(bytes)}, bursts of ${burst}, per second of processor time`,
+        {
+          group: () => inProcess({ bytes, burst }),
+          createBroadcaster: () => inProcess({ bytes, burst, checkout }),
+        },
+      ]),
+    ),
   relay() {
     installGossipsub();
     const rate = (role) => () => rateOfProcesses(role, { ...TIMES, bytes: 1_024 });
@@ -100,7 +106,7 @@ async function measure(title, trials) {
   if (flags.json) console.log(JSON.stringify({ title, ...Object.fromEntries(figures) }));
   else
     console.log(
-      `${title.padEnd(52)}${figures.map(([name, figure]) => `${name} ${show(figure)}`).join('   ')}`,
+      `${title.padEnd(56)}${figures.map(([name, figure]) => `${name} ${show(figure)}`).join('   ')}`,
     );
 }
 
