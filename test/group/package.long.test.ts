@@ -11,15 +11,12 @@ import { temporaryFolder } from '../kit/folder.ts';
 import { collect } from '../kit/groups.ts';
 import { ROOT, read } from '../kit/tree.ts';
 
-test.each([
-  ['README.md', [0, 1, 2, 3].map((id) => `p${id} delivers from p0: "hello"\n`).join('')],
-  ['docs/guides/groups.md', /```console\n(.*?)```/s.exec(read('docs/guides/groups.md'))[1]],
-])('the first program of %s prints what it should, and ends', async (page, expected) => {
-  const [, code] = /```js\n(.*?)```/s.exec(read(page));
+test('the first program of the guide prints what the guide shows, and ends', async () => {
+  const [, code, shown] = /```js\n(.*?)```.*?```console\n(.*?)```/s.exec(read('docs/guides/groups.md'));
   const printed = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', code], {
     cwd: ROOT,
   });
-  expect(printed).toEqual({ stdout: expected, stderr: '' });
+  expect(printed).toEqual({ stdout: shown, stderr: '' });
 });
 
 test('a page gets all of quorumcast/group in at most 160 kB, and nothing of Node', async () => {

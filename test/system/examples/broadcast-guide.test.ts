@@ -15,7 +15,7 @@ async function outputOf(page) {
 }
 
 test('all members of the program in the README deliver', async () => {
-  expect(await outputOf('README.md')).toEqual([0, 1, 2, 3].map((id) => `p${id} delivers from p0: hello`));
+  expect(await outputOf('README.md')).toEqual([0, 1, 2, 3].map((id) => `p${id} delivers from p0: "hello"`));
 });
 
 test('the program of the guide prints what the guide shows', async () => {

@@ -79,7 +79,7 @@ export class GroupServer {
         await process.calls.makeDirectory(`/${id}`);
         const durable = logStorage({
           dir: `/${id}`,
-          disk: methodsOf(process.calls),
+          disk: process.calls,
           retentionBytes,
           clock,
           random,
@@ -127,15 +127,6 @@ export class GroupServer {
     this.#process = undefined;
     if (this.#world.prng.chance(1, 2)) this.disk.losePower();
   }
-}
-
-/** `logStorage` copies the properties of its disk, which would leave out the methods of a class. */
-function methodsOf(calls: DiskCalls): DiskCalls {
-  const properties = Object.entries(Object.getOwnPropertyDescriptors(Object.getPrototypeOf(calls)));
-  const methods = properties.filter(([, { value }]) => typeof value === 'function');
-  return Object.fromEntries(
-    methods.map(([name, { value }]) => [name, value.bind(calls)]),
-  ) as unknown as DiskCalls;
 }
 
 /** Returns internals with which every frame that a member sends passes through `bend`. */
