@@ -29,7 +29,8 @@ export class Inventory {
   readonly own: () => Holdings | undefined;
   readonly #channel: Channel;
   readonly #heard = new Map<string, Holdings>();
-  readonly #everHeard = new Set<string>();
+  /** Unlike `#heard`, it outlasts a new link. */
+  readonly #lastHeard = new Map<string, Holdings>();
   #sent = '';
 
   constructor(channels: Channels, own: () => Holdings | undefined) {
@@ -43,7 +44,7 @@ export class Inventory {
         const holdings = decode(body);
         if (holdings === undefined) return;
         this.#heard.set(from, holdings);
-        this.#everHeard.add(from);
+        this.#lastHeard.set(from, holdings);
       },
     });
   }
@@ -67,9 +68,9 @@ export class Inventory {
     return this.#channel.peers().includes(peer) ? this.#heard.get(peer) : undefined;
   }
 
-  /** Like `of`, but also for a peer that has disconnected since. */
+  /** Like `of`, but also for a peer that has disconnected or reconnected since. */
   lastOf(peer: string): Holdings | undefined {
-    return this.#heard.get(peer);
+    return this.#lastHeard.get(peer);
   }
 
   /**
@@ -77,7 +78,7 @@ export class Inventory {
    * never do.
    */
   hasHeard(peer: string): boolean {
-    return this.#everHeard.has(peer);
+    return this.#lastHeard.has(peer);
   }
 }
 

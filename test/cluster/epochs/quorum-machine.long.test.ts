@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
+import { channelFrame } from '../../../src/base/codec/channel-frame.ts';
 import { knownMachines } from '../../../src/cluster/votes/machine-list.ts';
+import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { obstacleToBeginning } from '../../../src/machine/beginning/first-start.ts';
 import { AgreedBank, bankRules } from '../../kit/deployment.ts';
 import { Bank } from '../../kit/recovery.ts';
 import { counter } from '../../kit/scene.ts';
-import { elect, inForce, propose, vote } from '../../kit/votes.ts';
+import { elect, inForce, knock, propose, vote } from '../../kit/votes.ts';
 
 const THREE = ['p0', 'p1', 'p2'];
 
@@ -52,7 +54,8 @@ test('new members get a state that had no seal from the only member that stays a
   expect(cluster.machine('p4').state.total).toBe(11);
 });
 
-test('the holders of a state stay until the members that replace them have fetched it', async () => {
+/** p4 and p5 have joined and get no pieces of the state, and a second change that removes its holders is carried. */
+async function withSlowCopy() {
   const cluster = await counting();
   await cluster.pass(2_000);
   for (const name of ['p2', 'p3'])
@@ -68,15 +71,39 @@ test('the holders of a state stay until the members that replace them have fetch
     'p2',
   );
   for (const name of ['p6', 'p7']) cluster.start(name);
+  return cluster;
+}
+
+test('the holders of a state stay until their replacements have fetched it, although one lies and a holder restarts', async () => {
+  const cluster = await withSlowCopy();
   await cluster.pass(5_000);
   await cluster.settle(cluster.machine('p2').submit(10));
   for (const name of ['p2', 'p4'])
-    expect(cluster.node(name).status().reasons.join()).toContain(
-      'the change removes p2, p3, so it waits for p4, p5 to fetch the state',
+    expect(cluster.node(name).status().reasons.join()).toMatch(
+      /the change removes p2, p3, so it waits for p4, p5 to fetch the state.*--give-up/,
     );
+  const body = Buffer.from(JSON.stringify({ format: 1, running: ['state'], kept: ['state'] }));
+  const claim = channelFrame({ topic: 'machines', body }, nativeSha256);
+  for (const name of ['p2', 'p3', 'p5']) cluster.network.inject(claim, 'p4', name);
+  await cluster.pass(60_000);
+  cluster.kill('p3');
+  await cluster.pass(3_000);
+  cluster.start('p3', { cluster: cluster.definitions[0] });
+  await cluster.pass(2_000);
+  expect(cluster.node('p5').cluster.epoch).toBe(2);
   cluster.tamper.clear();
   await cluster.ready();
   expect(await states(cluster)).toEqual([11, 11, 11, 11]);
+});
+
+test('a holder that withholds a state cannot block its own removal', async () => {
+  const cluster = await withSlowCopy();
+  await cluster.pass(2_000);
+  const digest = await propose(cluster, 'p2', { givenUp: ['p3'], cards: [cluster.card('p6')] });
+  void knock(cluster, 'p2', { digest, identity: cluster.key('p6') });
+  await vote(cluster, ['p4', 'p5'], digest);
+  await inForce(cluster, ['p2', 'p4', 'p5'], digest);
+  expect(cluster.names).toEqual(['p2', 'p4', 'p5', 'p6']);
 });
 
 test('a member that has missed deployments follows them without a warning', async () => {

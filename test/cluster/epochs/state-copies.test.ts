@@ -9,16 +9,16 @@ const STOPPED = { running: [], kept: ['bank'] };
 const FETCHES = { running: [], kept: ['bank'], fetching: ['bank'] };
 const NONE = { running: [], kept: [] };
 
-/** How long p0 lets a change wait that replaces p2 and p3. `reports` are those of p0 to p3. */
-function wait(reports, { away = [], ...changes } = {}) {
+/** Whether p0 lets a change wait that replaces p2 and p3. `reports` are those of p0 to p3. */
+function wait(reports, { away = [], named = undefined, ...changes } = {}) {
   const cards = ['p4', 'p5'].map((name) => kit.card(name));
-  const next = nextCluster(kit.cluster, { cards, without: ['p2', 'p3'], ...changes });
+  const cluster = nextCluster(kit.cluster, { machines: named });
+  const next = nextCluster(cluster, { cards, without: ['p2', 'p3'], ...changes });
   const connected = ['p1', 'p2', 'p3'].filter((name) => !away.includes(name));
   const lastOf = (name) => reports[kit.names.indexOf(name)];
   const of = (name) => (connected.includes(name) ? lastOf(name) : undefined);
   const node = { name: 'p0', inventory: { own: () => reports[0], of, lastOf } };
-  const waitsAfter = (ms) => awaitedCopy(node, kit.cluster, next, ms, connected) !== undefined;
-  return waitsAfter(60_000) ? 'unlimited' : waitsAfter(59_000) ? 'a minute' : 'none';
+  return awaitedCopy(node, cluster, next, connected) === undefined ? 'none' : 'unlimited';
 }
 
 test.each([
@@ -29,8 +29,26 @@ test.each([
   ['none', 'the only other member that stays is away', [HAS, FETCHES, HAS, HAS], { away: ['p1'] }],
   ['none', 'the proposal drops the machine', [FETCHES, FETCHES, HAS, HAS], { machines: [] }],
   ['none', 'only a member that is given up claims it', [FETCHES, FETCHES, NONE, HAS], { givenUp: ['p3'] }],
-  ['a minute', 'either member that stays may be lying', [HAS, FETCHES, HAS, HAS]],
-  ['a minute', 'the only holder has disconnected', [FETCHES, FETCHES, HAS, NONE], { away: ['p2'] }],
+  ['unlimited', 'either member that stays may be lying', [HAS, FETCHES, HAS, HAS]],
+  ['unlimited', 'the only holder has disconnected', [FETCHES, FETCHES, HAS, NONE], { away: ['p2'] }],
+  [
+    'none',
+    'the member that claims to fetch is given up',
+    [HAS, FETCHES, HAS, HAS],
+    { givenUp: ['p1'], without: ['p2'] },
+  ],
+  [
+    'none',
+    'a member that stays has it, and one that leaves is unheard',
+    [FETCHES, HAS, undefined, NONE],
+    { named: ['bank'] },
+  ],
+  [
+    'unlimited',
+    'only an unheard member can have it',
+    [FETCHES, FETCHES, undefined, NONE],
+    { named: ['bank'] },
+  ],
   ['unlimited', 'only members that leave have the state', [FETCHES, FETCHES, HAS, NONE]],
 ])('the wait for a state is %s if %s', (expected, _, reports, changes = undefined) => {
   expect(wait(reports, changes)).toBe(expected);

@@ -224,14 +224,8 @@ export class EpochEnding {
   }
 
   /** A state that members which stay must fetch before this member supports the definition; undefined if there is none. */
-  awaitedCopy({ definition, sinceMs }: Carried): AwaitedCopy | undefined {
-    return awaitedCopy(
-      this.#options.node,
-      this.#cluster,
-      definition,
-      this.#nowMs - sinceMs,
-      this.#channel.peers(),
-    );
+  awaitedCopy({ definition }: Carried): AwaitedCopy | undefined {
+    return awaitedCopy(this.#options.node, this.#cluster, definition, this.#channel.peers());
   }
 
   get #nowMs(): number {

@@ -14,6 +14,11 @@ export function stillCopying({ machine, lacking, leaving }: AwaitedCopy): string
   return `the change removes ${leaving.join(', ')}, so it waits for ${lacking.join(', ')} to fetch the state "${machine}"; commands continue meanwhile`;
 }
 
+/** What operators can do about a change that waits for a state. */
+export function copyRemedy({ machine }: AwaitedCopy): string {
+  return `their status shows how far they are; if one of these members is lost or lies, vote for \`cluster propose --give-up NAME\` instead, which may lose the state, or drop it with --without-machine ${machine}`;
+}
+
 /** The error for calls that wait for messages from `from` on, which the change to `next` could not carry over. */
 export function droppedError(next: ClusterDefinition, from: number, isRemoved: boolean): QuorumcastError {
   const why = isRemoved

@@ -26,6 +26,7 @@ import {
 } from '../epoch-change.ts';
 import { EpochEnding, type EpochEndingOptions } from './epoch-ending.ts';
 import {
+  copyRemedy,
   divergedFromHandover,
   droppedError,
   endedWith,
@@ -374,10 +375,8 @@ export class QuorumChange implements EpochChange {
       return { name, ended: hasSigned, drained: hasSigned, givenUp: givenUp.includes(name) };
     });
     const since = new Date(node.ports.clock.wallMs() - (this.#nowMs - sinceMs)).toISOString();
-    const reasons = [
-      this.#trouble?.message ?? [],
-      this.#nowMs - sinceMs < USUAL_MS ? [] : this.#obstacle(next).text,
-    ].flat();
+    const obstacle = this.#nowMs - sinceMs < USUAL_MS ? undefined : this.#obstacle(next);
+    const reasons = [this.#trouble?.message ?? [], obstacle?.text ?? [], obstacle?.remedy ?? []].flat();
     return { epoch, digest, since, givenUp, members, reasons };
   }
 
@@ -426,7 +425,7 @@ export class QuorumChange implements EpochChange {
       return {
         members: copy.lacking,
         text: stillCopying(copy),
-        remedy: 'their status shows how far they are',
+        remedy: copyRemedy(copy),
       };
     const unready = this.#ending?.unready(one) ?? [];
     return waitsFor(

@@ -4,22 +4,19 @@ import type { ClusterDefinition } from '../../../host/membership/definition/defi
 import type { Holdings, Inventory } from '../../../node/inventory.ts';
 import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 
-/**
- * How long a change waits for further copies of a state that a staying member reports already. That member may be lying, and so may
- * those that say that they still fetch it.
- */
-const MORE_COPIES_MS = 60_000;
-
 /** A state that is still being copied to members that stay. */
 export interface AwaitedCopy {
   readonly machine: string;
   /** The members that stay and lack it. */
   readonly lacking: readonly string[];
-  /** The members that leave and have it. */
+  /** The members that leave and have it, or may have it. */
   readonly leaving: readonly string[];
 }
 
-/** Returns a state for which the change to `next` must wait, after it has waited `waitedMs`; undefined if there is none. */
+/**
+ * Returns a state for which the change to `next` must wait; undefined if there is none. The wait has no time limit, because no member
+ * can tell a slow copy from a lie, or a holder that restarts from one that is lost. Operators end it by giving that member up.
+ */
 export function awaitedCopy(
   {
     name: self,
@@ -27,7 +24,6 @@ export function awaitedCopy(
   }: { readonly name: string; readonly inventory: Pick<Inventory, 'own' | 'of' | 'lastOf'> },
   cluster: ClusterDefinition,
   next: ClusterDefinition,
-  waitedMs: number,
   connected: readonly string[],
 ): AwaitedCopy | undefined {
   const own = inventory.own();
@@ -41,18 +37,22 @@ export function awaitedCopy(
   const isDropped = (machine: string): boolean =>
     next.machines?.includes(machine) !== true &&
     (next.allMachines || cluster.machines?.includes(machine) === true);
-  for (const machine of new Set(removed.flatMap((name) => statesIn(last(name))))) {
+  const needed = own?.fetching ?? [];
+  for (const machine of new Set([...removed.flatMap((name) => statesIn(last(name))), ...needed])) {
     const holders = staying.filter((name) => statesIn(now(name)).includes(machine));
     if (isDropped(machine) || holders.length > Math.min(cluster.committee.f, next.committee.f)) continue;
     // Every member runs a machine with agreed rules, also one that is still joining and has reported nothing.
     const isAgreed = agreedRulesOf(cluster, machine) !== undefined;
     const lacking = staying.filter(
-      (name) => !holders.includes(name) && (isAgreed || now(name)?.fetching?.includes(machine) === true),
+      (name) => !holders.includes(name) && (isAgreed || last(name)?.fetching?.includes(machine) === true),
     );
-    const leaving = removed.filter((name) => statesIn(last(name)).includes(machine));
-    const isOnlySource = holders.length === 0 && leaving.some((name) => now(name)?.running.includes(machine));
-    if (lacking.length > 0 && (isOnlySource || waitedMs < MORE_COPIES_MS))
-      return { machine, lacking, leaving };
+    // Reports are not stored. After its own restart, this member cannot know what a member that is away holds.
+    const mayBeAway =
+      holders.length === 0 && needed.includes(machine) && cluster.machines?.includes(machine) === true;
+    const leaving = removed.filter((name) =>
+      last(name) === undefined ? mayBeAway : statesIn(last(name)).includes(machine),
+    );
+    if (lacking.length > 0 && leaving.length > 0) return { machine, lacking, leaving };
   }
   return undefined;
 }
