@@ -4,11 +4,13 @@ import { toHex } from '../../../src/base/bytes.ts';
 import { noteApproval } from '../../../src/host/membership/definition/approved.ts';
 import { signBallot } from '../../../src/host/membership/definition/ballot.ts';
 import { nextCluster } from '../../../src/host/membership/definition/next.ts';
+import { writeCard } from '../../../src/host/membership/identity/card.ts';
 import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
 import { visit } from '../../../src/host/transport/visit.ts';
 import { quorumcast } from '../../kit/cli.ts';
 import { EpochCluster } from '../../kit/epochs.ts';
 import { ask, serve } from '../../kit/http.ts';
+import { until } from '../../kit/until.ts';
 
 test('the token alone changes nothing: a ballot needs the key of the member', async () => {
   const stage = await EpochCluster.make(['p0', 'p1'], true);
@@ -36,6 +38,26 @@ test('the token alone changes nothing: a ballot needs the key of the member', as
   expect((await post(own({ definition: JSON.stringify(stage.before) }))).status).toBe(409);
   expect((await ask(port, '/v1/proposals')).json().proposals).toEqual([]);
   expect((await post(own())).json().proposals).toMatchObject([{ changes: ['p1 leaves'], votes: ['p0'] }]);
+});
+
+test('a name that returns continues its numbers only with the flag that the warning names', async () => {
+  const stage = await EpochCluster.make(['p0', 'p1'], true, undefined, 'quorum');
+  const [node, leaving] = await Promise.all([stage.start('p0'), stage.start('p1')]);
+  await leaving.broadcast('last', { waitFor: 'ordered' });
+  await node.changeEpoch(stage.next({ without: ['p1'] }));
+  await until(() => node.cluster.epoch === 2);
+  const { port } = await serve(node);
+  const [key, card] = ['p0.key', 'p1.card.json'].map((name) => join(stage.folder, name));
+  await writeIdentity(stage.key('p0'), key);
+  await writeCard(stage.card('p1', stage.before.memberNamed('p1').addresses[0]), card);
+  const command = ['cluster', 'propose', card, '--key', key, '--http', String(port)];
+
+  const plain = await quorumcast(command);
+  expect(plain.stderr).toMatch(/from 1 again.*--continue-numbers/s);
+  expect(plain.stdout).not.toContain('continue after');
+  const continued = await quorumcast([...command, '--continue-numbers']);
+  expect(continued.stderr).not.toContain('from 1 again');
+  expect(continued.stdout).toContain('its messages continue after number 1');
 });
 
 test('the command to agree names the whole digest, since a proposer can give two proposals one short digest', async () => {
