@@ -50,7 +50,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
     const text = `this member does not vote for ${next.shortDigest}`;
     cli.terminal.emit({ event: 'withdrawn', digest, shortDigest: next.shortDigest }, text);
     cli.terminal.talk(
-      'keep this member running: while it is away, a faulty member that has kept the ballot may still use it in this epoch',
+      'keep this member running: while it is away or takes seconds to answer, a faulty member that has kept the ballot may still use it in this epoch',
     );
     return EXIT.ok;
   }

@@ -132,6 +132,44 @@ test('withdrawn ballots that a member has kept do not make a change, until their
   await cluster.until(() => THREE.every((name) => cluster.node(name).proposals().digest === digest));
 });
 
+/** p0 has withdrawn its vote and p1 has voted. p3 adds its own, and shows the definition to p1 and p2 only. */
+async function withKeptBallot() {
+  const cluster = await running();
+  const changes = { ...cluster.retuning, machines: [] };
+  let next = nextCluster(cluster.cluster, changes);
+  const digest = await propose(cluster, 'p0', changes);
+  await cluster.settle(cluster.node('p0').vote(digest, { withdraw: true }));
+  await propose(cluster, 'p1', changes);
+  await cluster.pass(1_000);
+  for (const name of ['p0', 'p1', 'p3'])
+    next = next.withApproval(name, cluster.key(name).sign(votedBytes(next)));
+  const statement = { known: [digest], supports: [digest], ready: [digest] };
+  const lie = changeFrame(cluster, { carried: { digest, text: JSON.stringify(next) }, statement });
+  cluster.tamper.set('p3', (bytes) => (Buffer.from(bytes).includes('"statement"') ? undefined : bytes));
+  for (const name of ['p1', 'p2']) cluster.network.inject(lie, 'p3', name);
+  return cluster;
+}
+
+test('a withdrawn ballot does not count although its owner is the last to see the definition', async () => {
+  const cluster = await withKeptBallot();
+  cluster.hung.add('p0');
+  await cluster.pass(1_000);
+  cluster.hung.clear();
+  await cluster.pass(5_000);
+  expect(cluster.events('epoch.carried').map(({ by }) => by)).toEqual(expect.arrayContaining(THREE));
+  for (const name of THREE) expect(cluster.node(name).epochs()).toMatchObject({ epoch: 1, next: undefined });
+});
+
+test('a voter that is connected and silent delays a change by seconds only', async () => {
+  const cluster = await running();
+  const digest = await propose(cluster, 'p3', cluster.retuning);
+  await cluster.pass(500);
+  cluster.tamper.set('p3', (bytes) => (Buffer.from(bytes).includes('"statement"') ? undefined : bytes));
+  await vote(cluster, ['p0', 'p1'], digest);
+  await cluster.pass(5_000);
+  for (const name of THREE) expect(cluster.node(name).cluster.epoch).toBe(2);
+});
+
 test('a new member is not admitted by a definition that has votes but no handover', async () => {
   const cluster = new QuorumEpochs(4);
   const carried = cluster.signed({ cards: [cluster.card('p4')] });

@@ -52,6 +52,8 @@ const SEALS_MS = 5_000;
  * regains the support of 2f+1 members, the notes are repeated only if they are at least this old.
  */
 const NOTES_MS = 10_000;
+/** How long a member waits for each connected voter to say whether its ballot in a definition still stands. */
+const VOTERS_MS = 3_000;
 /** How often a pending epoch change is evaluated again when no event triggers that. */
 const POLL_MS = 100;
 /** How often a definition whose ballots were withdrawn is checked for further votes. */
@@ -336,7 +338,9 @@ export class EpochEnding {
     const supported = carried.filter((one) => {
       const hasRules = this.#hasRules(one);
       if (readiness.isSupported(one.definition)) return true;
-      const isCounted = one.voters.length === 0 || (known.includes(one) && readiness.isKnown(one.definition));
+      const awaitedVoters = this.#nowMs - one.sinceMs < VOTERS_MS ? one.voters : [];
+      const isCounted =
+        one.voters.length === 0 || (known.includes(one) && readiness.isKnown(one.definition, awaitedVoters));
       const isAwaiting = readiness.awaited(one.definition).length > 0 || this.awaitedCopy(one) !== undefined;
       return hasRules && isCounted && !isAwaiting;
     });

@@ -57,9 +57,14 @@ export class Readiness {
     return away.length > next.committee.f ? away.map(({ name }) => name) : [];
   }
 
-  /** Whether n-f members have reported the definition, and so have said whether their ballots in it stand. */
-  isKnown(next: ClusterDefinition): boolean {
-    return this.#stating('known', next).length + 1 >= this.#cluster.committee.quorums.correct;
+  /**
+   * Whether n-f members have reported the definition, and so have said whether their ballots in it stand. Each of `voters` that is
+   * connected must be among them.
+   */
+  isKnown(next: ClusterDefinition, voters: readonly string[]): boolean {
+    const reporting = this.#stating('known', next);
+    const isSilent = (name: string): boolean => this.#peers.has(name) && !reporting.includes(name);
+    return reporting.length + 1 >= this.#cluster.committee.quorums.correct && !voters.some(isSilent);
   }
 
   /** Whether f+1 peers support the definition, so that this member does too. */
