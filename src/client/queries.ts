@@ -103,8 +103,9 @@ export class QueryReader {
     const epochs = await trust.current(signal);
     const target = await this.#target(signal);
     const nonce = toHex(randomBytes(16));
-    // Sign before any member is asked, so that a failure of the key is not blamed on the members.
-    await this.#request(target, call, signal);
+    // Sign before any member is asked, so that a failure of the key is not blamed on the members. A new call does not
+    // wait for an earlier signing that hangs, as when the user has closed a wallet's window.
+    await this.#request(target, call, signal, suggested === undefined ? settings.patienceMs : undefined);
     if (members.count <= members.f)
       throw new ClientError('ERR_UNVERIFIED', `a query needs the answers of ${members.f + 1} members`, {
         hint: `give the option urls at least ${2 * members.f + 1} members`,
@@ -153,11 +154,12 @@ export class QueryReader {
     return { record: newestEpoch(await trust.current(signal)).policy.origin, machine: settings.machine };
   }
 
-  /** Returns the request for a call, signed if the client has a key. */
+  /** Returns the request for a call, signed if the client has a key. A signing under way is shared for `shareMs`. */
   #request(
     target: QueryTarget,
     call: QueryCall,
     signal: Signal | undefined,
+    shareMs = LIFE_MS / 2,
   ): QueryRequest | Promise<QueryRequest> {
     const { key, trust, members, settings } = this.#parts;
     if (key === undefined) return call;
@@ -167,7 +169,10 @@ export class QueryReader {
     const expires = Math.max(0, Math.floor(settings.clock() + offsetMs + LIFE_MS));
     const name = `${call.name} ${call.args}`;
     const kept = this.#signed.get(name);
-    if (kept !== undefined && Math.abs(expires - kept.expires) < LIFE_MS / 2)
+    if (
+      kept !== undefined &&
+      Math.abs(expires - kept.expires) < (kept.request ? LIFE_MS / 2 : Math.min(shareMs, LIFE_MS / 2))
+    )
       return kept.request ?? kept.task.join(signal);
     const unsigned = { ...call, client: key.publicKey, expires };
     const task = new SharedTask(async (wanted): Promise<QueryRequest> => {

@@ -133,6 +133,19 @@ test.each([
   },
 );
 
+test('a query is signed anew if an earlier signing of it hangs', async () => {
+  const key = wallet();
+  let aheadMs = 0;
+  const { client } = clientOf({ others: quiet() }, { key, patienceMs: 2_000, clock: () => NOW + aheadMs });
+  key.isClosed = true;
+  client.query('price', undefined, forTest()).catch(() => undefined);
+  await passUntil(() => key.ignored > 0);
+  [key.isClosed, aheadMs] = [false, 3_000];
+  const startMs = performance.now();
+  await settled(client.query('price'));
+  expect(performance.now() - startMs).toBeLessThan(1_000);
+});
+
 test('a watch whose key does not answer stops no other subscription, and returns when the key does', async () => {
   const [key, bodies] = [wallet(), []];
   let aheadMs = 0;
