@@ -15,7 +15,11 @@ export function openFilesMax(): number {
   }
 }
 
-/** The most connections of all listeners of each kind in a process. The last quarter is left to storage and links. */
+/** What storage and links need at least, with the connections of peers that have not proved their key yet. */
+const RESERVED_MIN = 128;
+
+/** The most connections of all listeners of each kind in a process. At least a quarter is left to storage and links. */
 export function connectionShares(filesMax: number): { readonly public: number; readonly operator: number } {
-  return { public: Math.floor(filesMax / 2), operator: Math.floor(filesMax / 4) };
+  const quarter = Math.min(filesMax / 4, Math.max(filesMax / 16, (filesMax - RESERVED_MIN) / 3));
+  return { public: Math.floor(2 * quarter), operator: Math.floor(quarter) };
 }
