@@ -32,10 +32,12 @@ const OWED_TICKS_MAX = 20;
  */
 export function createBroadcaster(options: BroadcasterOptions): Broadcaster {
   const driver = new MemberDriver(options);
-  let tickedMs = performance.now();
+  // Not every runtime has a monotonic clock. A jump of the wall clock costs only some extra ticks.
+  const clock = globalThis.performance ?? Date;
+  let tickedMs = clock.now();
   /** Runs `least` ticks, or those that a late timer owes. */
   const advance = (least: number): void => {
-    const nowMs = performance.now();
+    const nowMs = clock.now();
     const due = Math.floor((nowMs - tickedMs) / TICK_MS);
     const ticks = due < LATE_TICKS ? least : Math.min(due, OWED_TICKS_MAX);
     if (ticks > 0) tickedMs = nowMs;
