@@ -65,6 +65,28 @@ describe('a hostile relay', () => {
     expect(all.map(({ group }) => group.status().state)).toEqual(['ready', 'ready', 'ready', 'ready']);
   });
 
+  test('cannot make a log look rolled back by mixing an old session into the start of a new one', async () => {
+    const world = new GroupWorld(4, 2);
+    const all = await world.startAll();
+    const sent = record(world, ({ from }) => from === 'p01');
+    for (let i = 0; i < 20; i += 1) {
+      await world.wait(all[1].group.broadcast(`delayed ${i}`));
+      await world.pass(20);
+    }
+    const delayed = sent.filter(({ from, to }) => from === 'p01' && to === 'p02');
+    const trouble = troubleOf(all[2].group);
+    all[1].kill();
+    world.relay = ({ from, to, packet }) => {
+      world.deliver(to, packet, 5);
+      if (from === 'p01' && to === 'p02' && delayed.length > 0) world.deliver(to, delayed.shift().packet, 6);
+    };
+    all[1] = await world.start(1);
+    await sendDelivered(world, all[1]);
+    await world.pass(5_000);
+    expect(trouble).toMatchObject([{ kind: 'peer:disconnect', reason: 'replaced' }]);
+    expect(stateOf(all[2], 'p01')).toBe('connected');
+  });
+
   test.each(
     variants(
       [
@@ -168,6 +190,18 @@ describe('a hidden tab, whose timers run once a minute', () => {
     await world.pass(outageMs);
     record(world);
     expect(await world.until(() => texts.length === 2, 5_000)).toBe(true);
+  });
+
+  test('runs timers that are due when packets arrive', async () => {
+    const world = new GroupWorld(4, 6);
+    const all = await world.startAll(MEMORY);
+    all[3].timerStepMs = 60_000;
+    await world.pass(1_000);
+    let hasRun = false;
+    all[3].parts.node.ports.clock.after(2_000, () => {
+      hasRun = true;
+    });
+    expect(await world.until(() => hasRun, 5_000)).toBe(true);
   });
 
   test('keeps its links, also if all tabs are hidden', async () => {
