@@ -1,6 +1,6 @@
 import type { NodeId } from '../base/committee/committee.ts';
 import { visible } from '../base/visible.ts';
-import type { PeerView } from '../node/calls/node.ts';
+import type { NodeStatus, PeerView } from '../node/calls/node.ts';
 import type { Node } from '../node/node.ts';
 import type { LinkedMembers, PacketLinks } from './links/links.ts';
 import type { GroupTransport } from './transport.ts';
@@ -24,7 +24,8 @@ interface Sources {
 
 /** `recipients` are the members whose keys private messages wait for. */
 export function statusOf({ node, links, transport }: Sources, recipients: Iterable<string>): GroupStatus {
-  const { state, margin, pending } = node.status();
+  const status = node.status();
+  const { state, margin, pending } = status;
   const peers = node.peers();
   const views = peers.map((peer) => ({ name: peer.name, state: stateOf(peer), rttMs: peer.rttMs }));
   if (state === 'closed') return { state, waitingFor: [], reasons: ['closed'], peers: views, pending };
@@ -32,7 +33,7 @@ export function statusOf({ node, links, transport }: Sources, recipients: Iterab
   const waits: Wait[] = [
     ...(margin < 0
       ? [{ names: absent, reason: `too few members are connected: ${-margin} more must come` }]
-      : [...messageWaits(node), ...agreementWaits(node)]),
+      : [...messageWaits(node, status), ...agreementWaits(node, status)]),
     ...Array.from(recipients, (name) => ({
       names: [name],
       reason: `a private message waits for the first connection to ${name}`,
@@ -85,8 +86,7 @@ function whyAbsent({ name, reasonCode }: PeerView, detail: string): string {
   }
 }
 
-function messageWaits(node: Node<LinkedMembers>): Wait[] {
-  const { streams, order } = node.status();
+function messageWaits(node: Node<LinkedMembers>, { streams, order }: NodeStatus): Wait[] {
   const waits = streams.flatMap(({ sender, name, delivered, waitingMs, beyond }): Wait[] => {
     if (beyond)
       return [
@@ -99,9 +99,9 @@ function messageWaits(node: Node<LinkedMembers>): Wait[] {
   return [...waits, ...order.waitsFor.map(({ members, text }) => ({ names: members, reason: text }))];
 }
 
-function agreementWaits(node: Node<LinkedMembers>): Wait[] {
+function agreementWaits(node: Node<LinkedMembers>, { agreements }: NodeStatus): Wait[] {
   return node
-    .agreements(node.status().agreements.underWay)
+    .agreements(agreements.underWay)
     .filter(({ state, quietMs }) => state === 'open' && quietMs >= WAITING_MS)
     .map(({ waitingFor, explain }) => ({ names: namesOf(node, waitingFor), reason: explain }));
 }

@@ -80,7 +80,10 @@ export function createNode(options: NodeOptions): Promise<QuorumcastNode & Chang
 
 /** Hooks for programs that run a node, called while it starts. */
 export interface StartHooks {
-  /** The node must wait for others before its epoch begins. Until then it can report its status and be closed. Called again, with another node, if that epoch turns out to be over. */
+  /**
+   * The node must wait for others before its epoch begins. Until then it can report its status and be closed. Called
+   * again, with another node, if that epoch turns out to be over.
+   */
   readonly onJoining?: (node: ClusterNode) => Promise<void>;
   /** This epoch is about to begin here: the first one, or a later one. */
   readonly onEpoch?: (cluster: ClusterDefinition) => void;

@@ -17,9 +17,7 @@ export interface FormerMember {
 /** Lists the former members in the definitions that this member has. */
 export function formerMembers(node: Node): readonly FormerMember[] {
   const present = namesIn(node.current.definition);
-  const isReadable = [...node.machines.wireVersions].every(
-    ([name, version]) => !present.includes(name) || version >= WIRE_VERSION_LAST_SEQS,
-  );
+  const isReadable = !node.machines.peersBelow(WIRE_VERSION_LAST_SEQS).some((name) => present.includes(name));
   return [...lastSeqsInChain(node)].map(([name, lastSeq]) =>
     lastSeq !== undefined && (isReadable || lastSeq === 0) ? { name, lastSeq } : { name },
   );
