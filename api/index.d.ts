@@ -551,7 +551,8 @@ declare function makeCard(identity: Identity, addresses: readonly string[], opti
 }): Card;
 declare function makeCard(identity: Identity, addresses: readonly string[], options?: {
     readonly url?: string | undefined;
-} | number): Card;
+    valueOf?(): unknown;
+}): Card;
 declare function loadCard(path: string): Promise<Card>;
 declare function writeCard(card: Card, path: string): Promise<void>;
 

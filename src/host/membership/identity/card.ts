@@ -62,11 +62,14 @@ export function makeCard(
   addresses: readonly string[],
   options?: { readonly url?: string | undefined },
 ): Card;
-/** The form that `bind` sees. A number is the index that `map` passes, and is ignored. */
+/**
+ * The form that `bind` sees. `valueOf` admits the index that `map` passes, which is ignored. A union with `number` would break typed
+ * wrappers.
+ */
 export function makeCard(
   identity: Identity,
   addresses: readonly string[],
-  options?: { readonly url?: string | undefined } | number,
+  options?: { readonly url?: string | undefined; valueOf?(): unknown },
 ): Card;
 export function makeCard(
   identity: Identity,
