@@ -187,6 +187,10 @@ interface JoinedGroup extends Group {
 type RelayUrl = string | {
     readonly href: string;
 };
+type RenewableUrl = {
+    readonly href: string;
+    readonly renew?: ((href: string) => RelayUrl | PromiseLike<RelayUrl>) | undefined;
+};
 interface WebSocketTransport extends GroupTransport {
     status(): {
         readonly connected: boolean;
@@ -194,9 +198,7 @@ interface WebSocketTransport extends GroupTransport {
         readonly limit?: string;
     };
 }
-declare function webSocketTransport(url: string | {
-    readonly href: string;
-} | (() => RelayUrl | PromiseLike<RelayUrl>)): WebSocketTransport;
+declare function webSocketTransport(url: string | RenewableUrl): WebSocketTransport;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;

@@ -23,6 +23,16 @@ const NO_BYTES = new Uint8Array(0);
 
 type RelayUrl = string | { readonly href: string };
 
+// An alias, because the declarations of a user's library could not name an interface that is not exported.
+type RenewableUrl = {
+  readonly href: string;
+  /**
+   * Returns the URL to connect to, such as `href` with a fresh token. It is called for each connection, and has 10 s. If it fails or
+   * returns an invalid URL, `status()` says so, and the transport tries again.
+   */
+  readonly renew?: ((href: string) => RelayUrl | PromiseLike<RelayUrl>) | undefined;
+};
+
 /** A transport through a WebSocket relay. It serves one member at a time. */
 export interface WebSocketTransport extends GroupTransport {
   /**
@@ -36,14 +46,11 @@ export interface WebSocketTransport extends GroupTransport {
  * Carries a group's packets through a relay such as `quorumcast relay`. All members use the same URL. The transport connects when the
  * group starts, and reconnects until the group closes.
  *
- * To renew a token in the URL, pass a function. It is called for each connection, and has 10 s. If it fails or returns an invalid URL,
- * `status()` says so, and the transport tries again.
- * @throws QuorumcastError ERR_CONFIG unless `url` is a function, or a `ws:` or `wss:` URL without a fragment.
+ * To renew a token in the URL, pass `{ href, renew }`.
+ * @throws QuorumcastError ERR_CONFIG unless `url` is a `ws:` or `wss:` URL without a fragment.
  */
-export function webSocketTransport(
-  url: string | { readonly href: string } | (() => RelayUrl | PromiseLike<RelayUrl>),
-): WebSocketTransport {
-  const address = typeof url === 'function' ? async () => checkedUrl(await url()) : checkedUrl(url);
+export function webSocketTransport(url: string | RenewableUrl): WebSocketTransport {
+  const address = addressOf(url);
   let connection: RelayConnection | undefined;
   return {
     send: (to, packet) => connection?.send(checkedName(to), packet),
@@ -207,6 +214,17 @@ function envelope(name: string, packet: Uint8Array): Uint8Array {
 function checkedName(name: string): string {
   if (typeof name === 'string' && NAME_PATTERN.test(name)) return name;
   throw new QuorumcastError('ERR_USAGE', `${JSON.stringify(name)} is not the name of a member`);
+}
+
+/** JavaScript may pass a function alone. The public type lacks that form, because typed wrappers of version 0.6.0 do not handle it. */
+function addressOf(
+  url: string | RenewableUrl | (() => RelayUrl | PromiseLike<RelayUrl>),
+): string | (() => Promise<string>) {
+  if (typeof url === 'function') return async () => checkedUrl(await url());
+  const href = checkedUrl(url);
+  if (typeof url === 'string' || typeof url.renew !== 'function') return href;
+  const renew = url.renew.bind(url);
+  return async () => checkedUrl(await renew(href));
 }
 
 function checkedUrl(url: RelayUrl): string {

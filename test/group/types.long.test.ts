@@ -1,11 +1,12 @@
-// Programs that implement the types of `quorumcast/group`, which a new required member would break.
+// Programs that implement released types, which a new required member or a wider parameter would break.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT } from '../kit/tree.ts';
 import { folderForTest, tsc, write } from '../kit/workshop.ts';
 
 const PROGRAM = `
-  import { type Group, type GroupOptions, type GroupStatus, type JoinedGroup, joinGroup, type WebSocketTransport } from '${join(ROOT, 'dist/group.js')}';
+  import { type Group, type GroupOptions, type GroupStatus, type JoinedGroup, joinGroup, type WebSocketTransport, webSocketTransport } from '${join(ROOT, 'dist/group.js')}';
+  import { type Identity, makeCard } from '${join(ROOT, 'dist/index.js')}';
 
   // These have exactly the members of version 0.6.0.
   const unused = (): never => { throw new Error('unused'); };
@@ -23,6 +24,13 @@ const PROGRAM = `
   export const wrapped: typeof joinGroup = (options) => joinGroup({ ...options, f: options.f ?? 0 });
   export const passed: typeof joinGroup = (...call) => joinGroup(...call);
   export const transport: WebSocketTransport = { send: unused, listen: unused, status: () => ({ connected: true, reason: '' }) };
+  export const connect: typeof webSocketTransport = (url) => webSocketTransport(typeof url === 'string' ? url : url.href);
+  export const annotated: typeof webSocketTransport = (_url: string | { readonly href: string }) => transport;
+  export const renewed = webSocketTransport({ href: 'wss://relay.example/room', renew: async (href) => new URL(href) });
+  export const card: typeof makeCard = (identity, addresses, options) => makeCard(identity, addresses, { url: options?.url });
+  export const annotatedCard: typeof makeCard = (_identity, _addresses, _options?: { readonly url?: string | undefined }) => unused();
+  export const spreadCard: typeof makeCard = (identity, addresses, options) => makeCard(identity, addresses, { ...options });
+  export const cards = (identity: Identity) => [['a.example:7400']].map(makeCard.bind(null, identity));
 
   export async function inferred({ name, members, key, transport }: GroupOptions, options: GroupOptions) {
     let group = await joinGroup({ name, members, key, transport });

@@ -150,7 +150,10 @@ test.each(['http://127.0.0.1/', '127.0.0.1:80', 'ws://127.0.0.1/#room', '', unde
   },
 );
 
-test('it asks a function for the URL of each connection, and goes on if that fails or hangs', async () => {
+test.each([
+  ['`renew`', (href, renew) => ({ href, renew })],
+  ['a function', (href, renew) => () => renew(href)],
+])('it asks %s for the URL of each connection, and goes on if that fails or hangs', async (_, urlOf) => {
   const paths = [];
   let answerLate = () => {};
   const answers = [
@@ -162,7 +165,7 @@ test('it asks a function for the URL of each connection, and goes on if that fai
   ];
   const { transport, sockets, heard } = await start(
     (_, request) => paths.push(request.url),
-    (url) => () => answers.shift()(url),
+    (href) => urlOf(href, (url) => answers.shift()(url)),
   );
   transport.send('ben', Uint8Array.of(7));
   await when(() => heard.length === 3);
@@ -181,6 +184,12 @@ test('it asks a function for the URL of each connection, and goes on if that fai
   await vi.advanceTimersToNextTimerAsync();
   await when(() => heard.length === 5);
   expect(paths).toEqual(['/room?token=1', '/room?token=2']);
+});
+
+test('an invalid `href` is refused at once, also beside `renew`', () => {
+  expect(() => webSocketTransport({ href: 'http://127.0.0.1/', renew: () => 'ws://127.0.0.1/' })).toThrow(
+    expect.objectContaining({ code: 'ERR_CONFIG' }),
+  );
 });
 
 test('it opens no socket if it is stopped while it waits for its URL', async () => {
