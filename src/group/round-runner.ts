@@ -20,7 +20,7 @@ import { pause } from '../node/clock.ts';
 import type { OrderLog } from '../node/engine/ordering/order-log.ts';
 import type { Node } from '../node/node.ts';
 import type { RoundContext } from '../protocol/rounds/round.ts';
-import { type DueMessage, RoundBook } from '../protocol/rounds/round-book.ts';
+import { type DueMessage, RoundBook, type RoundResult } from '../protocol/rounds/round-book.ts';
 import type { GroupPlan } from './definition.ts';
 import type { LinkedMembers } from './links/links.ts';
 import { sharedSecret } from './links/noise.ts';
@@ -56,6 +56,8 @@ export class RoundRunner {
   failure: QuorumcastError | undefined;
   /** Called if a message of this round cannot be sent. */
   onRefused: (id: string, error: unknown) => void = () => undefined;
+  /** Called as soon as the order finishes a round. By the next step, the rest of a burst may have evicted its result. */
+  onFinished: (id: string, result: RoundResult) => void = () => undefined;
   readonly #options: RoundRunnerOptions;
   readonly #order: OrderLog;
   /** Carries revealed points ahead of their broadcast. */
@@ -245,11 +247,19 @@ export class RoundRunner {
     for (const payload of ordinaryBytes === undefined ? batch.payloads : []) {
       this.#index += 1;
       this.#unsavedBytes += payload.length;
-      if (isOfRound(payload) && this.book.ordered(this.#index, sender, seq, bodyOf(payload))) this.step();
+      if (isOfRound(payload)) this.#takeOrdered(sender, seq, payload);
       seq += 1;
     }
     if (this.isRestored !== wasRestored) this.step();
     this.#saveIfDue();
+  }
+
+  #takeOrdered(sender: NodeId, seq: number, payload: Uint8Array): void {
+    const id = this.book.ordered(this.#index, sender, seq, bodyOf(payload));
+    if (id === undefined) return;
+    const result = this.book.finished(id);
+    if (result !== undefined) this.onFinished(id, result);
+    this.step();
   }
 
   /** A draw takes deals and points from the deliveries, which saves two passes through the order. */

@@ -48,6 +48,10 @@ export class Rounds {
     );
     this.#options = { ...rest, accepts };
     this.#runner = new RoundRunner(this.#options);
+    this.#runner.onFinished = (id, result) => {
+      this.#awaited.get(id)?.resolve(result);
+      this.#awaited.delete(id);
+    };
     this.#runner.onRefused = (id, error) => {
       this.#awaited.get(id)?.reject(error);
       this.#awaited.delete(id);

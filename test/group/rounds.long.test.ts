@@ -64,6 +64,18 @@ test.each(variants([4, 5, 6, 7, 10]))('%i members get the same results while f n
   await end(world, members);
 });
 
+test('waiting calls get their results even if more finish at once than a member keeps', async () => {
+  const world = new GroupWorld(13, 1);
+  const members = [];
+  for (let id = 0; id < 9; id += 1) members.push(await world.start(id, { disk: 'memory' }));
+  await world.pass(3_000);
+  const topics = Array.from({ length: 32 }, (_, i) => `topic ${i}`);
+  await common(world, members, ({ group }) =>
+    Promise.all(topics.map(async (topic) => (await group.gather(topic, new Uint8Array(16_384))).index)),
+  );
+  expect(await codeOf(world, gather(members[0], topics[0]))).toBe('ERR_RETENTION');
+});
+
 test('a member on a slow line is left out of the contributions, and has the same result', async () => {
   const world = new GroupWorld(4, 1);
   world.relay = ({ from, to, packet }) => world.deliver(to, packet, [from, to].includes('p03') ? 150 : 25);

@@ -115,6 +115,11 @@ export class RoundBook {
     return outcome === undefined ? this.#results.get(id) : { index: 0, outcome };
   }
 
+  /** The result of a round that is finished in the order, while it is kept. */
+  finished(id: string): RoundResult | undefined {
+    return this.#results.get(id);
+  }
+
   /** The rounds that this member has called, and whose outcome it does not know. */
   unresolved(): ReadonlyMap<string, OpenRound> {
     return new Map([...this.#parts].filter(([, { round }]) => round.outcome() === undefined));
