@@ -113,7 +113,7 @@ export class Guest implements Role {
 
   async leave(): Promise<void> {
     this.#leftAt = this.#stamp;
-    this.hasLeft = this.#seatName === undefined && (this.#name === '' || this.#stamp === 0);
+    this.hasLeft = this.#seatName === undefined && this.#name === '';
     await this.#ask();
   }
 

@@ -28,6 +28,8 @@ import { memberOf, seatsOf } from './roster.ts';
 
 const BEAT_EVERY_MS = 2_000;
 const BEAT_PAUSE_MS = 500;
+/** A stamp gets a seat for one to two such periods. The relay may have held back a request, and all that followed it. */
+const STAMP_PERIOD_MS = 10_000;
 /** How many signatures of keys without a seat are checked in a second. The first check of a key takes milliseconds. */
 const STRANGERS_PER_TICK = 64;
 
@@ -45,7 +47,9 @@ export class Host implements Role {
   readonly #heard = new Map<string, { readonly stamp: number; readonly atMs: number }>();
   #stamp = 0;
   /** The lowest stamp with which a key gets a seat. It is above the stamps of all who have lost one. */
-  #floor = 0;
+  #floor = 1;
+  /** The first stamp of the present period, which becomes the floor at its end. */
+  #period = { stamp: 0, endMs: Number.NEGATIVE_INFINITY };
   #strangers = 0;
   #beatAtMs = Number.NEGATIVE_INFINITY;
   readonly #sendList = this.#paced(async () =>
@@ -166,6 +170,10 @@ export class Host implements Role {
     if ((this.#stamp + 1) % BEATS_PER_LIST === 0) await this.#publish({});
     this.#stamp += 1;
     this.#beatAtMs = clock.nowMs();
+    if (this.#beatAtMs >= this.#period.endMs) {
+      this.#floor = Math.max(this.#floor, this.#period.stamp);
+      this.#period = { stamp: this.#stamp, endMs: this.#beatAtMs + STAMP_PERIOD_MS };
+    }
     const absent = this.absent();
     const present = this.list.seats.map(({ publicKey }) => !absent.includes(publicKey));
     send(await signMessage(invitation, store.key, { kind: 'beat', stamp: this.#stamp, present }));

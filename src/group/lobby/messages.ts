@@ -1,6 +1,6 @@
 /** The three messages of a lobby, and the packets that carry them. See `docs/reference/formats/lobby.md`. */
 
-import { concatBytes, fromHex, toHex } from '../../base/bytes.ts';
+import { bytesEqual, concatBytes, fromHex, toHex } from '../../base/bytes.ts';
 import { ByteReader } from '../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../base/codec/byte-writer.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
@@ -120,7 +120,9 @@ export function decodeMessage(signed: Uint8Array): Message | undefined {
     message = { kind, stamp: reader.u64(), present: many(() => reader.u8() === 1) };
   }
   reader.skip(SIGNATURE_BYTES);
-  return reader.end() === undefined ? message : undefined;
+  if (message === undefined || reader.end() !== undefined) return undefined;
+  // The fingerprint is computed from the decoded list, which must therefore have no second encoding.
+  return bytesEqual(encodeMessage(message), signed.subarray(0, -SIGNATURE_BYTES)) ? message : undefined;
 }
 
 /** Returns the bytes of the message, followed by their signature. */

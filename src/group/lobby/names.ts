@@ -1,4 +1,4 @@
-/** The names that people type: which are allowed, and which read alike. */
+/** The names that people type: which are allowed, and which read alike. Guests check lists by these rules, so the format fixes them. */
 
 import { visible } from '../../base/visible.ts';
 import { LobbyError } from './error.ts';
@@ -7,27 +7,34 @@ const CHARACTERS_MAX = 32;
 
 /** For a character, the others that common fonts draw like it: mostly Greek and Cyrillic letters, and what keyboards put in its place. */
 const LOOKALIKES = {
-  "'": '‘’ʼ′`',
+  "'": '‘’ʼʻ′`´',
   '-': '\u2010\u2012\u2013\u2014\u2212',
   // The Persian kaf and yeh, and the Arabic ones.
   '\u06a9': '\u0643',
   '\u06cc': '\u064a\u0649',
+  // The Cyrillic ghe, pe and ef, and the Greek capitals of the same shape; the forms of sigma.
+  '\u0433': '\u0393',
+  '\u043f': '\u03a0',
+  '\u0444': '\u03a6',
+  '\u03c3': '\u03a3\u03c2',
   a: 'АаΑαɑ',
   b: 'ВЬΒ',
   c: 'СсϹϲ',
-  d: 'ԁ',
+  d: 'ԁĐđÐ',
   e: 'ЕеΕ',
+  f: 'Ϝ',
   g: 'ɡ',
-  h: 'НһΗ',
+  h: 'ĦħНһΗ',
   j: 'Јјϳȷ',
   k: 'КкΚκ',
-  l: 'Ii1|ıǀІіӀӏΙι',
-  m: 'МΜ',
+  l: 'ŁłIi1|ıǀІіӀӏΙι',
+  m: 'ϺМΜ',
   n: 'Ν',
-  o: '0ОоΟοօ',
+  o: 'Øø0ОоΟοօ',
   p: 'РрΡρ',
   q: 'Ԛԛ',
   s: 'Ѕѕ',
+  ss: 'ßẞ',
   t: 'ТΤ',
   u: 'υս',
   v: 'νѵ',
@@ -37,7 +44,7 @@ const LOOKALIKES = {
   z: 'Ζ',
 };
 /** Accents, and what takes no ink. The marks of other scripts, such as the vowels of Devanagari, distinguish names. */
-const IGNORED = /[\u0300-\u036f]|[\s\u2800\p{Default_Ignorable_Code_Point}]/gu;
+const IGNORED = /[\u0300-\u036f]|[\s\u2800\ufffc\u{1d159}\p{Default_Ignorable_Code_Point}]/gu;
 
 /** What a newer Unicode may make invisible, or a form of another letter. The ranges kept for emoji and ideographs are safe. */
 const UNASSIGNED = /(?![\p{Extended_Pictographic}\u{20000}-\u{3ffff}])\p{Cn}/u;
@@ -46,9 +53,14 @@ const LATIN = new Map(
   Object.entries(LOOKALIKES).flatMap(([latin, others]) => Array.from(others, (other) => [other, latin])),
 );
 
+function withoutLookalikes(text: string): string {
+  return Array.from(text, (one) => LATIN.get(one) ?? one).join('');
+}
+
 function outlineOf(name: string): string {
-  const characters = Array.from(name.normalize('NFKD').replace(IGNORED, ''), (one) => LATIN.get(one) ?? one);
-  return characters.join('').toLowerCase().replaceAll('rn', 'm');
+  // Normalization gives some look-alikes another shape, and uncovers others.
+  const plain = withoutLookalikes(name).normalize('NFKD').replace(IGNORED, '');
+  return withoutLookalikes(plain).toLowerCase().replaceAll('rn', 'm');
 }
 
 /**

@@ -5,7 +5,7 @@ import { fromHex } from '../../base/bytes.ts';
 import { isWeakKey } from '../../base/crypto/ed25519.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { compactBase32, derive, type Invitation } from './invitation.ts';
-import { DATA_BYTES_MAX, encodeMessage, SEATS_MAX, type SeatList } from './messages.ts';
+import { DATA_BYTES_MAX, encodeMessage, REMOVED_MAX, SEATS_MAX, type SeatList } from './messages.ts';
 import { isName, readingsOf } from './names.ts';
 import type { Roster, Seat } from './types.ts';
 
@@ -33,8 +33,13 @@ export function rosterOf({ id }: Invitation, list: SeatList): Roster {
 
 /** Says what is wrong with a list that the host has signed; undefined if a correct host could have made it. */
 export function flawOf({ host }: Invitation, list: SeatList): string | undefined {
-  const { seats, seatsMax, data } = list;
-  if (seats.length > seatsMax || seatsMax > SEATS_MAX || utf8Bytes(data) > DATA_BYTES_MAX)
+  const { seats, seatsMax, removed, data } = list;
+  if (
+    seats.length > seatsMax ||
+    seatsMax > SEATS_MAX ||
+    removed.length > REMOVED_MAX ||
+    utf8Bytes(data) > DATA_BYTES_MAX
+  )
     return 'it is too long';
   if (seats[0]?.publicKey !== host) return 'the host has no seat';
   if (!seats.every(({ name }) => isName(name))) return 'a name is invalid';

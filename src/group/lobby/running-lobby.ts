@@ -240,13 +240,15 @@ export class RunningLobby {
     checkCall('start', options, ['data']);
     checkData(options.data);
     const host = this.#host('start');
-    // Whoever comes between the host's decision and its turn in the queue was not seen, and gets no seat.
-    const seen = this.#status.seats.map(({ publicKey }) => publicKey);
+    // A guest or a new name that comes between the host's decision and its turn in the queue was not seen, and is left out.
+    const seen = this.#status.seats.map(({ publicKey, name }) => ({ publicKey, name }));
     await this.#call(async () => {
       const { data = host.list.data } = options;
       if (this.#roster?.data === data) return;
       this.#checkOpen();
-      const seats = host.list.seats.filter(({ publicKey }) => seen.includes(publicKey));
+      const seats = seen.filter(({ publicKey }) =>
+        host.list.seats.some((seat) => seat.publicKey === publicKey),
+      );
       this.#checkSize(seats.length);
       await host.start(seats, data);
     });

@@ -67,7 +67,7 @@ export interface Roster {
   readonly seats: readonly Seat[];
   /** The host's text. A lying host chooses it. */
   readonly data: string;
-  /** Eight groups of four characters. It is equal for two people exactly if they have the same invitation, seats and data. */
+  /** Eight groups of four characters. It is equal for two people only if they have the same invitation, seats and data. */
   readonly fingerprint: string;
 }
 

@@ -13,7 +13,7 @@ import {
 } from '../../../src/group/lobby/messages.ts';
 import { checkedName, lookalikeOf } from '../../../src/group/lobby/names.ts';
 import { groupOptionsOf } from '../../../src/group/lobby/options.ts';
-import { rosterOf } from '../../../src/group/lobby/roster.ts';
+import { flawOf, rosterOf } from '../../../src/group/lobby/roster.ts';
 import { openSeatStore, seatPlace } from '../../../src/group/lobby/seat-store.ts';
 
 const key = keyNamed('host');
@@ -128,6 +128,14 @@ test('the longest list fits into a packet, and a message that is cut or extended
   }
 });
 
+test('a list with invalid UTF-8, or with more removed keys than a host keeps, is refused', async () => {
+  const signed = await signMessage(invitation, key, list);
+  const lastOfData = encodeMessage(list).length - 1;
+  expect(decodeMessage(signed.with(lastOfData, 0xff))).toBeUndefined();
+  const flawWith = (count) => flawOf(invitation, { ...list, removed: Array(count).fill(list.removed[0]) });
+  expect([64, 65].map(flawWith)).toEqual([undefined, 'it is too long']);
+});
+
 test('a link survives messengers and mail', () => {
   const [start, end] = [text.slice(0, 40), text.slice(40)];
   const changed = [
@@ -207,6 +215,22 @@ test('names that read alike are found', () => {
     "O'Brien O’Brien",
     'Ann-Marie Ann\u2011Marie',
     'Ann-Marie Ann–Marie',
+    'Cleo \u03f9leo',
+    'Alice Ali\u03f2e',
+    "O'Brien O´Brien",
+    "O'Brien OʻBrien",
+    'Strauß STRAUSS',
+    'Łukasz Lukasz',
+    'Søren Soren',
+    'Đana Dana',
+    'Νίκος Νίκοσ',
+    'Νίκος ΝΙΚΟΣ',
+    'Пётр \u03a0ётр',
+    'Гена \u0393ена',
+    'Max \u03faax',
+    'Fay \u03dcay',
+    'Ben Ben\u{1d159}',
+    'Ben Ben\ufffc',
     'كريم کریم',
   ];
   const distinct = ['Anna Anne', 'Ben Ben2', '李明 李朋', 'राम रमा', 'Нина Nina'];

@@ -39,6 +39,7 @@ test('a full lobby, a name that reads alike and a started lobby each end with th
   const twin = await meeting.enter('аnnа');
   await expect(meeting.world.wait(twin.group)).rejects.toEqual(refusal('name-taken'));
   const ben = await twin.reload({ name: 'Ben' });
+  await meeting.until(allHave([ben], 'seated'));
   await meeting.seat(['Cleo', 'Zoë']);
   const fifth = await meeting.enter('Eve');
   await expect(meeting.world.wait(fifth.group)).rejects.toMatchObject({
@@ -139,6 +140,42 @@ test('a request that the relay holds back until its sender has left gets no seat
   for (const sent of held) meeting.deliver(sent);
   await meeting.world.pass(1_000);
   expect([held.length, meeting.host.names()]).toEqual([1, ['Anna']]);
+});
+
+test.each([
+  ['its first request at once', 0, (held) => held.slice(0, 1)],
+  ['all requests for a seat after half a minute', 30_000, (held) => held],
+])('a guest has left unheard, and gets no seat if the relay delivers %s', async (_, delayMs, choose) => {
+  const meeting = await meet();
+  const held = [];
+  meeting.relay = (sent) => (sent.to === 'host' ? held.push(sent) : meeting.deliver(sent));
+  const ben = await meeting.enter('Ben');
+  await meeting.world.pass(3_000);
+  const requests = choose([...held]);
+  await meeting.world.wait(ben.leave());
+  await meeting.world.pass(delayMs);
+  for (const sent of requests) meeting.deliver(sent);
+  await meeting.world.pass(1_000);
+  expect(requests).not.toEqual([]);
+  expect(meeting.host.names()).toEqual(['Anna']);
+});
+
+test('a guest with a round trip of nine seconds gets a seat in an old lobby', async () => {
+  const meeting = await meet();
+  await meeting.world.pass(60_000);
+  meeting.relay = (sent) => meeting.world.after(4_500, () => meeting.deliver(sent));
+  await meeting.seat(['Ben']);
+  expect(meeting.host.names()).toEqual(['Anna', 'Ben']);
+});
+
+test('a guest that reloads before it knows of its seat, and leaves at once, frees the seat', async () => {
+  const meeting = await meet();
+  const ben = await meeting.enter('Ben');
+  await meeting.until(() => meeting.host.names().length === 2);
+  expect(ben.outcome()).toBe('joining');
+  await meeting.world.wait((await ben.reload()).leave());
+  await meeting.world.pass(1_000);
+  expect(meeting.host.names()).toEqual(['Anna']);
 });
 
 test("a guest cannot sign a list, or another guest's request", async () => {
@@ -260,6 +297,16 @@ test('`start` needs four, and leaves out somebody whom the host has not seen yet
   const eve = await meeting.enter('Eve');
   await meeting.until(() => eve.status().state === 'ended');
   expect([eve.outcome(), meeting.host.names()]).toEqual(['started', ['Anna', ...GUESTS]]);
+});
+
+test('`start` signs the names that the host has seen', async () => {
+  const meeting = await meet();
+  const [ben] = await meeting.seat(GUESTS);
+  // The host starts while it stores the new name.
+  meeting.host.device.beforeWrite = () => void meeting.host.start();
+  await ben.setName('Eve');
+  await meeting.until(() => ben.status().state === 'started');
+  expect(ben.names()).toEqual(['Anna', ...GUESTS]);
 });
 
 test('a guest keeps the first final list of a lying host, and the fingerprints differ', async () => {
