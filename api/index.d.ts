@@ -551,8 +551,7 @@ declare function makeCard(identity: Identity, addresses: readonly string[], opti
 }): Card;
 declare function makeCard(identity: Identity, addresses: readonly string[], options?: {
     readonly url?: string | undefined;
-    valueOf?(): unknown;
-}): Card;
+} & Record<never, never>): Card;
 declare function loadCard(path: string): Promise<Card>;
 declare function writeCard(card: Card, path: string): Promise<void>;
 

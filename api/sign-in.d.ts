@@ -86,10 +86,10 @@ interface Session<Rules = unknown> {
     readonly user: User;
     readonly name: string | undefined;
     readonly client: Client<Rules>;
-    signOut(options: {
+    signOut<Given>(options?: unknown extends Given ? Given : {
         readonly atProvider: boolean;
     }): Promise<void>;
-    signOut(): Promise<void>;
+    signOut<_Given>(): Promise<void>;
 }
 declare function signIn<Rules = unknown>(options: SignInOptions): Promise<Session<Rules>>;
 declare function currentSession<Rules = unknown>(options: SignInOptions): Promise<Session<Rules> | undefined>;

@@ -7,6 +7,7 @@ import { folderForTest, tsc, write } from '../kit/workshop.ts';
 const PROGRAM = `
   import { type Group, type GroupOptions, type GroupStatus, type JoinedGroup, joinGroup, type WebSocketTransport, webSocketTransport } from '${join(ROOT, 'dist/group.js')}';
   import { type Identity, makeCard } from '${join(ROOT, 'dist/index.js')}';
+  import type { Session } from '${join(ROOT, 'dist/sign-in.js')}';
 
   // These have exactly the members of version 0.6.0.
   const unused = (): never => { throw new Error('unused'); };
@@ -31,6 +32,21 @@ const PROGRAM = `
   export const annotatedCard: typeof makeCard = (_identity, _addresses, _options?: { readonly url?: string | undefined }) => unused();
   export const spreadCard: typeof makeCard = (identity, addresses, options) => makeCard(identity, addresses, { ...options });
   export const cards = (identity: Identity) => [['a.example:7400']].map(makeCard.bind(null, identity));
+  export const cardOptions = (options: Parameters<typeof makeCard>[2]): Record<string, string | undefined> => ({ ...options });
+
+  export async function sessions(session: Session): Promise<Session[]> {
+    document.body.onclick = session.signOut;
+    await Promise.resolve().then(session.signOut);
+    await session.signOut({ atProvider: true });
+    // @ts-expect-error a misspelt option
+    await session.signOut({ atprovider: true });
+    return [
+      { ...session, signOut: (...call) => session.signOut(...call) },
+      { ...session, async signOut(_reason?: string) {} },
+      { ...session, async signOut(_options?: { redirectTo?: string }) {} },
+      { ...session, signOut: async (event?: Event) => event?.preventDefault() },
+    ];
+  }
 
   export async function inferred({ name, members, key, transport }: GroupOptions, options: GroupOptions) {
     let group = await joinGroup({ name, members, key, transport });

@@ -49,12 +49,13 @@ export interface Session<Rules = unknown> {
    * redirect URI. Register that as a post-logout redirect URI too.
    * @throws SignInError `provider` if that is down or has no `end_session_endpoint`; the session has ended all the same
    */
-  signOut(options: { readonly atProvider: boolean }): Promise<void>;
+  // Wrappers of version 0.6.0 forward an unknown argument, or have their own. They compile only if both signatures are generic.
+  signOut<Given>(options?: unknown extends Given ? Given : { readonly atProvider: boolean }): Promise<void>;
   /**
    * Ends the session in all tabs of this browser. If the cluster cannot be reached it rejects, and can be called again; a
    * reload is signed out all the same. The user stays signed in at the provider.
    */
-  signOut(): Promise<void>;
+  signOut<_Given>(): Promise<void>;
 }
 
 /**

@@ -63,13 +63,13 @@ export function makeCard(
   options?: { readonly url?: string | undefined },
 ): Card;
 /**
- * The form that `bind` sees. `valueOf` admits the index that `map` passes, which is ignored. A union with `number` would break typed
+ * The form that `bind` sees. The empty record admits the index that `map` passes, which is ignored. A union with `number` would break typed
  * wrappers.
  */
 export function makeCard(
   identity: Identity,
   addresses: readonly string[],
-  options?: { readonly url?: string | undefined; valueOf?(): unknown },
+  options?: { readonly url?: string | undefined } & Record<never, never>,
 ): Card;
 export function makeCard(
   identity: Identity,
