@@ -2,7 +2,12 @@ import { codeOf, isError } from './realm.ts';
 
 /** Explains an error of the file system; returns the message of any other error. */
 export function reasonOf(error: unknown): string {
-  return REASONS[codeOf(error)] ?? (isError(error) ? error.message : String(error));
+  try {
+    return REASONS[codeOf(error)] ?? (isError(error) ? error.message : String(error));
+  } catch {
+    // A user's callback may throw anything, such as an object without a prototype.
+    return 'an error without a text';
+  }
 }
 
 /** Returns the hint for a file that cannot be read: advice on permissions if access was denied, otherwise `missing`. */

@@ -47,7 +47,7 @@ export interface WebSocketTransport extends GroupTransport {
  * group starts, and reconnects until the group closes.
  *
  * To renew a token in the URL, pass `{ href, renew }`.
- * @throws QuorumcastError ERR_CONFIG unless `url` is a `ws:` or `wss:` URL without a fragment.
+ * @throws QuorumcastError ERR_CONFIG unless `url` is a `ws:` or `wss:` URL without a fragment, and any `renew` is a function.
  */
 export function webSocketTransport(url: string | RenewableUrl): WebSocketTransport {
   const address = addressOf(url);
@@ -138,7 +138,8 @@ class RelayConnection {
       const url = typeof this.#url === 'string' ? this.#url : await this.#url();
       if (attempt === this.#early) this.#open(url);
     } catch (error) {
-      if (attempt === this.#early) this.#reconnect(`there is no usable URL: ${reasonOf(error)}`);
+      const what = typeof this.#url === 'string' ? 'there is no usable URL' : 'renewing the URL has failed';
+      if (attempt === this.#early) this.#reconnect(`${what}: ${reasonOf(error)}`);
     }
   }
 
@@ -222,7 +223,8 @@ function addressOf(
 ): string | (() => Promise<string>) {
   if (typeof url === 'function') return async () => checkedUrl(await url());
   const href = checkedUrl(url);
-  if (typeof url === 'string' || typeof url.renew !== 'function') return href;
+  if (typeof url === 'string' || url.renew === undefined) return href;
+  if (typeof url.renew !== 'function') throw new QuorumcastError('ERR_CONFIG', '`renew` must be a function');
   const renew = url.renew.bind(url);
   return async () => checkedUrl(await renew(href));
 }

@@ -186,10 +186,20 @@ test.each([
   expect(paths).toEqual(['/room?token=1', '/room?token=2']);
 });
 
-test('an invalid `href` is refused at once, also beside `renew`', () => {
-  expect(() => webSocketTransport({ href: 'http://127.0.0.1/', renew: () => 'ws://127.0.0.1/' })).toThrow(
-    expect.objectContaining({ code: 'ERR_CONFIG' }),
-  );
+test.each([
+  ['returns only a token', () => 'secret', /^renewing the URL has failed: .* ws: or wss: URL/],
+  ['throws what has no text', () => Promise.reject(Object.create(null)), /^renewing the URL has failed/],
+])('the status says so if `renew` %s', async (_, renew, reason) => {
+  const { transport } = await start(undefined, (href) => ({ href, renew }));
+  await new Promise(setImmediate);
+  expect(transport.status().reason).toMatch(reason);
+});
+
+test.each([
+  ['href', { href: 'http://127.0.0.1/', renew: () => 'ws://127.0.0.1/' }],
+  ['renew', { href: 'ws://127.0.0.1/', renew: Promise.resolve('ws://127.0.0.1/') }],
+])('an invalid `%s` is refused at once', (_, url) => {
+  expect(() => webSocketTransport(url)).toThrow(expect.objectContaining({ code: 'ERR_CONFIG' }));
 });
 
 test('it opens no socket if it is stopped while it waits for its URL', async () => {

@@ -63,7 +63,9 @@ export function parseInvitation(given: string): Invitation {
     throw new LobbyError(
       'damaged-link',
       'this link is damaged or incomplete',
-      'ask the host for the whole link',
+      /^[^#]*%(?:25)*23[0-9a-z]{28}/i.test(String(given))
+        ? 'it may have shown its secret to the server: ask the host for a new invitation'
+        : 'ask the host for the whole link',
     );
   if (body[0] !== VERSION)
     throw new LobbyError('damaged-link', 'this link is from a later version', 'update this program');

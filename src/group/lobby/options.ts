@@ -42,6 +42,10 @@ export function checkLobbyOptions(options: LobbyOptions): void {
   checkSeats('seatsMin', options.seatsMin);
   if ((relay === undefined) === (transport === undefined))
     throw invalid('give either `relay` or `transport`');
+  if ('renew' in Object(relay))
+    throw new QuorumcastError('ERR_CONFIG', '`relay` must be a URL', {
+      hint: 'use `transport` to renew a token',
+    });
   if (relay !== undefined) webSocketTransport(String(relay));
   for (const [name, value] of Object.entries({ transport, confirm }))
     if (value !== undefined && typeof value !== 'function') throw invalid(`\`${name}\` must be a function`);

@@ -12,7 +12,7 @@ import {
   signMessage,
 } from '../../../src/group/lobby/messages.ts';
 import { checkedName, lookalikeOf } from '../../../src/group/lobby/names.ts';
-import { groupOptionsOf } from '../../../src/group/lobby/options.ts';
+import { checkLobbyOptions, groupOptionsOf } from '../../../src/group/lobby/options.ts';
 import { flawOf, rosterOf } from '../../../src/group/lobby/roster.ts';
 import { openSeatStore, seatPlace } from '../../../src/group/lobby/seat-store.ts';
 
@@ -168,6 +168,16 @@ test('a link with any wrong, missing or swapped character is refused as damaged'
   );
   const reasons = damaged.filter((one) => one !== text).map((one) => reasonOf(() => parseInvitation(one)));
   expect(new Set(reasons)).toEqual(new Set(['damaged-link']));
+});
+
+test('hints lead on from a link that has shown its secret, and from `renew` in the wrong option', () => {
+  const hinting = (part) => expect.objectContaining({ hint: expect.stringContaining(part) });
+  expect(() => parseInvitation(`https://dice.example/%23${text}`)).toThrow(hinting('a new invitation'));
+  expect(() => parseInvitation(text.slice(1))).toThrow(hinting('the whole link'));
+  const relay = { href: 'ws://127.0.0.1/', renew: (href) => href };
+  expect(() => checkLobbyOptions({ invitation: text, storage: 'memory', relay })).toThrow(
+    hinting('`transport`'),
+  );
 });
 
 test('a name is any short text that can be seen', () => {
