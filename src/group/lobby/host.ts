@@ -28,8 +28,11 @@ import { memberOf, seatsOf } from './roster.ts';
 
 const BEAT_EVERY_MS = 2_000;
 const BEAT_PAUSE_MS = 500;
-/** A stamp gets a seat for one to two such periods. The relay may have held back a request, and all that followed it. */
-const STAMP_PERIOD_MS = 10_000;
+/**
+ * A stamp gets a seat for one to two such periods of beats, since the relay may have held back a request and all that followed it.
+ * A period must exceed the queue that 63 guests cause on a host's narrow line.
+ */
+const STAMP_PERIOD_MS = 60_000;
 /** How many signatures of keys without a seat are checked in a second. The first check of a key takes milliseconds. */
 const STRANGERS_PER_TICK = 64;
 

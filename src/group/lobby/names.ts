@@ -64,11 +64,11 @@ function outlineOf(name: string): string {
 }
 
 /**
- * Two names read alike if they share one of these texts. There are two, because a capital may resemble another Latin letter than
- * its small form does.
+ * Two names read alike if they share one of these texts. There are several, because a character may resemble another one than
+ * its small or its normalized form does.
  */
 export function readingsOf(name: string): readonly string[] {
-  return [outlineOf(name), outlineOf(name.toLowerCase())];
+  return [name, name.toLowerCase(), name.normalize('NFKD').toLowerCase()].map(outlineOf);
 }
 
 /** Returns the name of another seat that reads like `name`, if there is one. */

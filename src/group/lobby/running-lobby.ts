@@ -250,6 +250,9 @@ export class RunningLobby {
         host.list.seats.some((seat) => seat.publicKey === publicKey),
       );
       this.#checkSize(seats.length);
+      // The host knows of its own rename, which may have taken a name that a guest has just given up.
+      const [own] = host.list.seats;
+      if (own !== undefined && lookalikeOf(own.name, own.publicKey, seats) === undefined) seats[0] = own;
       await host.start(seats, data);
     });
   }

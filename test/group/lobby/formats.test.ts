@@ -229,6 +229,8 @@ test('names that read alike are found', () => {
     'Alice Ali\u03f2e',
     "O'Brien O´Brien",
     "O'Brien OʻBrien",
+    'José Jose´',
+    'Νίκος Νίκο\u03f2',
     'Strauß STRAUSS',
     'Łukasz Lukasz',
     'Søren Soren',

@@ -144,7 +144,7 @@ test('a request that the relay holds back until its sender has left gets no seat
 
 test.each([
   ['its first request at once', 0, (held) => held.slice(0, 1)],
-  ['all requests for a seat after half a minute', 30_000, (held) => held],
+  ['all requests for a seat after three minutes', 180_000, (held) => held],
 ])('a guest has left unheard, and gets no seat if the relay delivers %s', async (_, delayMs, choose) => {
   const meeting = await meet();
   const held = [];
@@ -160,11 +160,12 @@ test.each([
   expect(meeting.host.names()).toEqual(['Anna']);
 });
 
-test('a guest with a round trip of nine seconds gets a seat in an old lobby', async () => {
+test('a guest with a round trip of fifty seconds gets a seat in an old lobby', async () => {
   const meeting = await meet();
+  await meeting.world.pass(150_000);
+  meeting.relay = (sent) => meeting.world.after(25_000, () => meeting.deliver(sent));
+  await meeting.enter('Ben');
   await meeting.world.pass(60_000);
-  meeting.relay = (sent) => meeting.world.after(4_500, () => meeting.deliver(sent));
-  await meeting.seat(['Ben']);
   expect(meeting.host.names()).toEqual(['Anna', 'Ben']);
 });
 
@@ -308,6 +309,26 @@ test('`start` signs the names that the host has seen', async () => {
   await meeting.until(() => ben.status().state === 'started');
   expect(ben.names()).toEqual(['Anna', ...GUESTS]);
 });
+
+test.each([
+  ['Annie', 'Annie'],
+  ['Ben', 'Anna'],
+])(
+  'a host that asks for the name %s and starts, both while Ben is renamed, starts as %s',
+  async (asked, name) => {
+    const meeting = await meet();
+    const { host } = meeting;
+    const [ben] = await meeting.seat(GUESTS);
+    host.device.beforeWrite = () => {
+      host.device.beforeWrite = () => {};
+      void host.setName(asked);
+      void host.start();
+    };
+    await ben.setName('Eve');
+    await meeting.until(() => ben.status().state === 'started');
+    expect(ben.names()).toEqual([name, ...GUESTS]);
+  },
+);
 
 test('a guest keeps the first final list of a lying host, and the fingerprints differ', async () => {
   const meeting = await meet();
