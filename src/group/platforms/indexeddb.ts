@@ -41,6 +41,7 @@ interface Connection {
   createObjectStore(name: string): unknown;
   transaction(stores: readonly string[], mode: Mode, options: { durability: 'strict' }): Transaction;
   close(): void;
+  onclose: (() => void) | null;
   onversionchange: (() => void) | null;
 }
 declare const indexedDB: {
@@ -186,6 +187,8 @@ export class Database {
         transaction.abort();
       };
       transaction.onabort = () => reject(transaction.error);
+      // Chromium never ends a transaction that begins while it closes the connection, as when the site's storage is cleared.
+      this.#connection.onclose = () => reject({ name: 'InvalidStateError' });
       transaction.oncomplete = () => {
         this.#rows ??= new Map(found.result.map((row) => [row.path, row]));
         for (const path of remove) this.#rows.delete(path);

@@ -196,6 +196,27 @@ test('Node continues from the log of a page, and the page from that of Node with
   ]);
 });
 
+test('a page goes on if the browser closes its database without ending a transaction', async () => {
+  const { page } = await stage();
+  await page.evaluate(() => {
+    const { transaction } = IDBDatabase.prototype;
+    IDBDatabase.prototype.transaction = function (...call) {
+      IDBDatabase.prototype.transaction = transaction;
+      const silent = this.transaction(...call);
+      silent.addEventListener('abort', (event) => event.stopImmediatePropagation());
+      queueMicrotask(() => {
+        silent.abort();
+        this.close();
+        globalThis.wasClosed = this.dispatchEvent(new Event('close'));
+      });
+      return silent;
+    };
+  });
+  await page.evaluate(`group.broadcast('still here').then(() => {})`);
+  expect(await page.evaluate('read(group.ordered(), 1)')).toEqual(['p0: still here']);
+  expect(await page.evaluate('wasClosed')).toBe(true);
+});
+
 test('a page drops old files of its log, continues from the rest, and stops when its storage is cleared', async () => {
   const { page, others, start } = await stage({ retentionBytes: 8 * 2 ** 20 });
   for (let count = 0; count < 12; count += 1)
