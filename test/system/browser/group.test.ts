@@ -219,9 +219,17 @@ test('a page goes on if the browser closes its database without ending a transac
 
 test('a page drops old files of its log, continues from the rest, and stops when its storage is cleared', async () => {
   const { page, others, start } = await stage({ retentionBytes: 8 * 2 ** 20 });
-  for (let count = 0; count < 12; count += 1)
+  for (let count = 0; count < 12; count += 1) {
     await others[0].broadcast(new Uint8Array(2 ** 20).fill(65), { waitFor: 'ordered' });
+    // A page that lags stores its first delivery in a later file, which it may keep.
+    if (count === 0) await page.evaluate('read(group.ordered(), 1).then(() => {})');
+  }
   await page.evaluate(`group.broadcast('before', { waitFor: 'ordered' }).then(() => {})`);
+  await expect
+    .poll(() => page.evaluate('read(group.ordered(), 1).then(() => {}, ({ code }) => code)'), {
+      timeout: 60_000,
+    })
+    .toBe('ERR_RETENTION');
   const paths = () => page.evaluate('inDatabase((files, _, result) => result(files.getAllKeys()))');
   await expect
     .poll(async () => (await paths()).join(), { timeout: 60_000 })
