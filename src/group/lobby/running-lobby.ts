@@ -246,11 +246,11 @@ export class RunningLobby {
       const { data = host.list.data } = options;
       if (this.#roster?.data === data) return;
       this.#checkOpen();
-      const seats = seen.filter(({ publicKey }) =>
-        host.list.seats.some((seat) => seat.publicKey === publicKey),
+      const seats = host.list.seats.flatMap(
+        ({ publicKey }) => seen.find((seat) => seat.publicKey === publicKey) ?? [],
       );
       this.#checkSize(seats.length);
-      // The host knows of its own rename, which may have taken a name that a guest has just given up.
+      // The host's own rename counts, unless it collides with the name that a guest keeps in this list.
       const [own] = host.list.seats;
       if (own !== undefined && lookalikeOf(own.name, own.publicKey, seats) === undefined) seats[0] = own;
       await host.start(seats, data);

@@ -300,6 +300,15 @@ test('`start` needs four, and leaves out somebody whom the host has not seen yet
   expect([eve.outcome(), meeting.host.names()]).toEqual(['started', ['Anna', ...GUESTS]]);
 });
 
+test('`start` keeps the order of the seats if a page has reordered those of the status', async () => {
+  const meeting = await meet();
+  const [ben] = await meeting.seat(GUESTS);
+  meeting.host.status().seats.reverse();
+  await meeting.host.start();
+  await meeting.until(() => ben.outcome() !== 'seated');
+  expect([ben.outcome(), ben.names()]).toEqual(['started', ['Anna', ...GUESTS]]);
+});
+
 test('`start` signs the names that the host has seen', async () => {
   const meeting = await meet();
   const [ben] = await meeting.seat(GUESTS);
