@@ -29,8 +29,8 @@ import { memberOf, seatsOf } from './roster.ts';
 const BEAT_EVERY_MS = 2_000;
 const BEAT_PAUSE_MS = 500;
 /**
- * A stamp gets a seat for one to two such periods of beats, since the relay may have held back a request and all that followed it.
- * A period must exceed the queue that 63 guests cause on a host's narrow line.
+ * Stamps expire after one to two such periods, so that the relay cannot seat a guest who left long ago with a request that it held back.
+ * A period must exceed the delay that 63 guests cause on a host's narrow line.
  */
 const STAMP_PERIOD_MS = 60_000;
 /** How many signatures of keys without a seat are checked in a second. The first check of a key takes milliseconds. */

@@ -63,6 +63,7 @@ export function parseInvitation(given: string): Invitation {
     throw new LobbyError(
       'damaged-link',
       'this link is damaged or incomplete',
+      // The version and the secret are the first 28 characters.
       /^[^#]*%(?:25)*23[0-9a-z]{28}/i.test(String(given))
         ? 'it may have shown its secret to the server: ask the host for a new invitation'
         : 'ask the host for the whole link',

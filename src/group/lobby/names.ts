@@ -64,8 +64,8 @@ function outlineOf(name: string): string {
 }
 
 /**
- * Two names read alike if they share one of these texts. There are several, because a character may resemble another one than
- * its small or its normalized form does.
+ * Two names read alike if they share one of these texts. There are several, because a character, its lower case and its
+ * normalized form can each resemble a different letter.
  */
 export function readingsOf(name: string): readonly string[] {
   return [name, name.toLowerCase(), name.normalize('NFKD').toLowerCase()].map(outlineOf);

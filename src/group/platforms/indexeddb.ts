@@ -187,7 +187,7 @@ export class Database {
         transaction.abort();
       };
       transaction.onabort = () => reject(transaction.error);
-      // Chromium never ends a transaction that begins while it closes the connection, as when the site's storage is cleared.
+      // Chromium may never end a transaction that begins while it closes the connection, as when the site's storage is cleared.
       this.#connection.onclose = () => reject({ name: 'InvalidStateError' });
       transaction.oncomplete = () => {
         this.#rows ??= new Map(found.result.map((row) => [row.path, row]));
