@@ -97,17 +97,6 @@ declare class QueryRefusedError extends QuorumcastError {
     });
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-interface LocalKey extends ClientKey {
-    save(): string;
-}
-declare function generateKey(): LocalKey;
-declare function loadKey(saved: string | Uint8Array): LocalKey;
-
 // client/requests/endpoint
 interface FetchInit {
     readonly method: string;
@@ -227,6 +216,17 @@ interface Client<Rules = unknown> {
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
 }
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+interface LocalKey extends ClientKey {
+    save(): string;
+}
+declare function generateKey(): LocalKey;
+declare function loadKey(saved: string | Uint8Array): LocalKey;
 
 // machine/executor/rules/rules
 interface RangeOptions {

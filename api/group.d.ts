@@ -62,17 +62,6 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-interface LocalKey extends ClientKey {
-    save(): string;
-}
-declare function generateKey(): LocalKey;
-declare function loadKey(saved: string | Uint8Array): LocalKey;
-
 // group/ask
 interface AnswerSchema<Input, Output> {
     readonly '~standard': {
@@ -239,6 +228,17 @@ interface WebSocketTransport extends GroupTransport {
     };
 }
 declare function webSocketTransport(url: string | RenewableUrl): WebSocketTransport;
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+interface LocalKey extends ClientKey {
+    save(): string;
+}
+declare function generateKey(): LocalKey;
+declare function loadKey(saved: string | Uint8Array): LocalKey;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;

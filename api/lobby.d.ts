@@ -51,12 +51,6 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-
 // group/lobby/error
 type LobbyErrorReason = 'damaged-link' | 'invalid-name' | 'name-taken' | 'full' | 'started' | 'removed' | 'cancelled' | 'declined' | 'too-few' | 'invalid-list';
 declare class LobbyError extends QuorumcastError {
@@ -227,6 +221,12 @@ interface JoinedGroup extends Group {
         readonly timeoutMs?: number;
     }): Promise<GroupCloseReport>;
     readonly closed: Promise<GroupCloseReport>;
+}
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
 // node/calls/agreement

@@ -43,12 +43,6 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-
 // client/passkeys/error
 type KeyErrorReason = 'cancelled' | 'unsupported' | 'invalid-code' | 'other-key' | 'damaged';
 declare class KeyError extends QuorumcastError {
@@ -76,3 +70,9 @@ declare function recoverKey(code: string): Promise<UserKey>;
 declare function storedKey(): Promise<UserKey | undefined>;
 declare function forgetRecoveryCode(): Promise<void>;
 declare function forgetKey(): Promise<void>;
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}

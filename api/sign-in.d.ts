@@ -38,12 +38,6 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-
 // client/requests/endpoint
 interface FetchInit {
     readonly method: string;
@@ -184,6 +178,12 @@ interface Client<Rules = unknown> {
     events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
+}
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
 // machine/executor/rules/rules

@@ -293,12 +293,6 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-
 // client/requests/endpoint
 interface FetchInit {
     readonly method: string;
@@ -412,6 +406,12 @@ interface Client<Rules = unknown> {
     events<Value = unknown>(topic: string, options?: EventsOptions): AsyncGenerator<TopicEvent<Value>, void>;
     ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
     memory(): string;
+}
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
 // lab/simulator/adversary/adversaries

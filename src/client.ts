@@ -1,7 +1,6 @@
 export { QuorumcastError, UsageError } from './base/quorumcast-error.ts';
 export { createClient } from './client/client.ts';
 export { ClientError, QueryRefusedError, RefusedError } from './client/errors.ts';
-export { type ClientKey, generateKey, type LocalKey, loadKey } from './client/key.ts';
 export type { Fetch } from './client/requests/endpoint.ts';
 export type {
   CallOptions,
@@ -16,6 +15,7 @@ export type {
   QueryAnswer,
   ReadValue,
 } from './client/types.ts';
+export { type ClientKey, generateKey, type LocalKey, loadKey } from './keys/key.ts';
 export type { DryRun } from './machine/executor/rules/rules.ts';
 export type { Signer } from './proof/checkpoint.ts';
 export { ProofError } from './proof/error.ts';

@@ -1,5 +1,4 @@
 export { QuorumcastError } from './base/quorumcast-error.ts';
-export { type ClientKey, generateKey, type LocalKey, loadKey } from './client/key.ts';
 export { type AskOptions, type AskResult, ask, type Question } from './group/ask.ts';
 export { deleteGroup, joinGroup } from './group/join.ts';
 export { createMemoryRelay } from './group/memory-relay.ts';
@@ -13,3 +12,4 @@ export type {
   PrivateMessage,
 } from './group/types.ts';
 export { type WebSocketTransport, webSocketTransport } from './group/web-socket.ts';
+export { type ClientKey, generateKey, type LocalKey, loadKey } from './keys/key.ts';

@@ -23,7 +23,6 @@ const [BUFFER, CRC32, IDLE, NODE, PRUNE, SCHEMAS, UNUSED] = [
 /** The replaced files of `dist/`. */
 const REPLACED = {
   'base/memory-hint.js': UNUSED,
-  'client/errors.js': IDLE,
   'group/platforms/node-socket.js': 'dist/group/platforms/browser-socket.js',
   'group/platforms/node.js': 'dist/group/platforms/browser.js',
   'host/platform/clock.js': NODE,

@@ -4,6 +4,8 @@ import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import type { ErrorDetails } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { visible } from '../base/visible.ts';
+import { type ClientKey, randomBytes } from '../keys/key.ts';
+import { signWith } from '../keys/sign.ts';
 import type { DryRun } from '../machine/executor/rules/rules.ts';
 import { stoppable } from '../node/calls/stoppable.ts';
 import { type EpochChain, newestEpoch } from '../proof/epochs.ts';
@@ -31,9 +33,9 @@ import {
   privateDryRun,
   RefusedError,
   UPDATE_HINT,
+  unlessAborted,
 } from './errors.ts';
 import { EventReader } from './events.ts';
-import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';
 import { formatMemory, parseMemory } from './memory.ts';
 import { argument, copyOf, duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
@@ -43,7 +45,6 @@ import { callOf } from './query-call.ts';
 import { Recency } from './recency.ts';
 import type { Endpoint, HttpError } from './requests/endpoint.ts';
 import { within } from './requests/pause.ts';
-import { signWith } from './sign.ts';
 import { SigningQueue } from './signing-queue.ts';
 import { claimed, foreign, Miss, posting, type Source } from './source.ts';
 import { Trust } from './trust.ts';
@@ -189,7 +190,9 @@ class VerifyingClient implements Client {
     };
     return {
       ...unsigned,
-      signature: await signWith(key, commandBytes(this.#trust.crypto.sha256, unsigned), options.signal),
+      signature: await unlessAborted(options.signal, () =>
+        signWith(key, commandBytes(this.#trust.crypto.sha256, unsigned)),
+      ),
     };
   }
 
@@ -319,7 +322,7 @@ class VerifyingClient implements Client {
     const epochs = await trust.current(signal);
     const asked = { client: key.publicKey, id };
     const bytes = outcomeRequestBytes(trust.crypto.sha256, newestEpoch(epochs).policy.origin, machine, id);
-    const request = posting({ ...asked, signature: await signWith(key, bytes, signal) });
+    const request = posting({ ...asked, signature: await unlessAborted(signal, () => signWith(key, bytes)) });
     const attempt = async (source: Source) => {
       const { outcome } = await source.held(`/v1/machines/${machine}/outcome`, {}, request);
       if (outcome === null) return undefined;

@@ -1,5 +1,6 @@
 import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
+import { sha256, verifySignature } from '../keys/platform-crypto.ts';
 import {
   formatCheckpoint,
   type Policy,
@@ -11,7 +12,6 @@ import {
 import { formatReceipt, parseReceipt, type ReceiptParts } from '../proof/receipt.ts';
 import { toByteString } from '../proof/trie/byte-string.ts';
 import type { CachingCrypto } from '../proof/verify-outcome.ts';
-import { sha256, verifySignature } from './platform-crypto.ts';
 
 const REMEMBERED_MAX = 64;
 

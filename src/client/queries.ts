@@ -1,5 +1,8 @@
 import { fromHex, toHex } from '../base/bytes.ts';
 import type { Signal } from '../base/signal.ts';
+import { type ClientKey, randomBytes } from '../keys/key.ts';
+import { verifySignature } from '../keys/platform-crypto.ts';
+import { signWith } from '../keys/sign.ts';
 import { newestEpoch } from '../proof/epochs.ts';
 import { hexDigestWith } from '../proof/events.ts';
 import {
@@ -13,16 +16,13 @@ import {
 import { isCount } from '../proof/tree.ts';
 import type { ChangeListener } from './changes.ts';
 import { ClientError, otherVersion } from './errors.ts';
-import { type ClientKey, randomBytes } from './key.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
-import { verifySignature } from './platform-crypto.ts';
 import { resultOf } from './query-call.ts';
 import type { Recency } from './recency.ts';
 import { HttpError } from './requests/endpoint.ts';
 import { pause, within } from './requests/pause.ts';
 import { SharedTask } from './shared-task.ts';
-import { signWith } from './sign.ts';
 import { foreign, Miss, posting, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { QueryAnswer } from './types.ts';

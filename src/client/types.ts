@@ -1,4 +1,5 @@
 import type { Signal } from '../base/signal.ts';
+import type { ClientKey } from '../keys/key.ts';
 import type {
   ClientQueriesOf,
   CommandOf,
@@ -14,7 +15,6 @@ import type { OutcomeEvents } from '../proof/events.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
 import type { Key } from '../proof/trie/key.ts';
 import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
-import type { ClientKey } from './key.ts';
 import type { Fetch } from './requests/endpoint.ts';
 
 /** Options of `createClient`. */

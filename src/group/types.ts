@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { Signal } from '../base/signal.ts';
-import type { ClientKey } from '../client/key.ts';
+import type { ClientKey } from '../keys/key.ts';
 import type { AgreeingNode } from '../node/calls/agreement.ts';
 import type {
   Broadcast,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
-import { cycleFindings, layerFindings } from './rules/layers.ts';
+import { cycleFindings, groupFindings, layerFindings } from './rules/layers.ts';
 import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
 import { sentenceFindings } from './rules/sentences.ts';
 import { type Finding, parse } from './rules/source.ts';
@@ -315,4 +315,14 @@ describe('prose', () => {
     ]);
     expect(sections('## `ERR_X`\n\ntext\n\n## ERR_Y\n').get('ERR_X')?.trim()).toBe('text');
   });
+});
+
+test.each([
+  ["import { x } from '../machine/c.ts';", 1],
+  ["const load = () => import('../machine/c.ts');", 1],
+  ["import type { X } from '../machine/c.ts';", 0],
+])('a file that groups load has `%s`: %i findings', (text, count) => {
+  const others = [parse('src/host/b.ts', text), parse('src/machine/c.ts', '')];
+  expect(groupFindings(others)).toEqual([]);
+  expect(groupFindings([parse('src/group/a.ts', "import '../host/b.ts';"), ...others])).toHaveLength(count);
 });

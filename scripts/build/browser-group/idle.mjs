@@ -56,6 +56,3 @@ export class StallWatch {
 // A group's status has sentences of its own, and inspects only undelivered messages.
 export { none as deliveryProblems, none as orderProblems };
 export const withPlace = (view) => view;
-
-// A group signs without a signal.
-export const unlessAborted = async (_, work) => work();

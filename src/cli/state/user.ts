@@ -44,7 +44,7 @@ export async function prepareUser(
   given: MachineClient,
   user: NamedUser,
 ): Promise<{ readonly machine: MachineClient; readonly client: string }> {
-  const { keyNamed } = await import('../../client/key.ts');
+  const { keyNamed } = await import('../../keys/key.ts');
   const machine = user.member === undefined ? given : await signIn(given, user);
   return { machine, client: keyNamed(wordOf(user)).publicKey };
 }

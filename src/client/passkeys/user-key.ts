@@ -6,9 +6,8 @@ import { checkCall } from '../../base/call-options.ts';
 import { portableCrypto } from '../../base/crypto/ed25519.ts';
 import type { Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { BlockedStorage, changeRecord } from '../browser-store.ts';
-import { type ClientKey, randomBytes } from '../key.ts';
-import { usage } from '../options.ts';
+import { BlockedStorage, changeRecord } from '../../keys/browser-store.ts';
+import { type ClientKey, randomBytes } from '../../keys/key.ts';
 import {
   importSeed,
   inOrder,
@@ -16,7 +15,8 @@ import {
   signerOf,
   signWithKey,
   verifySignature,
-} from '../platform-crypto.ts';
+} from '../../keys/platform-crypto.ts';
+import { usage } from '../options.ts';
 import { KeyError } from './error.ts';
 import { formatCode, parseCode, SECRET_BYTES, seedOf } from './secret.ts';
 import { askPasskey, createPasskey, type Passkey } from './webauthn.ts';

@@ -3,7 +3,7 @@
 import { toBase64 } from '../../base/base64.ts';
 import type { Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { randomBytes } from '../key.ts';
+import { randomBytes } from '../../keys/key.ts';
 import { usage } from '../options.ts';
 import { KeyError } from './error.ts';
 import { PRF_INPUT, secretOfPrf } from './secret.ts';

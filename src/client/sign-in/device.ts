@@ -2,10 +2,10 @@
 // nothing: if the browser erases it, the user signs in again.
 import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { changeRecord } from '../../keys/browser-store.ts';
+import { type ClientKey, generateKey, loadKey } from '../../keys/key.ts';
+import { inOrder, type SigningKey, signWithKey } from '../../keys/platform-crypto.ts';
 import { SESSION_MS } from '../../machine/users/terms.ts';
-import { changeRecord } from '../browser-store.ts';
-import { type ClientKey, generateKey, loadKey } from '../key.ts';
-import { inOrder, type SigningKey, signWithKey } from '../platform-crypto.ts';
 import { currentPage, noStorage } from './browser.ts';
 import type { Registration } from './login.ts';
 

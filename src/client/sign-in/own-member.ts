@@ -1,10 +1,10 @@
 import { visible } from '../../base/visible.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import { sha256 } from '../../keys/platform-crypto.ts';
+import { signWith } from '../../keys/sign.ts';
 import { PSEUDONYM_PATTERN } from '../../machine/users/terms.ts';
 import { isProviderUrl, signInBytes } from '../../proof/sign-in.ts';
-import type { ClientKey } from '../key.ts';
-import { sha256 } from '../platform-crypto.ts';
 import { Endpoint, type Fetch, type HttpError, type HttpRequest } from '../requests/endpoint.ts';
-import { signWith } from '../sign.ts';
 import { posting } from '../source.ts';
 import { SignInError } from './error.ts';
 import type { Provider } from './login.ts';

@@ -1,12 +1,12 @@
 import { toHex } from '../../base/bytes.ts';
 import { checkCall } from '../../base/call-options.ts';
 import { NAME_PATTERN } from '../../base/name.ts';
+import { randomBytes } from '../../keys/key.ts';
+import { sha256 } from '../../keys/platform-crypto.ts';
 import { ME_QUERY, type User, type UsersCommand } from '../../machine/users/terms.ts';
 import { signInNonce } from '../../proof/sign-in.ts';
 import { createClient } from '../client.ts';
-import { randomBytes } from '../key.ts';
 import { OPTIONS, settingsOf, usage } from '../options.ts';
-import { sha256 } from '../platform-crypto.ts';
 import type { Client, ClientOptions } from '../types.ts';
 import { type Device, forgetDevice, isOutlived, keyOf, newDevice, updateDevice } from './device.ts';
 import {

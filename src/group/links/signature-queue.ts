@@ -1,4 +1,4 @@
-import { verifySignature } from '../../client/platform-crypto.ts';
+import { verifySignature } from '../../keys/platform-crypto.ts';
 import { TokenBucket } from '../../node/engine/token-bucket.ts';
 import { type SignedHandshake, statementOf } from './packet.ts';
 

@@ -6,9 +6,9 @@ import { ByteWriter } from '../../base/codec/byte-writer.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { KEY_BYTES } from '../../base/crypto/ed25519.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
-import type { ClientKey } from '../../client/key.ts';
-import { verifySignature } from '../../client/platform-crypto.ts';
-import { signWith } from '../../client/sign.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import { verifySignature } from '../../keys/platform-crypto.ts';
+import { signWith } from '../../keys/sign.ts';
 import { type Cipher, TAG_BYTES } from '../links/cipher.ts';
 import { derive, type Invitation } from './invitation.ts';
 

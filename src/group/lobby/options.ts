@@ -3,7 +3,7 @@
 import { checkCall } from '../../base/call-options.ts';
 import { faultyMax } from '../../base/committee/quorum.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { type ClientKey, keyNamed } from '../../client/key.ts';
+import { type ClientKey, keyNamed } from '../../keys/key.ts';
 import { bytesOfText } from '../../node/calls/text.ts';
 import { planOf } from '../definition.ts';
 import type { GroupTransport } from '../transport.ts';

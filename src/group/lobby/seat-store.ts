@@ -7,7 +7,7 @@ import { toHex } from '../../base/bytes.ts';
 import { portableSha256 } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import type { ClientKey } from '../../client/key.ts';
+import type { ClientKey } from '../../keys/key.ts';
 import { MemberFiles } from '../member-files.ts';
 import type { GroupPlatform, HeldStorage, StoragePlace } from '../platforms/platform.ts';
 import { derive, type Invitation } from './invitation.ts';

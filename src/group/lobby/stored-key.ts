@@ -2,9 +2,9 @@
 
 import { fromHex, toHex } from '../../base/bytes.ts';
 import { KEY_BYTES, portableCrypto } from '../../base/crypto/ed25519.ts';
-import { changeRecord } from '../../client/browser-store.ts';
-import type { ClientKey } from '../../client/key.ts';
-import { importSeed, type SigningKey, signerOf, signWithKey } from '../../client/platform-crypto.ts';
+import { changeRecord } from '../../keys/browser-store.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import { importSeed, type SigningKey, signerOf, signWithKey } from '../../keys/platform-crypto.ts';
 
 /** Records are named by their public key, so none is ever replaced. */
 const PLACE = { database: 'quorumcast-lobby-keys', store: 'keys' };

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { ClientKey } from '../../client/key.ts';
+import type { ClientKey } from '../../keys/key.ts';
 import type { GroupTransport } from '../transport.ts';
 import type { GroupOptions, JoinedGroup } from '../types.ts';
 

@@ -2,7 +2,7 @@ import { toHex } from '../../base/bytes.ts';
 import { portableSha256 } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { randomBytes } from '../../client/key.ts';
+import { randomBytes } from '../../keys/key.ts';
 import { portableCipher } from '../links/cipher.ts';
 import { Database, deleteDatabase } from './indexeddb.ts';
 import { diskOf } from './indexeddb-disk.ts';

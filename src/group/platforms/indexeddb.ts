@@ -10,7 +10,7 @@
  */
 
 import { toHex } from '../../base/bytes.ts';
-import { randomBytes } from '../../client/key.ts';
+import { randomBytes } from '../../keys/key.ts';
 import { StaleMemberError } from './stale-member.ts';
 
 // The parts of IndexedDB that are used here. This project is compiled without the types of browsers.

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { CLOCK } from '../../host/platform/clock.ts';
-import { NODE_PLATFORM } from '../../host/ports/platform.ts';
+import { PROCESS_PLATFORM } from '../../host/ports/process.ts';
 import { type HeldDirectory, LOG_DISK } from '../../host/storage/disk.ts';
 import { lockDirectory, makeDirectory, unusable } from '../../host/storage/open-log.ts';
 import { logStorage } from './log-storage.ts';
@@ -25,7 +25,7 @@ async function hold({
 
 /** What Node provides for a group. */
 export const PLATFORM: GroupPlatform = {
-  ...NODE_PLATFORM,
+  ...PROCESS_PLATFORM,
   clock: CLOCK,
   cipher: fastestCipher,
   exchange: nodeExchange,

@@ -14,7 +14,6 @@ import {
   RefusedError,
   unlessAborted,
 } from '../../client/errors.ts';
-import { type ClientKey, keyNamed } from '../../client/key.ts';
 import { argument, copyOf, DEFAULT_MS, duration, isKey, usage } from '../../client/options.ts';
 import { callOf, resultOf } from '../../client/query-call.ts';
 import type {
@@ -26,6 +25,7 @@ import type {
   QueryAnswer,
   ReadValue,
 } from '../../client/types.ts';
+import { type ClientKey, keyNamed } from '../../keys/key.ts';
 import { ClientService } from '../../machine/api/client-service.ts';
 import { QueryService } from '../../machine/api/query-service.ts';
 import { Subscription } from '../../machine/api/subscription.ts';

@@ -2,7 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { portableCrypto } from '../../base/crypto/ed25519.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
-import type { ClientKey } from '../../client/key.ts';
+import type { ClientKey } from '../../keys/key.ts';
 import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { CLOCK_MS_MAX } from '../../machine/executor/model/messages.ts';
 import { clusterInfo, TICK_MS } from '../../node/calls/status.ts';

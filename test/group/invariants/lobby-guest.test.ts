@@ -1,12 +1,12 @@
 // src/group/lobby/guest.ts, channel.ts, messages.ts and roster.ts
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../../src/base/bytes.ts';
-import { keyNamed } from '../../../src/client/key.ts';
 import { invitationOf, parseInvitation } from '../../../src/group/lobby/invitation.ts';
 import { BEATS_PER_LIST, isSignedBy, signMessage } from '../../../src/group/lobby/messages.ts';
 import { invite } from '../../../src/group/lobby/open.ts';
 import { flawOf } from '../../../src/group/lobby/roster.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
+import { keyNamed } from '../../../src/keys/key.ts';
 import { meet } from '../lobby/meeting.ts';
 import { gate } from './kit.ts';
 

@@ -1,6 +1,6 @@
 // src/group/lobby/host.ts and running-lobby.ts
 import { describe, expect, test } from 'vitest';
-import { keyNamed } from '../../../src/client/key.ts';
+import { keyNamed } from '../../../src/keys/key.ts';
 import { meet } from '../lobby/meeting.ts';
 import { gate } from './kit.ts';
 

@@ -1,7 +1,6 @@
 import { createDecipheriv, createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { fromHex, toHex } from '../../../src/base/bytes.ts';
-import { keyNamed } from '../../../src/client/key.ts';
 import { portableCipher } from '../../../src/group/links/cipher.ts';
 import { invitationOf, parseInvitation } from '../../../src/group/lobby/invitation.ts';
 import {
@@ -15,6 +14,7 @@ import { checkedName, lookalikeOf } from '../../../src/group/lobby/names.ts';
 import { checkLobbyOptions, groupOptionsOf } from '../../../src/group/lobby/options.ts';
 import { flawOf, rosterOf } from '../../../src/group/lobby/roster.ts';
 import { openSeatStore, seatPlace } from '../../../src/group/lobby/seat-store.ts';
+import { keyNamed } from '../../../src/keys/key.ts';
 
 const key = keyNamed('host');
 const invitation = invitationOf(new Uint8Array(16).fill(7), fromHex(key.publicKey));

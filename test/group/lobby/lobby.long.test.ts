@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { generateKey } from '../../../src/client/key.ts';
 import { StaleMemberError } from '../../../src/group/platforms/stale-member.ts';
+import { generateKey } from '../../../src/keys/key.ts';
 import { asking, common } from '../asking.ts';
 import { meet } from './meeting.ts';
 

@@ -87,7 +87,7 @@ describe('data that libsodium cannot read', () => {
 
 describe('a client', () => {
   const CLIENT = `
-    const { signerOf, verifySignature: verify } = await import(${built('client/platform-crypto.js')});
+    const { signerOf, verifySignature: verify } = await import(${built('keys/platform-crypto.js')});
     const { portableCrypto } = await import(${built('base/crypto/ed25519.js')});
     let fallbacks = 0;
     const counted = (call) => (...given) => ((fallbacks += 1), call(...given));

@@ -66,7 +66,7 @@ const KNOWS_REAL_TIME = [
   'src/host/logging/repeats.ts',
   'src/host/platform/clock.ts',
   'src/host/platform/guard.ts',
-  'src/host/ports/platform.ts',
+  'src/host/ports/process.ts',
   'src/host/rules/',
   'src/host/storage/lock.ts',
   'src/host/transport/',

@@ -46,9 +46,10 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
     ['lmdb', 'options', 'evidence', 'rules', 'bundler'],
     ['logging', 'ports'],
   ],
+  keys: [],
+  group: [['links'], ['platforms'], ['.'], ['lobby']],
   cluster: [['epochs'], ['sync'], ['change', 'backup'], ['export', 'votes'], ['.'], ['create-node']],
   client: [['requests'], ['.', 'bridges'], ['passkeys', 'sign-in']],
-  group: [['links'], ['platforms'], ['.'], ['lobby']],
   server: [],
   lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns']],
   cli: [
@@ -85,17 +86,24 @@ const SHELL_ENTRIES = new Set([
 ]);
 
 /** These need `fetch` and timers and nothing of Node, so that they run in browsers too. */
-const WEB = /^src\/(?:client\/(?!bridges\/)|group\/create-broadcaster\.ts$)/;
+const WEB = /^src\/(?:keys\/|client\/(?!bridges\/)|group\/create-broadcaster\.ts$)/;
 
 /** What runs in browsers stands on these. */
-const PORTABLE = /^src\/(?:base|protocol|proof|node|machine|client)\//;
+const PORTABLE = /^src\/(?:base|protocol|proof|node|machine|keys|client)\//;
 
 /** The folders of the core that stand on a package: portable hashing, a curve with pairings, the distance of two names, and a parser of JavaScript. */
 const MAY_USE_PACKAGES = ['base/crypto', 'protocol/bls', 'node/calls', 'machine/rebuilds'];
 
 /** The client of a test cluster shares the types, errors and checks of the real one, and none of its requests. */
 const TEST_CLIENT = /^src\/lab\/testing\/(?:client|cluster|user)\.ts$/;
-const CLIENT_TERMS = /^src\/client\/(?:errors|key|options|query-call|types)\.ts$/;
+const CLIENT_TERMS = /^src\/(?:keys\/key|client\/(?:errors|options|query-call|types))\.ts$/;
+
+/** What only clusters need. */
+const CLUSTERS_ONLY =
+  /^src\/(?:machine|cluster|client|host\/(?:bundler|evidence|lmdb|logging|rules|membership\/definition))\//;
+
+/** Groups, and what comes with them in their package. */
+const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|relay|protocols)\.ts$)/;
 
 const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 
@@ -143,6 +151,26 @@ export function cycleFindings(sources: readonly Source[]): Finding[] {
     const importer = [...reached].find((file) => graph.get(file)?.includes(path));
     return importer === undefined ? [] : [`${path}:1: is in an import cycle with ${importer}`];
   });
+}
+
+/** Finds the imports by which groups load code that only clusters need, through any number of files. Lazy imports count, too. */
+export function groupFindings(sources: readonly Source[]): Finding[] {
+  const byPath = new Map(sources.map((source) => [source.path, source]));
+  const reached = new Set(sources.filter(({ path }) => FOR_GROUPS.test(path)));
+  const findings: Finding[] = [];
+  for (const source of reached) {
+    for (const { specifier, offset } of imports(source)) {
+      const statement = source.code.slice(source.code.lastIndexOf(';', offset) + 1, offset);
+      const target = byPath.get(posix.join(posix.dirname(source.path), specifier));
+      if (target === undefined || /^\s*(?:import|export) type\b/.test(statement)) continue;
+      if (!CLUSTERS_ONLY.test(target.path)) reached.add(target);
+      else
+        findings.push(
+          `${source.path}:${lineOf(source.text, offset)}: groups load this file, and so ${target.path}`,
+        );
+    }
+  }
+  return findings;
 }
 
 function packageComplaint(path: string, specifier: string): string | undefined {

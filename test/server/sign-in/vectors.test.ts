@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { keyNamed } from '../../../src/client/key.ts';
+import { keyNamed } from '../../../src/keys/key.ts';
 import { pseudonymOfName } from '../../../src/machine/users/named-user.ts';
 import { signInBytes, signInNonce } from '../../../src/proof/sign-in.ts';
 import { loadUserIds } from '../../../src/server/sign-in/ids.ts';

@@ -12,7 +12,7 @@ const open = useBrowser();
 
 test("the browser's Ed25519 gives the verdicts and the signatures of the members", async () => {
   const [{ text }] = buildSync({
-    entryPoints: [join(ROOT, 'dist/client/platform-crypto.js')],
+    entryPoints: [join(ROOT, 'dist/keys/platform-crypto.js')],
     bundle: true,
     write: false,
     globalName: 'platform',

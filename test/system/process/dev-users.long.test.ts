@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
-import { keyNamed } from '../../../src/client/key.ts';
+import { keyNamed } from '../../../src/keys/key.ts';
 import { pseudonymOfName } from '../../../src/machine/users/named-user.ts';
 import { begin, jsonLines, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
 import { user } from '../../kit/client.ts';

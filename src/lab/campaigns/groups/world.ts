@@ -5,7 +5,6 @@ import { crc32 } from 'node:zlib';
 import { assert } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
 import { Prng } from '../../../base/prng.ts';
-import type { ClientKey } from '../../../client/key.ts';
 import type { GroupParts } from '../../../group/parts.ts';
 import { logStorage } from '../../../group/platforms/log-storage.ts';
 import { PLATFORM } from '../../../group/platforms/node.ts';
@@ -13,6 +12,7 @@ import type { GroupPlatform } from '../../../group/platforms/platform.ts';
 import { type GroupInternals, startGroup } from '../../../group/start.ts';
 import type { GroupOptions, JoinedGroup } from '../../../group/types.ts';
 import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
+import type { ClientKey } from '../../../keys/key.ts';
 import { CRASH_WAYS, type DiskCalls, VirtualDisk } from '../../virtual/disk.ts';
 
 /** The wall clock at the start of a run. */

@@ -3,12 +3,12 @@
 import { readFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { toHex } from '../../../base/bytes.ts';
-import { commandTooLong, lengthOf } from '../../../client/errors.ts';
-import { type ClientKey, keyNamed, randomBytes } from '../../../client/key.ts';
+import { commandTooLong, lengthOf, unlessAborted } from '../../../client/errors.ts';
 import { argument, copyOf, DEFAULT_MS } from '../../../client/options.ts';
-import { signWith } from '../../../client/sign.ts';
 import type { AnyMachine } from '../../../cluster/replicate.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { type ClientKey, keyNamed, randomBytes } from '../../../keys/key.ts';
+import { signWith } from '../../../keys/sign.ts';
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import { PLAIN_DEPTH_MAX } from '../../../machine/executor/model/messages.ts';
 import type { SignedOutcome } from '../../../machine/types.ts';
@@ -144,6 +144,6 @@ async function submitAs(
     version: machine.status().version,
     command,
   };
-  const signature = await signWith(key, commandBytes(nativeSha256, unsigned), signal);
+  const signature = await unlessAborted(signal, () => signWith(key, commandBytes(nativeSha256, unsigned)));
   return clients.relay({ ...unsigned, signature }, { signal, topics: clients.declared?.topics ?? ['*'] });
 }
