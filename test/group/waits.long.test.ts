@@ -124,8 +124,8 @@ test('a message that is never delivered fails one round, and not one of each lea
   expect(times.filter((ms) => ms > 200).length, times.join()).toBeLessThanOrEqual(2);
 });
 
-// CI runs `test/node/patience.test.ts` in its place.
-test('three liars that lead six rounds in a row take under two seconds', { skip: !FULL_SIZE }, async () => {
+// CI runs `test/node/patience.test.ts` and `slow-leaders.test.ts` in its place.
+test('three liars that lead six rounds in a row take under 1.5 seconds', { skip: !FULL_SIZE }, async () => {
   const orderAt = ({ parts }) => parts.node.status().order;
   const nextInstances = [1, 1, 1];
   const sends = (_, { sender, instance, body }) => {
@@ -150,7 +150,7 @@ test('three liars that lead six rounds in a row take under two seconds', { skip:
   // In rounds 20 to 29 a liar has the turns of those who are suspended.
   await moveUntil(20);
   isSilent = true;
-  expect(await move()).toBeLessThan(2_000);
+  expect(await move()).toBeLessThan(1_500);
   expect(orderAt(correct[0]).decided).toBe(26);
 });
 

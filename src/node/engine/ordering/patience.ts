@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
+import type { SlowLeaders } from './slow-leaders.ts';
 
 export const TICK_MS = 50;
 /**
@@ -36,6 +37,8 @@ const HEARSAY_SHARE = 0.5;
 export interface Patience {
   /** The shortest time that a recent mark of this member took to be delivered, if marks are timed. */
   readonly fastestMs?: number;
+  /** Whether this member marks the current round at once, even without a message to order, because its leader is slow. */
+  skipsLeader?(order: TotalOrder): boolean;
   /** Advances the timers; call every 50 ms. `nowMs` is monotonic time. */
   tick(nowMs: number): void;
   /** Called in each turn of the engine, after the turn's deliveries have been passed to `order`. */
@@ -69,6 +72,8 @@ export interface DeadlineOptions {
    * a row: their own, and those of f suspended members.
    */
   readonly delaysDoubling?: boolean | undefined;
+  /** With it, this member does not wait for leaders that have been much slower than the others. */
+  readonly slowLeaders?: SlowLeaders | undefined;
 }
 
 /**
@@ -82,6 +87,7 @@ export class RoundDeadline implements Patience {
   readonly #sharesDoubts: boolean;
   /** How many rounds without a decision do not count towards doubling the deadline. */
   readonly #ignoredRounds: number;
+  readonly #slowLeaders: SlowLeaders | undefined;
   /**
    * A private clock that advances by at most 50 ms per tick, so that a member that was stalled itself does
    * not blame the leader.
@@ -104,7 +110,8 @@ export class RoundDeadline implements Patience {
    */
   #deliveredRound = 0;
 
-  constructor(f: number, { sharesDoubts = false, delaysDoubling = false }: DeadlineOptions) {
+  constructor(f: number, { sharesDoubts = false, delaysDoubling = false, slowLeaders }: DeadlineOptions) {
+    this.#slowLeaders = slowLeaders;
     this.#f = f;
     this.#sharesDoubts = sharesDoubts;
     this.#ignoredRounds = delaysDoubling ? f : 0;
@@ -121,6 +128,11 @@ export class RoundDeadline implements Patience {
     this.#nowMs = this.#tickedMs + Math.min(TICK_MS, nowMs - this.#clockAtTickMs);
     this.#timeDelivered();
     this.#watchExpected(order);
+    this.#slowLeaders?.observe(order, this.#nowMs, this.#deadlineMs / DEADLINE_BROADCASTS);
+  }
+
+  skipsLeader(order: TotalOrder): boolean {
+    return this.#slowLeaders?.skips(order) === true;
   }
 
   said(round: number): void {

@@ -1,0 +1,130 @@
+/**
+ * Finds the leaders that keep messages waiting much longer than the others do. The deadline of a round must allow for uneven links,
+ * so a faulty leader can be slow without missing it. `docs/design/waits.md` has the reasons and the limits.
+ *
+ * Lateness is counted in *broadcasts*: multiples of the time that this member's marks take to be delivered.
+ *
+ * Invariants:
+ * - At most f leaders are slow, and none while all are about equally late.
+ * - The messages of f senders cannot clear a leader that is late for those of f+1 others.
+ * - This member skips at most 2f rounds after a decision, so progress still rests on the deadline alone.
+ * - It skips at most 2f rounds after the last one with an unordered message, so an idle group falls silent.
+ */
+
+import { at } from '../../../base/assert.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import type { TotalOrder } from '../../../protocol/order/total-order.ts';
+
+/** A leader may take this long to propose a message that is delivered here. */
+const PROPOSAL_BROADCASTS = 1;
+/** A proposal without the message was sent before the message reached the leader, so it is due earlier. */
+const OMISSION_BROADCASTS = 0.5;
+/** One round adds at most this much to a leader's lateness, and a slow leader has more: one outage does not make it slow. */
+const ROUND_LATENESS_MAX = 1;
+/** The lateness that is tolerated apart from the f senders for which a leader was latest. */
+const SPREAD_LATENESS_MAX = 0.25;
+/** This many times the lateness that f+1 leaders have reached is tolerated on top of that. One of them is correct. */
+const USUAL_FACTOR = 2;
+/** Lateness fades with time and not with rounds, which liars can use up. */
+const HALF_LIFE_MS = 600_000;
+
+export class SlowLeaders {
+  readonly #committee: Committee;
+  readonly #self: NodeId;
+  /** By leader and sender: the sum of the times by which proposals were late for that sender's messages. */
+  #lateness: number[][];
+  #halvedMs = 0;
+  #slow: readonly NodeId[] = [];
+  /** The last round in which there was an unordered message. */
+  #round = 0;
+  /** The leader of `#round` while its proposal is awaited; otherwise undefined. */
+  #leader: NodeId | undefined;
+  /** By sender: the instance that waits for that proposal, and since when. */
+  readonly #waiting = new Map<NodeId, { readonly instance: number; readonly sinceMs: number }>();
+
+  constructor(committee: Committee, self: NodeId) {
+    this.#committee = committee;
+    this.#self = self;
+    this.#lateness = committee.ids.map(() => committee.ids.map(() => 0));
+  }
+
+  /** Whether this member marks the current round without waiting for its leader, or for a message. */
+  skips(order: TotalOrder): boolean {
+    const { round, decided } = order;
+    if (round > Math.min(decided.round, this.#round) + 2 * this.#committee.f) return false;
+    const leader = order.leader(round);
+    if (leader === this.#self) return false;
+    // One member can have the turns of all that are suspended, and only the next cut suspends it for missing the first.
+    for (let missed = decided.round + 1; missed < round; missed += 1)
+      if (order.leader(missed) === leader) return true;
+    return this.#slow.includes(leader);
+  }
+
+  /** Call it in each turn, after the turn's deliveries have been passed to `order`. */
+  observe(order: TotalOrder, nowMs: number, broadcastMs: number): void {
+    if (nowMs - this.#halvedMs >= HALF_LIFE_MS) {
+      this.#halvedMs = nowMs;
+      this.#lateness = this.#lateness.map((bySender) => bySender.map((sum) => sum / 2));
+      this.#rank();
+    }
+    this.#endWait(order, nowMs, broadcastMs);
+    if (order.round > this.#round && order.pending) {
+      this.#round = order.round;
+      // A leader that is skipped has no chance to be in time.
+      this.#leader = this.skips(order) ? undefined : order.leader(order.round);
+      this.#endWait(order, nowMs, broadcastMs);
+    }
+    if (this.#leader === undefined) return;
+    for (const sender of this.#committee.ids) {
+      const instance = order.spoken(sender);
+      if (instance > at(order.decided.cut, sender) && !this.#waiting.has(sender))
+        this.#waiting.set(sender, { instance, sinceMs: nowMs });
+    }
+  }
+
+  /** Counts the leader's lateness once its proposal is here, or its round has passed without one. */
+  #endWait(order: TotalOrder, nowMs: number, broadcastMs: number): void {
+    if (this.#leader === undefined) return;
+    const cut = this.#round <= order.decided.round ? order.decided.cut : order.proposedCut(this.#round);
+    if (cut === undefined && order.round === this.#round) return;
+    const bySender = at(this.#lateness, this.#leader);
+    // A round counts once, for the sender with the lowest sum. So a liar cannot draw the count to its own messages.
+    const waits = [...this.#waiting].sort(([a], [b]) => at(bySender, a) - at(bySender, b));
+    this.#leader = undefined;
+    this.#waiting.clear();
+    for (const [sender, { instance, sinceMs }] of waits) {
+      const allowed = instance <= (cut?.[sender] ?? 0) ? PROPOSAL_BROADCASTS : OMISSION_BROADCASTS;
+      const late = (nowMs - sinceMs) / broadcastMs - allowed;
+      if (late <= 0) continue;
+      bySender[sender] = at(bySender, sender) + Math.min(late, ROUND_LATENESS_MAX);
+      this.#rank();
+      return;
+    }
+  }
+
+  /** A sender can make a correct leader late by withholding its message, so lateness for more than f senders comes first. */
+  #rank(): void {
+    const { f } = this.#committee;
+    const slow = new Set([
+      ...this.#outliers(f, SPREAD_LATENESS_MAX),
+      ...this.#outliers(0, ROUND_LATENESS_MAX),
+    ]);
+    this.#slow = [...slow].slice(0, f);
+  }
+
+  /** The leaders whose lateness stands out, without the `ignored` senders for which each was latest. */
+  #outliers(ignored: number, tolerated: number): readonly NodeId[] {
+    const { ids, f } = this.#committee;
+    const sums = this.#lateness.map((bySender) =>
+      descending(bySender)
+        .slice(ignored)
+        .reduce((sum, late) => sum + late, 0),
+    );
+    const sumMax = tolerated + USUAL_FACTOR * at(descending(sums), f);
+    return ids.filter((leader) => at(sums, leader) > sumMax);
+  }
+}
+
+function descending(numbers: readonly number[]): readonly number[] {
+  return [...numbers].sort((a, b) => b - a);
+}
