@@ -12,7 +12,7 @@ for (const tactic of Object.keys(TACTICS)) {
     seed,
     n,
     tactic,
-    moves: n + 5,
+    moves: 2 * n,
     draws: 3,
     longBytes: 0,
     pauseMs: 400,

@@ -3,7 +3,7 @@
 //   FIRST_SEED RUNS  default: 1 and 200, or with --minutes as many as fit. Each seed gives one run of each part
 //   --only PART      faults: a hostile relay, crashes and the simulator's liars
 //                    times: honest links, and liars that try to slow moves and draws down
-//   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate or mixed. Default: the seed decides
+//   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead or mixed. Default: the seed decides
 //   --members N      4 to 31. Default: the seed decides
 //   --code CODE      what correct members run in the part faults: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
@@ -23,7 +23,7 @@ const SIZES = [4, 4, 4, 4, 5, 6, 7, 4, 4, 4, 7, 8, 4, 4, 4, 9, 4, 4, 10];
 const LIARS = [undefined, ...COMMON_STRATEGIES];
 /** The lengths of these two lists have no common divisor, so all combinations occur. */
 const TIMED_SIZES = [4, 7, 4, 10, 4, 7, 4];
-const TIMED_LIARS = [...Object.keys(TACTICS), ...new Array(16).fill('mixed')];
+const TIMED_LIARS = [...Object.keys(TACTICS), ...new Array(15).fill('mixed')];
 
 async function faults(seed) {
   const n = members ?? SIZES[seed % SIZES.length];

@@ -51,6 +51,14 @@ export const TIMED_MUTANTS = [
     checker: /^the median move takes \d{5} ms/,
   },
   {
+    name: 'a member keeps waiting for slow leaders',
+    file: 'node/engine/ordering/slow-leaders.js',
+    find: 'this.#slow.includes(leader)',
+    replace: 'false',
+    scenario: { n: 7, tactic: 'lead', moves: 14, longBytes: 0 },
+    checker: /^the median move takes/,
+  },
+  {
     name: 'a member asks one holder at a time',
     file: 'protocol/stream/stream.js',
     find: 'schedule.due(instance, sources, this.tick)',

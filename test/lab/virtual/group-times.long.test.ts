@@ -12,7 +12,9 @@ const CASES = [4, 7, 10].flatMap((n) => Object.keys(TACTICS).map((tactic) => ({ 
 test.each(variants(CASES, 2))(
   'among $n, liars with the tactic $tactic cost little time',
   async (scenario) => {
-    const { violations, move, draw, afterLongMs } = await runTimed({ ...SHORT, ...scenario });
+    // Each liar that leads can delay three moves before it counts as slow, so that game must be longer.
+    const moves = scenario.tactic === 'lead' ? 2 * scenario.n : SHORT.moves;
+    const { violations, move, draw, afterLongMs } = await runTimed({ ...SHORT, ...scenario, moves });
     expect(violations).toEqual([]);
     expect(move.medianMs, 'the lies must have an effect').toBeGreaterThan(move.usualMs);
     expect([draw.medianMs, afterLongMs]).toEqual([expect.any(Number), expect.any(Number)]);

@@ -10,6 +10,7 @@ import { beginFrame, encodeFrame } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { GroupPlan } from '../../../group/definition.ts';
 import type { GroupInternals } from '../../../group/start.ts';
+import type { OrderView } from '../../../node/calls/node.ts';
 import type { EpochHooks } from '../../../node/running-epoch.ts';
 import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
 import { framesIn } from '../../virtual-ports/links.ts';
@@ -21,6 +22,11 @@ import type { GroupProcess, GroupWorld, ProcessOptions } from './world.ts';
 const OVERLAP_MS = 100;
 /** How many instances more than it has delivered a false status claims. */
 const AHEAD_INSTANCES = 5_000;
+/** How long liars wait for the end of a round that they use up. */
+const ROUND_MS = 300;
+/** A stalling leader checks this often, and at most this many times, whether the move is delivered. */
+const POLL_MS = 5;
+const POLLS_MAX = 20;
 
 /** One faulty member. */
 interface Liar {
@@ -40,6 +46,8 @@ export class SlowLiars {
   #tactic = HONEST;
   /** How often the liars have turned to the next victims. */
   #turn = 0;
+  /** Whether the liars are using up rounds. They propose in time meanwhile. */
+  #isSteering = false;
 
   /** `correct` lists the correct members in the order in which they become victims. */
   constructor(world: GroupWorld, cluster: GroupPlan['cluster'], correct: readonly NodeId[]) {
@@ -52,7 +60,7 @@ export class SlowLiars {
   async start(id: NodeId, options: ProcessOptions): Promise<void> {
     const liar: Liar = { id, lines: [] };
     this.#liars.push(liar);
-    const internals = { hooks: () => this.#hooks(), links: this.#linksOf(liar) };
+    const internals = { hooks: () => this.#hooks(liar), links: this.#linksOf(liar) };
     this.running.push(await this.#world.start(id, { ...options, ...internals }));
   }
 
@@ -67,6 +75,23 @@ export class SlowLiars {
       this.#world.after(rotation, rotate);
     };
     this.#world.after(rotation, rotate);
+  }
+
+  /** Uses up rounds until one of the liars leads. Call it before `beforeMove`. */
+  async steer(): Promise<void> {
+    const { steeringMax } = this.#tactic;
+    if (steeringMax === 0) return;
+    this.#isSteering = true;
+    await this.#world.pass(ROUND_MS);
+    // A move that has just ended can leave the turn with the last of several liars in a row.
+    const isInPlace = (sent: number): boolean => sent > 0 && this.#liars.some((liar) => this.#leads(liar));
+    for (let sent = 0; sent < steeringMax && !isInPlace(sent); sent += 1) {
+      at(this.running, 0)
+        .group.broadcast('x')
+        .catch(() => undefined);
+      await this.#world.pass(ROUND_MS);
+    }
+    this.#isSteering = false;
   }
 
   /** Call it `leadMs` before each move and each draw. */
@@ -111,18 +136,29 @@ export class SlowLiars {
   #victimsOf(liar: Liar): readonly NodeId[] {
     const { victims, sharesVictims } = this.#tactic;
     const { length } = this.#correct;
-    const count = { one: 1, f: this.#liars.length, 'all-but-one': length - 1 }[victims];
+    const count = { one: 1, f: this.#liars.length, 'all-but-one': length - 1, all: length }[victims];
     const first = count * (this.#turn + (sharesVictims ? 0 : this.#liars.indexOf(liar)));
     return Array.from({ length: count }, (_, index) => at(this.#correct, (first + index) % length));
   }
 
-  #hooks(): EpochHooks {
+  /** The order as this liar sees it. */
+  #orderAt(liar: Liar): OrderView | undefined {
+    return at(this.running, this.#liars.indexOf(liar)).parts.node.status().order;
+  }
+
+  #leads(liar: Liar): boolean {
+    return this.#orderAt(liar)?.leader === this.#cluster.member(liar.id).name;
+  }
+
+  #hooks(liar: Liar): EpochHooks {
     return {
       marking: (honest) => {
         const falsifying = falseMarks(honest, this.#world.prng);
         return markingBy(honest, (mark) => {
           const { marks } = this.#tactic;
-          if (marks !== 'withheld') (marks === 'false' ? falsifying : honest).mark(mark);
+          if (marks === 'stalling') {
+            if (this.#leads(liar)) honest.mark(this.#isSteering ? mark : { ...mark, expected: [] });
+          } else if (marks !== 'withheld') (marks === 'false' ? falsifying : honest).mark(mark);
         });
       },
     };
@@ -166,9 +202,17 @@ export class SlowLiars {
         at(liar.lines, peer).send(frame, treatment === 'trickled' ? bytesPerSecond : undefined);
     };
     const isLate = treatment === 'late' || (marks === 'late' && this.#isMark(message));
-    if (treatment !== 'withheld') isLate ? this.#world.after(lateMs, send) : send();
+    const isStalled = marks === 'stalling' && !this.#isSteering && this.#isMark(message);
+    if (treatment !== 'withheld' && isStalled) this.#stall(liar, send);
+    else if (treatment !== 'withheld') isLate ? this.#world.after(lateMs, send) : send();
     if (isVictim && part === 'payloads' && message.kind === 'instance')
       this.#sendDecoys(peer, message.sender, message.instance);
+  }
+
+  /** The others begin to wait for a leader when they have delivered a message that is not ordered. */
+  #stall(liar: Liar, send: () => void, pollsLeft = POLLS_MAX): void {
+    if (pollsLeft === 0 || this.#orderAt(liar)?.waiting !== 0) this.#world.after(this.#tactic.lateMs, send);
+    else this.#world.after(POLL_MS, () => this.#stall(liar, send, pollsLeft - 1));
   }
 
   /** What a victim gets in the place of this message. */

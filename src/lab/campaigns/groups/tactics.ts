@@ -19,8 +19,13 @@ export interface Tactic {
   readonly statuses: 'sent' | 'withheld' | 'ahead';
   /** What a liar does with its own packets, to and from everybody: it holds each back for up to `lateMs`, or loses one in five. */
   readonly packets: 'sent' | 'late' | 'lost';
-  /** What everybody gets of a liar's marks. */
-  readonly marks: 'sent' | 'withheld' | 'late' | 'false';
+  /**
+   * What everybody gets of a liar's marks. With `stalling` it marks only the rounds that it leads. During a move it then leaves the
+   * move out if it can, and sends the mark `lateMs` after the others have begun to wait for it.
+   */
+  readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling';
+  /** Before each move, liars send up to this many messages, each in a round of its own, until it is their turn to lead. */
+  readonly steeringMax: number;
   /**
    * Above 0, all liars send victims a *decoy* at `bytesPerSecond`: a frame with this many bytes that looks like the payload
    * which the victim lacks.
@@ -29,7 +34,7 @@ export interface Tactic {
   readonly lateMs: number;
   readonly bytesPerSecond: number;
   /** How many victims a liar has at a time. With more than f, its payloads are not delivered. */
-  readonly victims: 'one' | 'f' | 'all-but-one';
+  readonly victims: 'one' | 'f' | 'all-but-one' | 'all';
   /** Whether all liars have the same victims. */
   readonly sharesVictims: boolean;
   /** When liars turn to the next victims: before each move, never, or after this many milliseconds. */
@@ -55,6 +60,7 @@ export const HONEST: Tactic = {
   statuses: 'sent',
   packets: 'sent',
   marks: 'sent',
+  steeringMax: 0,
   decoyBytes: 0,
   lateMs: 0,
   bytesPerSecond: 1,
@@ -98,6 +104,8 @@ export const TACTICS = {
   },
   /** Each liar has victims of its own, and new ones at every move, so that no bound for one link or member applies. */
   rotate: { ...WITHHOLDING, decoyBytes: 8_000, victims: 'f', sharesVictims: false, rotation: 'each-move' },
+  /** Uses up rounds until the liars lead, and then proposes just before the deadline. */
+  lead: { ...HONEST, votes: 'withheld', victims: 'all', marks: 'stalling', steeringMax: 10, lateMs: 70 },
 } satisfies Record<string, Tactic>;
 
 /** Draws a mixture. The times lie around the deadline of a round, and around the waits for a response. */
@@ -110,11 +118,11 @@ export function drawTactic(prng: Prng): Tactic {
     lengths: prng.pick(['true', 'none', 'longest'] as const),
     statuses: prng.pick(['sent', 'sent', 'withheld', 'ahead'] as const),
     packets: prng.chance(3, 4) ? 'sent' : prng.pick(['late', 'lost'] as const),
-    marks: prng.pick(['sent', 'withheld', 'withheld', 'late', 'false'] as const),
+    marks: prng.pick(['sent', 'withheld', 'withheld', 'late', 'false', 'stalling'] as const),
     decoyBytes: prng.pick([0, 0, 600, 8_000, 60_000]),
     lateMs: 10 + prng.below(prng.pick([60, 150, 600])),
     bytesPerSecond: prng.pick([1, 200, 3_000, 30_000, 55_000]),
-    victims: prng.pick(['one', 'f', 'f', 'all-but-one'] as const),
+    victims: prng.pick(['one', 'f', 'f', 'all-but-one', 'all'] as const),
     sharesVictims: prng.chance(1, 2),
     rotation: prng.pick(['each-move', 'each-move', 'never', 60, 400, 2_500, 20_000] as const),
     senders: prng.pick(['none', 'one', 'all', 'all'] as const),
@@ -122,5 +130,6 @@ export function drawTactic(prng: Prng): Tactic {
     leadMs: prng.below(prng.pick([1, 60, 200])),
     dropsLinks: prng.chance(1, 8),
     draws: prng.chance(3, 4),
+    steeringMax: prng.chance(1, 5) ? 10 : 0,
   };
 }

@@ -201,6 +201,7 @@ class TimedGame {
       this.#steps += 1;
       const name = `${kind} ${this.#steps}`;
       await world.pass(this.#pauseMs);
+      await this.#liars.steer();
       this.#liars.beforeMove();
       if (long !== undefined && times.length === 0) await this.#sendLong(long);
       await world.pass(this.#tactic.leadMs);
