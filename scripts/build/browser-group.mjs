@@ -10,18 +10,12 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const output = join(root, 'dist/bundled/group.mjs');
-const [BUFFER, CRC32, IDLE, NODE, PRUNE, SCHEMAS, UNUSED] = [
-  'buffer',
-  'crc32',
-  'idle',
-  'node',
-  'prune',
-  'schemas',
-  'unused',
-].map((name) => `scripts/build/browser-group/${name}.mjs`);
+const [BUFFER, CRC32, IDLE, NODE, PRUNE, UNUSED] = ['buffer', 'crc32', 'idle', 'node', 'prune', 'unused'].map(
+  (name) => `scripts/build/browser-group/${name}.mjs`,
+);
 
-/** The replaced files of `dist/`. */
-const REPLACED = {
+/** The replaced files of `dist/`. `docs/design/architecture.md` lists them too. */
+export const REPLACED = {
   'base/memory-hint.js': UNUSED,
   'group/platforms/node-socket.js': 'dist/group/platforms/browser-socket.js',
   'group/platforms/node.js': 'dist/group/platforms/browser.js',
@@ -59,7 +53,6 @@ function resolved({ path, resolveDir, importer }) {
   if (/^node:(?:fs|util)/.test(path) && importer.endsWith('durable-file.js'))
     return { path, external: true, sideEffects: false };
   if (path.startsWith('node:')) return { path: join(root, path === 'node:buffer' ? BUFFER : NODE) };
-  if (path === 'valibot' && importer.endsWith('order-format.js')) return { path: join(root, SCHEMAS) };
   if (/^[\w@#][^:]*$/.test(path)) return { path, external: true };
   // A stand-in may pass on a part of the file that it replaces.
   if (importer === join(root, IDLE)) return undefined;

@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
-import * as v from 'valibot';
 import type { OrderRecord, OrderState } from '../../node/engine/ordering/order-log.ts';
 
 /** The version of new files. Version 1 has no header, and checksums that cover only the content of each record. */
@@ -13,16 +12,33 @@ const HEAD_BYTES = 12;
 const KIND = { begin: 1, placed: 2, state: 3, consumer: 4, writer: 5 } as const;
 const UNKNOWN = -1;
 
-const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
-const writerSchema = v.object({ epoch: count, cluster: v.string(), member: v.string(), logId: v.string() });
-const consumerSchema = v.object({ consumer: v.string(), index: count });
-const stateSchema = v.object({ epoch: count, over: v.boolean(), ordered: count, checkpoint: v.object({}) });
+// These checks use no schema library, because groups would have to install one and send it to browsers.
+type Check<Value> = (value: unknown) => value is Value;
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+const isText = (value: unknown): value is string => typeof value === 'string';
+const isBoolean = (value: unknown): value is boolean => typeof value === 'boolean';
+
+function objectWith<Fields>(checks: { [Key in keyof Fields]: Check<Fields[Key]> }): Check<Fields> {
+  return (value): value is Fields =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.entries<Check<unknown>>(checks).every(([key, check]) => check(Reflect.get(value, key)));
+}
+
+const isWriter = objectWith({ epoch: isCount, cluster: isText, member: isText, logId: isText });
+const isConsumer = objectWith({ consumer: isText, index: isCount });
+const isState = objectWith({ epoch: isCount, over: isBoolean, ordered: isCount, checkpoint: objectWith({}) });
 
 /**
  * Identifies the creator of a file: the member's name, its epoch at the time, and that epoch's digest and log id in
  * hex.
  */
-export type OrderWriter = v.InferOutput<typeof writerSchema>;
+export interface OrderWriter {
+  readonly epoch: number;
+  readonly cluster: string;
+  readonly member: string;
+  readonly logId: string;
+}
 
 /** The valid prefix of an order file. */
 export interface OrderContents {
@@ -74,7 +90,7 @@ export function decodeOrder(bytes: Buffer): OrderContents {
   const [first, ...rest] =
     version === ORDER_FORMAT_VERSION ? blocksIn(bytes, HEADER_BYTES, bytes.readUInt32LE(12)) : [];
   const writer = first?.kind === KIND.writer ? parse(first.content) : undefined;
-  if (first === undefined || !v.is(writerSchema, writer))
+  if (first === undefined || !isWriter(writer))
     return { version, writer: undefined, records: [], validBytes: 0 };
   return { version, writer, ...recordsIn(rest, first.end) };
 }
@@ -133,11 +149,11 @@ function recordOf({ kind, content }: Block): OrderRecord | undefined {
     const state = parse(content);
     // Validate only the outer fields. The checksum already protects the ordering protocol's checkpoint, whose fields
     // are all passed through.
-    return v.is(stateSchema, state) ? { kind: 'state', state: state as OrderState } : undefined;
+    return isState(state) ? { kind: 'state', state: state as OrderState } : undefined;
   }
   if (kind === KIND.consumer) {
     const position = parse(content);
-    return v.is(consumerSchema, position) ? { kind: 'consumer', ...position } : undefined;
+    return isConsumer(position) ? { kind: 'consumer', ...position } : undefined;
   }
   if (content.length % 16 !== 8) return undefined;
   const values = Array.from({ length: content.length / 8 }, (_, i) => content.readDoubleLE(i * 8));
