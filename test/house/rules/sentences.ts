@@ -7,7 +7,7 @@ const MAY_MATCH: Readonly<Record<string, string>> = {
   'src/cli/dev/vote-wait.ts': 'our own, to cut advice from what is printed. Nothing is decided',
   'src/cli/http/node-health.ts': 'command lines, to add flags to them',
   'src/cli/postgres/postgres-pool.ts': 'PostgreSQL',
-  'src/cli/program.ts': 'commander',
+  'src/cli/command-line.ts': 'commander',
   'src/cli/sim/commands/sweep.ts': 'a command line',
   'src/client/bridges/database-errors.ts': 'PostgreSQL and its poolers',
   'src/host/bundler/': 'esbuild, and the frozen engine',

@@ -1,0 +1,63 @@
+import { writeSync } from 'node:fs';
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
+import { codeOf } from '../base/realm.ts';
+import { reasonOf } from '../base/reason.ts';
+import { type CommandSet, runCommandLine } from './command-line.ts';
+import { EXIT } from './shell/exit.ts';
+import { endDespiteForeignCode } from './shell/foreign-code.ts';
+import { unexpectedErrorText } from './shell/unexpected.ts';
+
+let done = false;
+
+/** Runs the command line of this process, and sets its exit code. */
+export function runProcess(commands: CommandSet): void {
+  // Timeout per IP address of a host name: Node's default of a quarter of a second is too short for distant nodes.
+  setDefaultAutoSelectFamilyAttemptTimeout(2_000);
+
+  process.stdout.on('error', (error) => endWithoutOutput('standard output', error));
+  process.stderr.on('error', (error) => endWithoutOutput('standard error', error));
+
+  // The last resort, for an error that no command waits for. Nothing can be relied on after it, so the process ends at once.
+  process.on('uncaughtException', (error) => {
+    done = true;
+    try {
+      writeSync(2, unexpectedErrorText(error, process.argv.includes('--json')));
+    } finally {
+      process.exit(EXIT.failed);
+    }
+  });
+
+  // If the event loop runs empty, the command has failed to finish. The exit code is not set earlier, because commander checks
+  // it.
+  process.once('exit', (code) => {
+    if (!done && code === 0) process.exitCode = EXIT.failed;
+  });
+  void runCommandLine(commands, process.argv.slice(2), {
+    get stdin() {
+      return process.stdin;
+    },
+    stdout: process.stdout,
+    stderr: process.stderr,
+    env: process.env,
+    cwd: process.cwd(),
+  }).then((code) => {
+    done = true;
+    process.exitCode = code;
+    endDespiteForeignCode();
+  });
+}
+
+/**
+ * Exits when an output stream fails: quietly for a closed pipe, as in `quorumcast tail | head`, otherwise with an
+ * error.
+ */
+function endWithoutOutput(name: string, cause: Error): never {
+  done = true;
+  if (codeOf(cause) === 'EPIPE') process.exit(EXIT.ok);
+  try {
+    writeSync(2, `ERR_CONFIG  ${name} cannot be written: ${reasonOf(cause)}\n`);
+  } catch {
+    // Standard error is broken too, so the failure cannot be reported.
+  }
+  process.exit(EXIT.config);
+}
