@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild-wasm';
+import { groupManifest } from '../../dist/cli/project/group-package.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const README = join(ROOT, 'README.md');
@@ -56,7 +57,15 @@ function installSentence() {
   const [{ unpackedSize }] = JSON.parse(packed);
   const folders = packagesBy(['dependencies', 'optionalDependencies']);
   const bytes = folders.reduce((sum, folder) => sum + bytesIn(folder), unpackedSize);
-  return `An install takes ${Math.round(bytes / 1e6)} MB in ${folders.length + 1} packages.`;
+  return `The whole package takes ${Math.round(bytes / 1e6)} MB in ${folders.length + 1}.`;
+}
+
+function groupSentence() {
+  const { files, dependencies } = groupManifest(ROOT);
+  const folders = Object.keys(dependencies).map((name) => join(ROOT, 'node_modules', name));
+  const sizes = [...files.map((path) => statSync(join(ROOT, path)).size), ...folders.map(bytesIn)];
+  const megabytes = sizes.reduce((sum, size) => sum + size) / 1e6;
+  return `An install for groups takes ${megabytes.toFixed(1)} MB in ${folders.length + 1} packages.`;
 }
 
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -76,6 +85,6 @@ if (process.argv.includes('--check')) {
   }
 } else {
   const list = bundles.map(({ entry, kilobytes }) => `${entry} ${kilobytes} kB`).join(', ');
-  const text = `\n${installSentence()}\nIn a page, each with all its exports and dependencies, minified and gzipped: ${list}.\n\n`;
+  const text = `\n${groupSentence()} ${installSentence()}\nIn a page, each with all its exports and dependencies, minified and gzipped: ${list}.\n\n`;
   writeFileSync(README, readme.replace(BLOCK, text));
 }

@@ -90,6 +90,16 @@ test('npm installs it from a git repository', { timeout: 600_000 }, async () => 
   const packed = run(project, 'tar', ['-tzf', `shop/vendor/quorumcast-${VERSION}.tgz`]).text;
   for (const path of ['dist/command/main.js', 'template/gitignore'])
     expect(packed).toContain(`package/${path}`);
+  const dice = run(project, join(project, 'node_modules/.bin/quorumcast'), [
+    'new',
+    'dice',
+    '--template',
+    'group',
+  ]);
+  expect(dice.status, dice.text).toBe(0);
+  expect(run(project, 'tar', ['-tzf', `dice/vendor/quorumcast-group-${VERSION}.tgz`]).text).toContain(
+    'package/dist/lobby.d.ts',
+  );
 });
 
 test('npm installs a checkout for the whole machine, and packs it for others', {

@@ -58,7 +58,7 @@ export async function serve(project: string, [program, ...args]: string[], env =
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk) => {
         output += chunk;
-        const [found] = /https?:\/\/[\w.]+:\d+\/?(?=\s)/.exec(output) ?? [];
+        const [found] = /(?:https?|ws):\/\/[\w.]+:\d+\/?(?=\s)/.exec(output) ?? [];
         if (found !== undefined) resolve(new URL(found).href);
       });
     void closed.then(([code]) => reject(new Error(`${program} has ended with ${code}: ${output}`)));

@@ -14,6 +14,7 @@ const ELSEWHERE = [
   [/^src\/keys\//, GROUP_TESTS, GROUP_PAGES, /^test\/client\//],
   [/^src\/protocol\/(stream|member|order)\//, GROUP_TESTS],
   [/^src\/lab\/(campaigns|virtual-ports)\//, /^test\/lab\/virtual\//],
+  [/^src\/cli\/project\//, /^test\/(house|group)\/install\./],
   [/^src\/cli\//, /^test\/system\/process\//],
   [/^scripts\/build\/|^package(-lock)?\.json$/, /^test\/(house|group)\/(package|install|bundle|portable)\./],
   [/^(scripts|\.ci)\//, /^test\/house\//],

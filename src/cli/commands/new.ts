@@ -7,6 +7,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { visible } from '../../base/visible.ts';
 import { makeFolder } from '../../host/platform/durable-file.ts';
 import { pathFrom } from '../input/files.ts';
+import { packGroupPackage } from '../project/group-package.ts';
 import { packPackage } from '../project/pack.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
@@ -27,6 +28,8 @@ const PACKAGE = fileURLToPath(new URL('../../..', import.meta.url));
 const TEMPLATES = {
   ledger: {
     folder: 'template',
+    archive: 'quorumcast',
+    pack: packPackage,
     contents: 'rules.ts, rules.test.ts and page/',
     scripts: { dev: 'quorumcast dev rules.ts --dir .dev --public --exec vite' },
     lastStep: 'npm run dev',
@@ -36,6 +39,8 @@ const TEMPLATES = {
   },
   group: {
     folder: 'template-group',
+    archive: 'quorumcast-group',
+    pack: packGroupPackage,
     contents: 'game.ts, table.ts, game.test.ts, page/ and server/',
     scripts: {
       dev: 'vite',
@@ -93,8 +98,8 @@ async function requireEmpty(dir: string): Promise<void> {
 /** Writes all of the project, or none of its files. */
 async function writeProject(dir: string, template: Template): Promise<void> {
   const own: Manifest = JSON.parse(await readFile(join(PACKAGE, 'package.json'), 'utf8'));
-  const packed = packPackage(PACKAGE, own);
-  const vendored = `vendor/quorumcast-${own.version}.tgz`;
+  const packed = template.pack(PACKAGE, own);
+  const vendored = `vendor/${template.archive}-${own.version}.tgz`;
   const source = join(PACKAGE, template.folder);
   const names = await readdir(source);
   // Install the Ctrl-C handler now, so that the remaining quick steps finish instead of leaving half a project.

@@ -103,7 +103,7 @@ const CLUSTERS_ONLY =
   /^src\/(?:machine|cluster|client|host\/(?:bundler|evidence|lmdb|logging|rules|membership\/definition))\//;
 
 /** Groups, and what comes with them in their package. */
-const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|relay|protocols)\.ts$)/;
+const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|relay|protocols|cli\/group-main)\.ts$)/;
 
 const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 
