@@ -1,14 +1,18 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * The sidebar of the manual: a group for each section of `docs/README.md`, with the pages of its table. Pages that no table
+ * The sidebar of the manual: a group for each section of its two indexes, with the pages of its table. Pages that no table
  * lists follow in a last group, under their own titles.
  * @param {string} docs
  */
 export function manualSidebar(docs) {
   const read = (path) => readFileSync(join(docs, path), 'utf8');
-  const [, ...sections] = read('README.md').split(/^## /m);
+  const sectionsOf = (path) => (existsSync(join(docs, path)) ? read(path).split(/^## /m).slice(1) : []);
+  const sections = [
+    ...sectionsOf('README.md'),
+    ...sectionsOf('clusters.md').map((section) => `Clusters: ${section}`),
+  ];
   const groups = sections.map((section) => ({
     text: section.split('\n', 1)[0],
     items: [...section.matchAll(/^\| \[(.+?)\]\((\w[^)#]*\.md)\)/gm)].map(([, text, path]) => ({

@@ -10,7 +10,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const COPY = /(?<=\bVERSION: string = '|\bquorumcast[:-]|"version":")\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?/g;
+const COPY =
+  /(?<=\bVERSION: string = '|\bquorumcast(?:-group)?[:-]|"version":")\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?/g;
 
 /** @param {string} folder @param {RegExp} pattern */
 const filesIn = (folder, pattern) =>
@@ -21,7 +22,7 @@ const filesIn = (folder, pattern) =>
 const CHANGELOG = 'CHANGELOG.md';
 
 if (process.argv.includes('--before')) {
-  const hasEntries = /^## Unreleased\s+### /m.test(readFileSync(CHANGELOG, 'utf8'));
+  const hasEntries = /^## Unreleased\r?\n(?:(?!## ).*\r?\n)*### /m.test(readFileSync(CHANGELOG, 'utf8'));
   if (!hasEntries)
     console.error(`${CHANGELOG} lists nothing under "## Unreleased". See CONTRIBUTING.md#releasing.`);
   process.exit(hasEntries ? 0 : 1);

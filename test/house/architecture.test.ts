@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
+import { REPLACED } from '../../scripts/build/browser-group.mjs';
 import { read, tree } from '../kit/tree.ts';
 import { ROOMS } from './rules/layers.ts';
 import { sections } from './rules/prose.ts';
 
-const page = read('docs/design/architecture.md') ?? '';
+const page = ['architecture', 'cluster-architecture']
+  .map((name) => read(`docs/design/${name}.md`))
+  .join('\n');
 const layers = sections(page).get('The layers') ?? '';
 
 /** The folders in the first column of each table: `name/`. */
@@ -31,6 +34,18 @@ test('docs/design/architecture.md describes every room in its order', () => {
   expect(tables(layers)[0]).toEqual(Object.keys(ROOMS));
 });
 
+test("docs/design/architecture.md lists exactly the files that the browsers' build replaces, each with its stand-in", () => {
+  const rows =
+    sections(page)
+      .get("What the browsers' build replaces")
+      ?.matchAll(/^\| `(.+?)` \|.+\|(.+)\|$/gm) ?? [];
+  const built = (path: string) => path.replace(/^src\//, 'dist/').replace(/\.ts$/, '.js');
+  const listed = [...rows].flatMap(([, standIn, files]) =>
+    (files.match(/[\w/-]+\.ts/g) ?? []).map((file) => [built(file), built(standIn)]),
+  );
+  expect(Object.fromEntries(listed)).toEqual(REPLACED);
+});
+
 const sources = tree('src').filter((path) => path.endsWith('.ts'));
 const texts = sources.map((path) => read(path) ?? '');
 const words = new Set(texts.flatMap((text) => text.match(/\w+/g) ?? []));
@@ -51,7 +66,7 @@ function unknownNames(markdown: string): string[] {
 
 test('the ways through the code name classes, methods and functions that exist', () => {
   const ways = [...sections(page)].filter(([heading]) => heading.startsWith('The way of '));
-  expect(ways).toHaveLength(4);
+  expect(ways).toHaveLength(5);
   expect(ways.flatMap(([, text]) => unknownNames(text))).toEqual([]);
   expect(unknownNames('`Replica.close`, `Replica.fly`, `Reprica`')).toEqual(['`Replica.fly`', '`Reprica`']);
 });

@@ -27,14 +27,14 @@ test('a new version reaches the library, the deployment files, the manual and th
   const filesAt = (number: string) => ({
     'src/node/calls/node.ts': `export const VERSION: string = '${number}';`,
     'deploy/compose.json': `"quorumcast:${number}", "prometheus:3.0.0"`,
-    'docs/guides/operations.md': `quorumcast-${number}.tgz`,
+    'docs/guides/operations.md': `quorumcast-${number}.tgz, quorumcast-group-${number}.tgz`,
     'docs/reference/http.md': `{"name":"p0","version":"${number}"}`,
     'docs/reference/formats.md': 'first written by 0.6.0',
   });
   for (const [path, text] of Object.entries({
     ...filesAt('0.6.0'),
     'package.json': '{"version":"0.10.1"}',
-    'CHANGELOG.md': '## Unreleased\n\n### New\n\n- More.\n\n## 0.6.0\n\n- quorumcast-0.6.0.tgz\n',
+    'CHANGELOG.md': '## Unreleased\n\n1. Most.\n\n### New\n\n- More.\n\n## 0.6.0\n\n- quorumcast-0.6.0.tgz\n',
   })) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
@@ -45,7 +45,7 @@ test('a new version reaches the library, the deployment files, the manual and th
   for (const [path, text] of Object.entries(filesAt('0.10.1')))
     expect(readFileSync(join(folder, path), 'utf8')).toBe(text);
   expect(readFileSync(join(folder, 'CHANGELOG.md'), 'utf8')).toBe(
-    '## Unreleased\n\n## 0.10.1\n\n### New\n\n- More.\n\n## 0.6.0\n\n- quorumcast-0.6.0.tgz\n',
+    '## Unreleased\n\n## 0.10.1\n\n1. Most.\n\n### New\n\n- More.\n\n## 0.6.0\n\n- quorumcast-0.6.0.tgz\n',
   );
   expect(copyVersion(folder, '--before').status).toBe(1);
 });
@@ -61,6 +61,11 @@ test('the changelog begins with what is unreleased or with this version, and sor
       ['Security', 'Upgrading', 'New', 'Fixed'].filter((one) => headings.includes(one)),
     );
   }
+});
+
+test("this version's section of the changelog opens with the three things that matter most", () => {
+  const [opening] = changelog.split(`\n## ${version}\n`)[1].split(/^### /m);
+  expect(opening.match(/^\d\./gm)).toEqual(['1.', '2.', '3.']);
 });
 
 test('only the table of releases names their commits', () => {

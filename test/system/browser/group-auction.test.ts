@@ -84,8 +84,11 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
     await tab.click('button', 'Bid');
   }
 
-  // Dan is slow to bid, and then sends what is no bid.
-  await ask(await dan.group, 'ready', { timeoutMs: 300_000, onChange: ({ answer }) => answer?.(true) });
+  // Dan is slow to bid, sends what is no bid, and misses the second lot.
+  await ask(await dan.group, 'ready for a lamp', {
+    timeoutMs: 300_000,
+    onChange: ({ answer }) => answer?.(true),
+  });
   await bid('a lamp', 40);
   await tab.waitFor('/You bid 40. Waiting for Dan/.test(news.textContent)');
   await tab.reload();
@@ -98,8 +101,20 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   });
   await tab.see('#news', 'a bicycle');
   expect(await tab.text('#news')).not.toContain('Dan');
+  const isBack = ask(await dan.group, 'ready for a piano', {
+    timeoutMs: 300_000,
+    onChange: ({ answer }) => answer?.(true),
+  });
   await bid('a bicycle', 10);
   await bid('a piano', 0);
+  await tab.see('#news', 'Waiting for Dan');
+  const from = [...(await isBack).answers.keys()];
+  await ask(await dan.group, 'a piano', {
+    from,
+    sealed: true,
+    timeoutMs: 60_000,
+    onChange: ({ answer }) => answer?.(0),
+  });
   const [sold, soldToo] = await results;
   expect(sold).toEqual([
     'Anna buys a lamp for 40',
@@ -117,13 +132,19 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   await tab.see('#news', 'new invitation');
 });
 
-test("the README's auction survives a reload and a second link", async () => {
+test("the README's auction, in the lobby of the guide, survives a reload and a second link", async () => {
   const [code] = blocksOf('README.md');
+  const [, lobby] = /```js\n(.*?await lobby.group;)/s.exec(read('docs/guides/lobby.md'));
   const { tab, url, relay } = await openPage({
-    'main.js': code.replace("'ws://127.0.0.1:7480'", "'ws://' + location.host + '/relay/'"),
+    'main.js': `${code}
+      ${lobby.replace("'ws://127.0.0.1:7480'", "'ws://' + location.host + '/relay/'")}
+      function onChange({ topic, answer }) {
+        Object.assign(bidButton, { textContent: topic, disabled: !answer, onclick: () => answer(bidInput.valueAsNumber) });
+      }
+      await auction(group, onChange, (lot, buyer, price) => sales.append(lobby.nameOf(buyer), ' buys ', lot, ' for ', price, '\\n'));`,
     'index.html': `<!doctype html><input id="nameInput"><button id="nameButton">Join</button><button id="startButton">Start</button>
-      <input id="bidInput" type="number"><button id="bidButton"></button><pre id="output"></pre>
-      <script>alert = () => {}</script><script type="module" src="./main.js"></script>`,
+      <input id="bidInput" type="number"><button id="bidButton"></button><pre id="output"></pre><pre id="sales"></pre>
+      <script>alert = () => {}; prompt = () => nameInput.value</script><script type="module" src="./main.js"></script>`,
   });
   await tab.fill('#nameInput', 'Anna');
   await tab.click('#nameButton');
@@ -146,7 +167,7 @@ test("the README's auction survives a reload and a second link", async () => {
     await Promise.all(bidding);
     await tab.reload();
   }
-  await tab.see('#output', 'a bicycle');
-  expect(await tab.text('#output')).toBe('Anna buys a lamp for 9\nDan buys a bicycle for 2\n');
+  await tab.see('#sales', 'a bicycle');
+  expect(await tab.text('#sales')).toBe('Anna buys a lamp for 9\nDan buys a bicycle for 2\n');
   await expectSecondLinkToOpen(tab, url, relay);
 });
