@@ -48,6 +48,8 @@ export interface PolicyParts {
 }
 
 export class GroupPolicy implements NodePolicy {
+  /** How many instances this process has delivered, marks included. */
+  deliveredInstances = 0;
   readonly agreements = {
     ...OPEN_PROPOSALS,
     wasDecided: (topic: string): boolean => this.#parts?.topics.has(topic) ?? false,
@@ -121,6 +123,7 @@ export class GroupPolicy implements NodePolicy {
   }
 
   onDelivered(): void {
+    this.deliveredInstances += 1;
     if (this.#parts === undefined) return;
     this.#watchRetention(this.#parts);
     this.#watchQuota(this.#parts);

@@ -86,6 +86,7 @@ export async function startGroup(
   const memberFiles = new MemberFiles(storage.files, cluster.digest, platform.sha256, onError);
   const policy = new GroupPolicy(plan);
   const reporter = new GroupReporter(undefined, nodePlatform(platform));
+  const hasher = new PayloadHasher(platform.sha256, cluster.digest, undefined, held.durable !== undefined);
 
   const openLinks = async (_: LinkedMembers, events: LinkEvents): Promise<PacketLinks> => {
     const { files } = storage;
@@ -98,6 +99,8 @@ export async function startGroup(
           key,
           messageKey: keys.own.publicKey,
           cipher,
+          hasher,
+          deliveries: () => policy.deliveredInstances,
           clock,
           random,
           packetBytes,
@@ -158,7 +161,6 @@ export async function startGroup(
   });
 
   try {
-    const hasher = new PayloadHasher(platform.sha256, cluster.digest, undefined, held.durable !== undefined);
     const saved = await memberFiles.read(ROUNDS_FILE);
     const savedAsks = await memberFiles.read(ASKS_FILE);
     notes = new AskNotes(memberFiles, await memberFiles.read(NOTES_FILE).catch(() => undefined));

@@ -1,7 +1,6 @@
 // Whole members on uplinks that all their links share, in virtual time. `npm run bench -- group` has the larger groups.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeFrame } from '../../src/base/codec/message-codec.ts';
-import { PLAIN, SEALED_OVERHEAD_BYTES, writeNumber } from '../../src/group/links/packet.ts';
 import { Session } from '../../src/group/links/session.ts';
 import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
@@ -108,11 +107,14 @@ test('while a member serves one peer, its idle links measure the line', async ()
     if (packet.from === 'p00') sent.push(packet);
     relay(packet);
   };
+  const open = vi.spyOn(Session.prototype, 'open');
+  onTestFinished(() => open.mockRestore());
   const { links, plan } = all[0].parts;
   const body = { kind: 'payload', payload: new Uint8Array(256 * KIB) };
   links.send(1, encodeFrame(plan.cluster.epoch, { kind: 'instance', sender: 0, instance: 1, body }));
   await world.pass(1_000);
-  const probes = sent.filter(({ packet }) => packet.length === SEALED_OVERHEAD_BYTES + 1);
+  const opened = new Map(open.mock.calls.map(([packet], i) => [packet, open.mock.results[i].value]));
+  const probes = sent.filter(({ packet }) => opened.get(packet)?.data.length === 1);
   expect(new Set(probes.map(({ to }) => to))).toEqual(new Set(['p02', 'p03']));
   expect(probes.length).toBeLessThan(20);
 });
@@ -150,8 +152,7 @@ test('a link ends if its peer acknowledges a packet that was never sent', async 
   const trouble = all.map(({ group }) => troubleOf(group));
   const { accept } = Session.prototype;
   const lie = vi.spyOn(Session.prototype, 'accept').mockImplementationOnce(function (opened, nowMs) {
-    writeNumber(opened.plain, PLAIN.newest, 1_000_000);
-    return accept.call(this, opened, nowMs);
+    return accept.call(this, { ...opened, newest: 1_000_000 }, nowMs);
   });
   onTestFinished(() => lie.mockRestore());
   await world.wait(all[0].group.broadcast('a move', { waitFor: 'ordered' }));

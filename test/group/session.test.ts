@@ -3,13 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { TAG } from '../../src/base/codec/frame.ts';
 import { Prng } from '../../src/base/prng.ts';
 import { Arrival } from '../../src/group/links/arrival.ts';
-import { HEAD, PLAIN, readNumber, WINDOW_SEGMENTS, writeNumber } from '../../src/group/links/packet.ts';
+import { WINDOW_SEGMENTS } from '../../src/group/links/packet.ts';
+import { NONE_HELD } from '../../src/group/links/sealed.ts';
 import { Session } from '../../src/group/links/session.ts';
 import { Uplink } from '../../src/group/links/uplink.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 
 /** Two active sessions under the same keys. Each has `sent`, the packets that it has given to the transport. */
-function pair({ uplink = undefined, packetBytes = 512 } = {}) {
+function pairOf(wireVersion, { uplink = undefined, packetBytes = 512 } = {}) {
   const prng = new Prng(1);
   const [hash, ...keys] = [prng.bytes(32), prng.bytes(32), prng.bytes(32)];
   return [0, 1].map((side) => {
@@ -17,12 +18,18 @@ function pair({ uplink = undefined, packetBytes = 512 } = {}) {
     const context = {
       cipher: PLATFORM.cipher(),
       packetBytes,
+      wireVersion,
       uplink: uplink ?? new Uplink({ n: 2, f: 0 }),
       random: (length) => prng.bytes(length),
       position: () => 0,
       transmit: (packet) => sent.push(packet),
     };
-    const result = { hash, sendKey: keys[side], receiveKey: keys[1 - side], payload: new Uint8Array(49) };
+    const result = {
+      hash,
+      sendKey: keys[side],
+      receiveKey: keys[1 - side],
+      payload: Uint8Array.of(wireVersion),
+    };
     const session = new Session(context, result, side === 0, 0, 0);
     session.state = 'active';
     return Object.assign(session, { sent });
@@ -31,13 +38,25 @@ function pair({ uplink = undefined, packetBytes = 512 } = {}) {
 
 const receive = (session, packet, nowMs) => session.accept(session.open(packet, nowMs), nowMs);
 
+/** An opened packet that a liar has made up. */
+const forged = (fields) => ({
+  isNewest: true,
+  unread: 0,
+  newest: 0,
+  held: NONE_HELD,
+  data: new Uint8Array(0),
+  ...fields,
+});
+
 function readAll(session) {
   const bytes = [];
   for (let data = session.read(); data !== undefined; data = session.read()) bytes.push(...data);
   return bytes;
 }
 
-describe('a session', () => {
+describe.each([13, 15])('a session of wire version %i', (wireVersion) => {
+  const pair = (options) => pairOf(wireVersion, options);
+
   test('takes a repeated packet for no sign of life, and does not respond to it', () => {
     const [anna, ben] = pair();
     anna.outgoing.push(Uint8Array.of(7));
@@ -75,14 +94,12 @@ describe('a session', () => {
       }
       queueMsMax = Math.max(queueMsMax, freeMs - nowMs);
       for (; isUp && packets[acknowledged] && backMsOf(packets[acknowledged]) <= nowMs; acknowledged += 1) {
-        const { plain } = packets[acknowledged];
-        if (plain.length === PLAIN.data) continue;
+        const { data, segment } = packets[acknowledged];
+        if (data.length === 0) continue;
         // The liar can predict everything that is not random.
         const seen = packets.findLastIndex(({ leftMs }, at) => at <= acknowledged && leftMs <= nowMs);
-        const lie = new Uint8Array(PLAIN.data);
-        writeNumber(lie, PLAIN.newest, packets[seen].counter + acknowledged - seen);
-        writeNumber(lie, PLAIN.unread, readNumber(plain, PLAIN.segment) + 1);
-        isUp = anna.accept({ isNewest: true, plain: lie }, nowMs) !== false;
+        const lie = forged({ newest: packets[seen].counter + acknowledged - seen, unread: segment + 1 });
+        isUp = anna.accept(lie, nowMs) !== false;
       }
     }
     expect(acknowledged).toBeGreaterThan(1);
@@ -93,18 +110,14 @@ describe('a session', () => {
     const [anna] = pair();
     anna.outgoing.push(new Uint8Array(1_000));
     anna.flush(0);
-    const lie = new Uint8Array(PLAIN.data);
-    writeNumber(lie, PLAIN.unread, 1);
-    expect(anna.accept({ isNewest: true, plain: lie }, 1)).toBe(false);
+    expect(anna.accept(forged({ unread: 1 }), 1)).toBe(false);
   });
 
   test('responds to a flood of packets with under 30 kbit/s', () => {
     const [, ben] = pair();
     for (let nowMs = 1; nowMs <= 4_000; nowMs += 1) {
       // A segment out of order is acknowledged at once.
-      const plain = new Uint8Array(PLAIN.data + 1);
-      writeNumber(plain, PLAIN.segment, 1_000);
-      ben.accept({ counter: nowMs, isNewest: true, plain }, nowMs);
+      ben.accept(forged({ counter: nowMs, segment: 1_000, data: new Uint8Array(1) }), nowMs);
       ben.flush(nowMs);
       if (nowMs === 2_000) ben.sent.length = 0;
     }
@@ -112,12 +125,18 @@ describe('a session', () => {
     expect((8 * ben.sent.reduce((bytes, { length }) => bytes + length, 0)) / 2_000).toBeLessThan(30);
   });
 
+  test('charges the uplink about the true length of its packets', () => {
+    const uplink = new Uplink({ n: 2, f: 0 });
+    const [anna] = pair({ uplink });
+    anna.outgoing.push(new Uint8Array(10));
+    anna.flush(0);
+    expect(Math.abs(uplink.sentBytes - anna.sent[0].length)).toBeLessThan(8);
+  });
+
   test('holds no segment beyond its window', () => {
     const [, ben] = pair();
     for (let number = 1_000; number >= 0; number -= 1) {
-      const plain = new Uint8Array(PLAIN.data + 1);
-      writeNumber(plain, PLAIN.segment, number);
-      ben.accept({ counter: 1_001 - number, isNewest: true, plain }, 0);
+      ben.accept(forged({ counter: 1_001 - number, segment: number, data: new Uint8Array(1) }), 0);
     }
     expect(readAll(ben)).toHaveLength(WINDOW_SEGMENTS);
   });
@@ -128,7 +147,7 @@ describe('a session', () => {
     for (let nowMs = 0; nowMs < 100; nowMs += 10) {
       anna.flush(nowMs);
       for (const packet of anna.sent.splice(0)) {
-        expect(readNumber(ben.open(packet, nowMs).plain, PLAIN.segment)).toBeLessThan(WINDOW_SEGMENTS);
+        expect(ben.open(packet, nowMs).segment).toBeLessThan(WINDOW_SEGMENTS);
         receive(ben, packet, nowMs);
       }
       ben.flush(nowMs);
@@ -143,18 +162,19 @@ describe('a session', () => {
     anna.flush(0);
     anna.sent.length = 0;
     for (let nowMs = 0; nowMs < 10_000; nowMs += 10) anna.flush(nowMs);
-    expect(anna.sent.filter(({ length }) => length === 512)).toHaveLength(6);
+    expect(anna.sent.filter(({ length }) => length > 440)).toHaveLength(6);
   });
 
   test('uses no counter twice, and reads each byte once and in order, whatever is lost, repeated or overtaken', () => {
     const [anna, ben] = pair();
+    const [, observer] = pair();
     const prng = new Prng(2);
     const stream = prng.bytes(20_000);
     const [read, counters] = [[], []];
     anna.outgoing.push(stream);
     for (let nowMs = 0; anna.outgoing.queuedBytes > 0; nowMs += 50) {
       anna.flush(nowMs);
-      counters.push(...anna.sent.slice(counters.length).map((packet) => readNumber(packet, HEAD.counter)));
+      counters.push(...anna.sent.slice(counters.length).map((packet) => observer.open(packet, 0).counter));
       for (let i = 0; i < 5; i += 1) receive(ben, prng.pick(anna.sent.slice(-60)), nowMs);
       read.push(...readAll(ben));
       ben.flush(nowMs);

@@ -136,6 +136,7 @@ describe.each([
     const context = {
       cipher,
       packetBytes: 1_200,
+      wireVersion: 15,
       uplink: new Uplink({ n: 4, f: 1 }),
       position: () => 258,
       transmit: (packet) => sent.push(toHex(packet)),

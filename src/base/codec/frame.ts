@@ -46,6 +46,8 @@ export const WIRE_VERSION_MAX = WIRE_VERSION_URLS;
  * it. HELLO must not offer this or a later version before nodes make and read such statements.
  */
 export const WIRE_VERSION_LENGTHS = 14;
+/** From this version on, the links of a group use short packets and frames of shorthand. The engine sees no difference. */
+export const WIRE_VERSION_SHORTHAND = 15;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;
@@ -67,6 +69,8 @@ export const FRAME_KIND = {
   pastEpoch: 20,
   /** Messages between two members about a topic, outside the order. */
   channel: 21,
+  /** Votes, marks and STATUS in a short form. Only the links of a group read it, and pass it on as `messages`. */
+  shorthand: 22,
 } as const;
 
 /** Whether frames of this kind are for the member, not for the link itself. */

@@ -10,9 +10,10 @@
  */
 
 import { bytesEqual, copyBytes, fromHex } from '../../base/bytes.ts';
-import { WIRE_VERSION_LENGTHS } from '../../base/codec/frame.ts';
+import { WIRE_VERSION_SHORTHAND } from '../../base/codec/frame.ts';
 import { frameBytesMax } from '../../base/codec/message-codec.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import type { PayloadHasher } from '../../base/crypto/digest.ts';
 import { isBytes } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { ClientKey } from '../../keys/key.ts';
@@ -31,9 +32,10 @@ import {
   PACKET_KIND,
   PACKET_VERSION,
   readNumber,
-  SEALED_OVERHEAD_BYTES,
 } from './packet.ts';
 import { PeerLink, type PeerLinkContext } from './peer-link.ts';
+import { Marks } from './shorthand/marks.ts';
+import { Splitter } from './shorthand/splitter.ts';
 import { SignatureQueue } from './signature-queue.ts';
 import { Uplink } from './uplink.ts';
 
@@ -52,13 +54,17 @@ export interface LinkedMembers extends EpochDefinition {
 }
 
 /** Options of `PacketLinks`. */
-export interface PacketLinksOptions extends Pick<PeerLinkContext, 'packetBytes' | 'random' | 'onMessageKey'> {
+export interface PacketLinksOptions
+  extends Pick<PeerLinkContext, 'packetBytes' | 'random' | 'onMessageKey' | 'deliveries'> {
   readonly cluster: LinkedMembers;
   readonly self: NodeId;
   readonly key: ClientKey;
   /** This member's public key for private messages. */
   readonly messageKey: Uint8Array;
   readonly cipher: Cipher;
+  readonly hasher: PayloadHasher;
+  /** The version that the handshake offers. Default: the newest. */
+  readonly wireVersion?: number;
   readonly clock: NodeClock;
   /** Gives a packet to the transport. It may throw, or return a promise that rejects. */
   readonly send: (to: string, packet: Uint8Array) => unknown;
@@ -88,28 +94,32 @@ export class PacketLinks implements NodeLinks {
   #isStopped = false;
 
   constructor(options: PacketLinksOptions, events: LinkEvents) {
-    const { cluster, self, key, messageKey, clock, random } = options;
+    const { cluster, self, key, messageKey, clock, random, wireVersion = WIRE_VERSION_SHORTHAND } = options;
     this.#options = options;
     this.#events = events;
     this.#publicKey = fromHex(key.publicKey) as Uint8Array;
     this.#signatures = new SignatureQueue(clock.nowMs, random, options.onError);
     const { logId } = events.claim();
     this.#uplink = new Uplink(cluster.committee);
+    const marks = new Marks(options.hasher);
     const context: PeerLinkContext = {
       ...options,
       f: cluster.committee.f,
       uplink: this.#uplink,
+      wireVersion,
+      marks,
+      splitter: new Splitter(cluster, marks, self),
       digest: cluster.digest,
       settings: cluster.settings,
       publicKey: this.#publicKey,
       staticKey: exchangeKeyOf(random(EXCHANGE_KEY_BYTES)),
-      introduction: encodeIntroduction({ wireVersion: WIRE_VERSION_LENGTHS, logId, messageKey }),
+      introduction: encodeIntroduction({ wireVersion, logId, messageKey }),
       sign: async (statement) => fromHex(await signWith(key, statement)) as Uint8Array,
       frameBytesMax: frameBytesMax(cluster.limits),
       nowMs: clock.nowMs,
       wallMs: clock.wallMs,
       position: () => events.claim().position,
-      transmit: (to, packet) => this.#transmit(to, packet),
+      transmit: (to, packet, hasData) => this.#transmit(to, packet, hasData),
       routes: this.#routes,
       events: () => this.#events,
       wake: (link) => this.#wake(link),
@@ -188,7 +198,7 @@ export class PacketLinks implements NodeLinks {
     }
     if (given[0] !== PACKET_VERSION || given.length > PACKET_BYTES_MAX) return;
     try {
-      if (given[1] === PACKET_KIND.sealed) this.#onSealed(given);
+      if (given[1] === PACKET_KIND.sealed || given[1] === PACKET_KIND.short) this.#onSealed(given);
       else this.#onHandshake(given);
     } catch (error) {
       this.#options.onError(error);
@@ -199,7 +209,7 @@ export class PacketLinks implements NodeLinks {
     const route = this.#routes.get(readNumber(packet, HEAD.session));
     if (route === undefined) return;
     const [link, session] = route;
-    if (packet.length >= SEALED_OVERHEAD_BYTES && link.onSealed(session, packet)) this.#wake(link);
+    if (link.onSealed(session, packet)) this.#wake(link);
     else this.refusals.set('invalid-packet', (this.refusals.get('invalid-packet') ?? 0) + 1);
   }
 
@@ -214,8 +224,8 @@ export class PacketLinks implements NodeLinks {
     this.#wake(link);
   }
 
-  #transmit(to: string, packet: Uint8Array): void {
-    if (packet.length > SEALED_OVERHEAD_BYTES) for (const link of this.#links.values()) link.showLife();
+  #transmit(to: string, packet: Uint8Array, hasData: boolean): void {
+    if (hasData) for (const link of this.#links.values()) link.showLife();
     const failed = (error: unknown): void =>
       this.#noteTrouble(`the transport cannot send: ${reasonOf(error)}`);
     try {

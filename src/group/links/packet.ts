@@ -5,13 +5,12 @@ import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
 import { DIGEST_BYTES, SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { KEY_BYTES } from '../../base/crypto/ed25519.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { TAG_BYTES } from './cipher.ts';
 import { EXCHANGE_KEY_BYTES, FIRST_OVERHEAD_BYTES, SECOND_OVERHEAD_BYTES } from './noise.ts';
 
 /** The first byte of every packet. */
 export const PACKET_VERSION = 1;
 /** The second byte. `mismatch` is the response to a request from a member with other settings. */
-export const PACKET_KIND = { request: 1, response: 2, mismatch: 3, sealed: 4 } as const;
+export const PACKET_KIND = { request: 1, response: 2, mismatch: 3, sealed: 4, short: 5 } as const;
 /** The range of the option `packetBytes`. Noise allows no longer messages. */
 export const PACKET_BYTES_MIN = 512;
 export const PACKET_BYTES_MAX = 65_535;
@@ -25,7 +24,7 @@ export function readNumber(bytes: Uint8Array, at: number): number {
   return value;
 }
 
-export function writeNumber(bytes: Uint8Array, at: number, value: number): void {
+function writeNumber(bytes: Uint8Array, at: number, value: number): void {
   for (let i = NUMBER_BYTES - 1, rest = value; i >= 0; i -= 1, rest = Math.floor(rest / 256))
     bytes[at + i] = rest % 256;
 }
@@ -125,21 +124,14 @@ export function decodeHandshake(packet: Uint8Array): SignedHandshake | undefined
 /** How many segments may be sent beyond the first one that the receiver has not read. */
 export const WINDOW_SEGMENTS = 128;
 
-/** The offsets in the unencrypted head of a sealed packet. */
-export const HEAD = { session: 2, counter: 8, bytes: 14 } as const;
-/** The offsets in its plaintext. `held` has one bit for each segment of the window. */
-export const PLAIN = {
-  state: 0,
-  isProbe: 1,
-  position: 2,
-  unread: 8,
-  newest: 14,
-  held: 20,
-  segment: 36,
-  data: 42,
-} as const;
-/** The length of a sealed packet without data. */
-export const SEALED_OVERHEAD_BYTES = HEAD.bytes + PLAIN.data + TAG_BYTES;
+/** The length of an acknowledgement's bitmap, which has one bit for each segment of the window. */
+export const HELD_BYTES = WINDOW_SEGMENTS / 8;
+
+/** The offsets in the unencrypted head of a sealed or short packet. */
+export const HEAD = { session: 2, counter: 8 } as const;
+/** What a sealed packet adds to its data. A short one never adds more, and usually about `SHORT_OVERHEAD_BYTES`. */
+export const SEALED_OVERHEAD_BYTES = 72;
+export const SHORT_OVERHEAD_BYTES = 36;
 
 /**
  * What a side says of a session, by its code. It goes from `opening` to `admitted`, when the other side's log is

@@ -10,10 +10,11 @@
  * - A peer's log position is judged against what it had reported before the session began, or earlier in that session. So
  *   a delayed packet cannot make a log look rolled back.
  *
- * Limits: one active session, and one candidate for each `Origin`.
+ * Limits: one active session, and one candidate for each `Origin`. The frames of at most one segment wait for the `Ration`.
  */
 
-import { isOfMember, WIRE_VERSION_LENGTHS } from '../../base/codec/frame.ts';
+import { FRAME_KIND, isOfMember, WIRE_VERSION_LENGTHS } from '../../base/codec/frame.ts';
+import type { MessageBounds } from '../../base/codec/frame-cursor.ts';
 import { FrameReader } from '../../host/transport/frame-reader.ts';
 import type { MemberInfo } from '../../node/calls/members.ts';
 import type { LinkState } from '../../node/calls/status.ts';
@@ -21,7 +22,14 @@ import type { LinkEvents } from '../../node/ports.ts';
 import { Arrival } from './arrival.ts';
 import { type HandshakeContext, Handshakes, type Origin } from './handshakes.ts';
 import type { SessionState, SignedHandshake } from './packet.ts';
-import { type Opened, Session, type SessionContext } from './session.ts';
+import type { Opened } from './sealed.ts';
+import { Session, type SessionContext } from './session.ts';
+import type { Marks } from './shorthand/marks.ts';
+import { Ration, type RationContext } from './shorthand/ration.ts';
+import { ShorthandReader } from './shorthand/reader.ts';
+import { EXPANDED_BYTES_MAX } from './shorthand/records.ts';
+import type { Splitter } from './shorthand/splitter.ts';
+import { ShorthandWriter } from './shorthand/writer.ts';
 import type { Claimant } from './signature-queue.ts';
 import type { PathDelays } from './uplink.ts';
 
@@ -34,14 +42,18 @@ const HEALTHY_MS = 4_000;
 /** The least time between two sessions that this member requests, and the pause after a refusal. */
 const REDIAL_MS = 500;
 const REFUSED_MS = 2_000;
+/** How soon a frame is tried again that waits for its ration. */
+const RATION_AGAIN_MS = 25;
 
 /** What the links to all peers share. */
-export interface PeerLinkContext extends HandshakeContext, Omit<SessionContext, 'transmit'> {
+export interface PeerLinkContext extends HandshakeContext, RationContext, Omit<SessionContext, 'transmit'> {
   readonly self: number;
   readonly f: number;
   readonly frameBytesMax: number;
-  readonly nowMs: () => number;
-  readonly transmit: (to: string, packet: Uint8Array) => void;
+  readonly cluster: MessageBounds;
+  readonly marks: Marks;
+  readonly splitter: Splitter;
+  readonly transmit: (to: string, packet: Uint8Array, hasData: boolean) => void;
   /** The link and the session that each id in a packet names. */
   readonly routes: Map<number, readonly [PeerLink, Session]>;
   /** Undefined once the links are closing. */
@@ -65,6 +77,12 @@ export class PeerLink implements Claimant {
   /** A session that was active when its peer was refused. The next `flush` tells the peer, since nothing is sent during a packet. */
   #refused: Session | undefined;
   #reader = new FrameReader();
+  /** Complete frames of the active session that the engine has not got yet. */
+  #frames: { readonly kind: number; readonly body: Uint8Array }[] = [];
+  /** Of the active session; undefined if its peer does not know shorthand. */
+  #shorthand: { readonly writer: ShorthandWriter; readonly reader: ShorthandReader } | undefined;
+  readonly #writerRation: Ration;
+  readonly #readerRation: Ration;
   /** The highest log position of the peer that this process has admitted. */
   #position = 0;
   #dialMs = 0;
@@ -82,9 +100,11 @@ export class PeerLink implements Claimant {
     this.#isLeader = context.self < member.id;
     this.#changedMs = context.nowMs();
     this.#arrival = new Arrival(context.f);
-    const transmit = (packet: Uint8Array): void => {
+    this.#writerRation = new Ration(context, context.cluster.committee.n, 'writer');
+    this.#readerRation = new Ration(context, context.cluster.committee.n, 'reader');
+    const transmit = (packet: Uint8Array, hasData = false): void => {
       this.#counts.sentBytes += packet.length;
-      context.transmit(member.name, packet);
+      context.transmit(member.name, packet, hasData);
     };
     // Until the peer has admitted this process, it judges the log as that was opened. New messages could hide an old copy.
     const openedAt = context.position();
@@ -153,7 +173,8 @@ export class PeerLink implements Claimant {
       this.end('queue-overflow', `${queued} bytes were waiting`);
       return false;
     }
-    this.#active.outgoing.push(frames);
+    if (this.#shorthand === undefined) this.#active.outgoing.push(frames);
+    else this.#shorthand.writer.write(frames);
     this.#isAboveDrain ||= queued >= DRAIN_BYTES;
     this.#context.wake(this);
     return true;
@@ -215,13 +236,14 @@ export class PeerLink implements Claimant {
     if (active !== undefined) {
       this.#read(active);
       dueMs = Math.min(dueMs, active.flush(nowMs));
+      if (this.#frames.length > 0) dueMs = Math.min(dueMs, nowMs + RATION_AGAIN_MS);
     }
     const events = this.#context.events();
     const isWaiting = active === undefined && this.#candidates.get('own')?.hasEnded !== false;
     if (isWaiting && nowMs < this.#dialMs) dueMs = Math.min(dueMs, this.#dialMs);
     if (events !== undefined)
       dueMs = Math.min(dueMs, this.#handshakes.flush(isWaiting && nowMs >= this.#dialMs, nowMs));
-    this.dueMs = dueMs;
+    this.dueMs = this.#ending === undefined ? dueMs : 0;
     if (!this.#isAboveDrain || this.queuedBytes >= DRAIN_BYTES) return;
     this.#isAboveDrain = false;
     if (this.#active !== undefined) events?.onDrain?.(this.#member.id);
@@ -293,10 +315,22 @@ export class PeerLink implements Claimant {
     }
     this.#handshakes.clear();
     this.#reader.frameBytesMax = this.#context.frameBytesMax;
+    if (session.isShort) this.#beginShorthand(session);
     this.#changedMs = this.#context.nowMs();
     this.#counts.links += 1;
     this.#context.onMessageKey(this.#member, session.peer.messageKey);
     events.onUp(this.#member.id, Math.min(session.peer.wireVersion, WIRE_VERSION_LENGTHS));
+  }
+
+  #beginShorthand({ outgoing }: Session): void {
+    const { cluster, marks, splitter } = this.#context;
+    const push = outgoing.push.bind(outgoing);
+    const writer = new ShorthandWriter(cluster.committee.n, splitter, this.#writerRation, push);
+    const reader = new ShorthandReader(cluster, marks, this.#member.id, this.#readerRation);
+    outgoing.openFrame = writer;
+    // Numbers near 2^53 make a record slightly longer than its message.
+    this.#reader.shorthandBytesMax = 2 * EXPANDED_BYTES_MAX;
+    this.#shorthand = { writer, reader };
   }
 
   /** `told` is the state in which the peer hears of it, if that packet arrives. Otherwise silence tells it. */
@@ -306,6 +340,8 @@ export class PeerLink implements Claimant {
     this.#active = undefined;
     this.#ending = undefined;
     this.#reader = new FrameReader();
+    this.#frames = [];
+    this.#shorthand = undefined;
     this.#context.routes.delete(session.id);
     this.#changedMs = this.#context.nowMs();
     this.#lastFailure = { reason, detail };
@@ -318,7 +354,7 @@ export class PeerLink implements Claimant {
 
   /** Passes the frames that have arrived to the engine. While the links are closing, they are discarded. */
   #read(session: Session): void {
-    while (this.#ending === undefined && !this.#isPaused) {
+    while (this.#passFrames() && !this.#isPaused) {
       const data = session.read();
       if (data === undefined) return;
       const fault = this.#reader.push(data, this.#onFrame);
@@ -328,8 +364,28 @@ export class PeerLink implements Claimant {
   }
 
   readonly #onFrame = (kind: number, body: Uint8Array): boolean => {
-    if (isOfMember(kind)) this.#context.events()?.receiver.frame(this.#member.id, body, kind);
-    else this.end('malformed-frame', 'unknown-kind');
+    if (this.#frames.length > 0 || !this.#pass(kind, body)) this.#frames.push({ kind, body });
     return this.#ending === undefined;
   };
+
+  /** Passes on the frames that have waited. Returns whether more can be read. */
+  #passFrames(): boolean {
+    const frames = this.#frames;
+    while (frames[0] !== undefined && this.#pass(frames[0].kind, frames[0].body)) frames.shift();
+    return frames.length === 0 && this.#ending === undefined;
+  }
+
+  /** Returns false if the frame must wait for the ration. */
+  #pass(kind: number, body: Uint8Array): boolean {
+    const receiver = this.#context.events()?.receiver;
+    if (receiver === undefined || this.#ending !== undefined) return true;
+    if (isOfMember(kind)) receiver.frame(this.#member.id, body, kind);
+    else if (kind === FRAME_KIND.shorthand && this.#shorthand !== undefined) {
+      if (this.#readerRation.isSpent()) return false;
+      const messages = this.#shorthand.reader.read(body);
+      if (messages === undefined) this.end('malformed-frame', 'invalid-shorthand');
+      else receiver.frame(this.#member.id, messages, FRAME_KIND.messages);
+    } else this.end('malformed-frame', 'unknown-kind');
+    return true;
+  }
 }

@@ -43,19 +43,29 @@ export interface Acknowledgement {
   readonly held: Uint8Array;
 }
 
+/** A frame at the end of the stream that grows until a segment needs it. */
+export interface OpenFrame {
+  /** 0 if none is begun. */
+  readonly length: number;
+  /** Pushes it. */
+  close(): void;
+}
+
 /** Sends a segment, and returns the counter of its packet. `isProbe` asks for an immediate acknowledgement. */
 type Send = (segment: SegmentData, isProbe: boolean) => number;
 
 export class SendWindow {
-  /** The bytes that the receiver has not acknowledged, sent or not. */
-  queuedBytes = 0;
+  openFrame: OpenFrame | undefined;
+  /** The pushed bytes that the receiver has not acknowledged. */
+  #queuedBytes = 0;
   readonly #segmentBytesMax: number;
+  readonly #overheadBytes: number;
   readonly #uplink: Uplink;
   readonly #congestion: Congestion;
   /** Frames that are in no segment yet, from the index `#waitingAt` on. */
   #waiting: Uint8Array[] = [];
   #waitingAt = 0;
-  #waitingBytes = 0;
+  #cutBytes = 0;
   /** Long frames that the receiver has not read, each with the position in the stream at which it ends. */
   readonly #long: { readonly frames: Uint8Array; readonly end: number }[] = [];
   #pushedBytes = 0;
@@ -77,10 +87,22 @@ export class SendWindow {
   #idleSinceBytes = 0;
   #isMeasuring = false;
 
-  constructor(segmentBytesMax: number, uplink: Uplink) {
+  /** `overheadBytes` is what a packet adds to its segment. */
+  constructor(segmentBytesMax: number, uplink: Uplink, overheadBytes = SEALED_OVERHEAD_BYTES) {
+    this.#overheadBytes = overheadBytes;
     this.#segmentBytesMax = segmentBytesMax;
     this.#uplink = uplink;
     this.#congestion = new Congestion(uplink);
+  }
+
+  /** The bytes that the receiver has not acknowledged, sent or not. */
+  get queuedBytes(): number {
+    return this.#queuedBytes + (this.openFrame?.length ?? 0);
+  }
+
+  /** The bytes that are in no segment yet. */
+  get #waitingBytes(): number {
+    return this.#pushedBytes - this.#cutBytes + (this.openFrame?.length ?? 0);
   }
 
   /** The smoothed round trip; undefined before the first acknowledgement. */
@@ -95,15 +117,15 @@ export class SendWindow {
 
   /**
    * Appends bytes to the stream. They must not change afterwards. A long frame is left out if the receiver has yet to read an
-   * equal one: a peer that waits asks for repetitions, which on a narrow line would only make it wait longer.
+   * equal one: a peer that waits asks for repetitions, which on a narrow line would only make it wait longer. A frame
+   * whose meaning depends on its place in the stream is not `isRepeatable`.
    */
-  push(frames: Uint8Array): void {
-    const isLong = frames.length >= LONG_FRAME_BYTES;
+  push(frames: Uint8Array, isRepeatable = true): void {
+    const isLong = isRepeatable && frames.length >= LONG_FRAME_BYTES;
     if (isLong && this.#long.some((unread) => bytesEqual(unread.frames, frames))) return;
     this.#waiting.push(frames);
-    this.#waitingBytes += frames.length;
     this.#pushedBytes += frames.length;
-    this.queuedBytes += frames.length;
+    this.#queuedBytes += frames.length;
     if (isLong && this.#long.length < LONG_FRAMES_MAX) this.#long.push({ frames, end: this.#pushedBytes });
   }
 
@@ -183,7 +205,7 @@ export class SendWindow {
   }
 
   #transmit(segment: Segment, nowMs: number, send: Send): void {
-    const bytes = packetBytesOf(segment);
+    const bytes = this.#overheadBytes + segment.bytes;
     if (this.#flightBytes === 0) this.#quietSinceMs = nowMs;
     if (segment.state === 'lost') this.#flightBytes += bytes;
     segment.state = 'in-flight';
@@ -207,7 +229,8 @@ export class SendWindow {
     this.#quietSinceMs = nowMs;
     if (oldest !== undefined && (oldest.bytes <= SEGMENT_BYTES_MIN || number < 0))
       this.#transmit(oldest, nowMs, send);
-    else if (number >= 0) this.#note(send({ number, parts: [], bytes: 1 }, true), false, nowMs);
+    else if (number >= 0)
+      this.#note(send({ number, parts: [new Uint8Array(1)], bytes: 1 }, true), false, nowMs);
   }
 
   #note(counter: number, wasQuiet: boolean, sentMs: number): void {
@@ -215,12 +238,12 @@ export class SendWindow {
   }
 
   #onReceived(segment: Segment, nowMs: number): void {
-    if (segment.state === 'in-flight') this.#flightBytes -= packetBytesOf(segment);
+    if (segment.state === 'in-flight') this.#flightBytes -= this.#overheadBytes + segment.bytes;
     segment.state = 'received';
-    this.queuedBytes -= segment.bytes;
+    this.#queuedBytes -= segment.bytes;
     this.#timeouts = 0;
     this.#quietSinceMs = nowMs;
-    this.#congestion.onReceived(packetBytesOf(segment), segment.sentMs, nowMs);
+    this.#congestion.onReceived(this.#overheadBytes + segment.bytes, segment.sentMs, nowMs);
   }
 
   /** A segment is lost if a later packet has arrived, and a round trip has passed. Returns when the next one would be. */
@@ -232,7 +255,7 @@ export class SendWindow {
       if (nowMs < lostMs) dueMs = Math.min(dueMs, lostMs);
       else {
         segment.state = 'lost';
-        this.#flightBytes -= packetBytesOf(segment);
+        this.#flightBytes -= this.#overheadBytes + segment.bytes;
         this.#congestion.onLost(segment.bytes, segment.sentMs, nowMs);
       }
     }
@@ -249,6 +272,7 @@ export class SendWindow {
 
   /** Moves waiting bytes into a new segment. */
   #cut(bytesMax: number): Segment {
+    if (this.#pushedBytes - this.#cutBytes < bytesMax) this.openFrame?.close();
     const parts: Uint8Array[] = [];
     let bytes = 0;
     while (bytes < bytesMax) {
@@ -273,7 +297,7 @@ export class SendWindow {
       sends: 0,
       state: 'lost',
     };
-    this.#waitingBytes -= bytes;
+    this.#cutBytes += bytes;
     this.#next += 1;
     this.#sent.push(segment);
     return segment;
@@ -282,8 +306,4 @@ export class SendWindow {
 
 function isLost({ state }: Segment): boolean {
   return state === 'lost';
-}
-
-function packetBytesOf({ bytes }: Segment): number {
-  return SEALED_OVERHEAD_BYTES + bytes;
 }

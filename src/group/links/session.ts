@@ -11,23 +11,21 @@
  * rationed: one for each `ACK_DELAY_MS`, and one for each `ACK_BYTES` of new data.
  */
 
-import { type Cipher, TAG_BYTES } from './cipher.ts';
+import { WIRE_VERSION_SHORTHAND } from '../../base/codec/frame.ts';
+import type { Cipher } from './cipher.ts';
 import { ACK_DELAY_MS, SILENCE_MS_MAX } from './congestion.ts';
 import type { NoiseResult } from './noise.ts';
 import {
   decodeIntroduction,
-  HEAD,
+  HELD_BYTES,
   type Introduction,
-  PACKET_KIND,
-  PACKET_VERSION,
-  PLAIN,
   readNumber,
   SEALED_OVERHEAD_BYTES,
-  SESSION_STATES,
   type SessionState,
+  SHORT_OVERHEAD_BYTES,
   WINDOW_SEGMENTS,
-  writeNumber,
 } from './packet.ts';
+import { type Direction, NONE_HELD, type Opened, openPacket, sealPacket } from './sealed.ts';
 import { type SegmentData, SendWindow } from './send-window.ts';
 import type { Uplink } from './uplink.ts';
 
@@ -54,35 +52,29 @@ const RESPONSES_MAX = 64;
 export interface SessionContext {
   readonly cipher: Cipher;
   readonly packetBytes: number;
+  /** The version that this member's handshake offers. */
+  readonly wireVersion: number;
   readonly uplink: Uplink;
   readonly random: (length: number) => Uint8Array;
   /** The number of the last durable record in this member's log. */
   readonly position: () => number;
-  readonly transmit: (packet: Uint8Array) => void;
-}
-
-/** An authentic packet. */
-export interface Opened {
-  readonly counter: number;
-  /** Whether it was sent after all packets that have arrived so far. Only then are `state` and `position` current. */
-  readonly isNewest: boolean;
-  readonly state: SessionState;
-  readonly position: number;
-  readonly plain: Uint8Array;
+  readonly transmit: (packet: Uint8Array, hasData: boolean) => void;
 }
 
 export class Session {
   /** The number by which arriving packets name this session. */
   readonly id: number;
   readonly peer: Introduction;
+  /** Whether both handshakes have offered short packets and shorthand. */
+  readonly isShort: boolean;
   readonly outgoing: SendWindow;
   /** The highest log position that the peer is known to have had before its next report in this session. */
   positionFloor: number;
   /** When the last new packet arrived, or the session began. */
   heardMs: number;
   readonly #context: SessionContext;
-  readonly #keys: NoiseResult;
-  readonly #peerId: number;
+  readonly #sending: Direction;
+  readonly #receiving: Direction;
   #state: SessionState = 'opening';
   #sentCounter = 0;
   /** What the uplink had sent before the last packet of this session. */
@@ -108,11 +100,15 @@ export class Session {
     nowMs: number,
   ) {
     this.#context = context;
-    this.#keys = keys;
+    const { cipher, wireVersion, packetBytes, uplink } = context;
     this.id = readNumber(keys.hash, isInitiator ? 0 : 6);
-    this.#peerId = readNumber(keys.hash, isInitiator ? 6 : 0);
     this.peer = decodeIntroduction(keys.payload);
-    this.outgoing = new SendWindow(context.packetBytes - SEALED_OVERHEAD_BYTES, context.uplink);
+    const isShort = Math.min(wireVersion, this.peer.wireVersion) >= WIRE_VERSION_SHORTHAND;
+    this.isShort = isShort;
+    this.#sending = { cipher, key: keys.sendKey, id: readNumber(keys.hash, isInitiator ? 6 : 0), isShort };
+    this.#receiving = { cipher, key: keys.receiveKey, id: this.id, isShort };
+    const overheadBytes = isShort ? SHORT_OVERHEAD_BYTES : SEALED_OVERHEAD_BYTES;
+    this.outgoing = new SendWindow(packetBytes - SEALED_OVERHEAD_BYTES, uplink, overheadBytes);
     this.positionFloor = positionFloor;
     this.heardMs = nowMs;
     // A responder waits for the first packet, since the request may have been a repeated one.
@@ -140,20 +136,15 @@ export class Session {
 
   /** Decrypts a packet. Returns undefined if it is not authentic. */
   open(packet: Uint8Array, nowMs: number): Opened | undefined {
-    const counter = readNumber(packet, HEAD.counter);
-    const [head, sealed] = [packet.subarray(0, HEAD.bytes), packet.subarray(HEAD.bytes)];
-    const plain = this.#context.cipher.open(this.#keys.receiveKey, counter, head, sealed);
-    if (plain === undefined) return undefined;
-    const isNewest = counter > this.#heardCounter;
-    const state = SESSION_STATES[plain[PLAIN.state] ?? 0] ?? 'reset';
-    if (isNewest) {
-      this.#heardCounter = counter;
+    const opened = openPacket(this.#receiving, packet, this.#heardCounter);
+    if (opened?.isNewest === true) {
+      this.#heardCounter = opened.counter;
       this.heardMs = nowMs;
       this.#probes = 0;
-      this.#probeDueMs = nowMs + (state === 'active' ? KEEPALIVE_MS : PROBE_MS);
-      if (plain[PLAIN.isProbe] === 1) this.#packetDueMs = 0;
+      this.#probeDueMs = nowMs + (opened.state === 'active' ? KEEPALIVE_MS : PROBE_MS);
+      if (opened.isProbe) this.#packetDueMs = 0;
     }
-    return { counter, isNewest, state, position: readNumber(plain, PLAIN.position), plain };
+    return opened;
   }
 
   /**
@@ -161,13 +152,8 @@ export class Session {
    * acknowledgement cannot be true.
    */
   accept(opened: Opened, nowMs: number): boolean {
-    const { plain } = opened;
-    if (plain.length > PLAIN.data) this.#hold(opened, nowMs);
-    const [unread, newest] = [readNumber(plain, PLAIN.unread), readNumber(plain, PLAIN.newest)];
-    return this.outgoing.acknowledge(
-      { unread, newest, held: plain.subarray(PLAIN.held, PLAIN.segment) },
-      nowMs,
-    );
+    if (opened.data.length > 0) this.#hold(opened, nowMs);
+    return this.outgoing.acknowledge(opened, nowMs);
   }
 
   /** Call it before any link sends data. */
@@ -176,19 +162,18 @@ export class Session {
       this.#send(undefined, false);
   }
 
-  #hold({ counter, isNewest, plain }: Opened, nowMs: number): void {
-    const number = readNumber(plain, PLAIN.segment);
+  #hold({ counter, isNewest, segment: number, data }: Opened, nowMs: number): void {
     const isNew =
       number >= this.#unread && number < this.#unread + WINDOW_SEGMENTS && !this.#held.has(number);
     if (!isNew && !isNewest) return;
     const isInOrder = number === this.#unread + this.#held.size;
     this.#dataCounter = Math.max(this.#dataCounter, counter);
     if (isNew) {
-      this.#held.set(number, plain.subarray(PLAIN.data));
-      this.#responseMs -= (ACK_DELAY_MS * plain.length) / ACK_BYTES;
+      this.#held.set(number, data);
+      this.#responseMs -= (ACK_DELAY_MS * data.length) / ACK_BYTES;
     }
     const owed = this.#unacknowledged;
-    owed.bytes += plain.length;
+    owed.bytes += data.length;
     owed.segments += 1;
     const canWait =
       isInOrder && this.#context.uplink.hasTimers && owed.bytes < ACK_BYTES && owed.segments < ACK_SEGMENTS;
@@ -226,37 +211,22 @@ export class Session {
   }
 
   readonly #send = (segment: SegmentData | undefined, isProbe: boolean): number => {
-    const { cipher, position, transmit, uplink, random } = this.#context;
+    const { position, transmit, uplink, random } = this.#context;
     // Skipped counters expose a peer that acknowledges early: RFC 9000, section 21.4.
     this.#sentCounter += 1 + (segment && !uplink.isKnown ? (random(1)[0] ?? 0) : 0);
     this.#uplinkBytes = uplink.sentBytes;
     const counter = this.#sentCounter;
-    const packet = new Uint8Array(SEALED_OVERHEAD_BYTES + (segment?.bytes ?? 0));
-    packet[0] = PACKET_VERSION;
-    packet[1] = PACKET_KIND.sealed;
-    writeNumber(packet, HEAD.session, this.#peerId);
-    writeNumber(packet, HEAD.counter, counter);
-    const plain = packet.subarray(HEAD.bytes);
-    plain[PLAIN.state] = SESSION_STATES.indexOf(this.#state);
-    plain[PLAIN.isProbe] = isProbe ? 1 : 0;
-    writeNumber(plain, PLAIN.position, position());
-    writeNumber(plain, PLAIN.unread, this.#unread);
-    writeNumber(plain, PLAIN.newest, this.#dataCounter);
+    const held = this.#held.size === 0 ? NONE_HELD : new Uint8Array(HELD_BYTES);
+    const [state, unread, newest] = [this.#state, this.#unread, this.#dataCounter];
     for (const number of this.#held.keys()) {
-      const bit = number - this.#unread;
-      const at = PLAIN.held + (bit >> 3);
-      plain[at] = (plain[at] ?? 0) | (1 << (bit & 7));
+      const bit = number - unread;
+      held[bit >> 3] = (held[bit >> 3] ?? 0) | (1 << (bit & 7));
     }
-    writeNumber(plain, PLAIN.segment, segment?.number ?? 0);
-    let end = plain.length - TAG_BYTES - (segment?.bytes ?? 0);
-    for (const part of segment?.parts ?? []) {
-      plain.set(part, end);
-      end += part.length;
-    }
-    cipher.seal(this.#keys.sendKey, counter, packet.subarray(0, HEAD.bytes), plain);
+    const report = { counter, state, isProbe, position: position(), unread, newest, held };
+    const packet = sealPacket(this.#sending, report, segment);
     this.#packetDueMs = Number.POSITIVE_INFINITY;
     this.#unacknowledged = { bytes: 0, segments: 0 };
-    transmit(packet);
+    transmit(packet, segment !== undefined);
     return counter;
   };
 }

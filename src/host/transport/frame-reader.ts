@@ -19,6 +19,8 @@ const EMPTY = new Uint8Array(0);
 export class FrameReader {
   /** Longest `messages` or `agreement` frame, by its length field. Frames of other kinds stay under the handshake's bound. */
   frameBytesMax: number = HANDSHAKE_FRAME_BYTES_MAX;
+  /** Longest frame of shorthand. Only a link that reads those raises it. */
+  shorthandBytesMax: number = HANDSHAKE_FRAME_BYTES_MAX;
   /** Frames completed so far. */
   frames = 0;
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES);
@@ -83,7 +85,8 @@ export class FrameReader {
     if (this.#headerFilled < FRAME_HEADER_BYTES) return undefined;
     const kind = this.#header[KIND_AT] as number;
     if (this.#header[VERSION_AT] !== versionOf(kind)) return 'unknown-version';
-    const max = isOfMember(kind) ? this.frameBytesMax : HANDSHAKE_FRAME_BYTES_MAX;
+    const otherMax = kind === FRAME_KIND.shorthand ? this.shorthandBytesMax : HANDSHAKE_FRAME_BYTES_MAX;
+    const max = isOfMember(kind) ? this.frameBytesMax : otherMax;
     return length > max ? 'frame-too-large' : undefined;
   }
 

@@ -10,7 +10,7 @@ import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 import { SYNC } from '../../../src/protocol/member/agreements/topic.ts';
 
 const FRAME = encodeAgreementFrames(1, [{ form: 'bit', topic: 'any', body: SYNC }]);
-const isSealed = (packet) => packet[1] === PACKET_KIND.sealed;
+const isSealed = (packet) => packet[1] === PACKET_KIND.short;
 const flipped = (packet, at) => packet.with(at, packet.at(at) ^ 0x40);
 
 /** Each process admits only the log 1, and no position below one that it has admitted. `route` decides what becomes of its packets. */
@@ -55,6 +55,7 @@ function network() {
       clock,
       messageKey: new Uint8Array(32),
       cipher: PLATFORM.cipher(),
+      deliveries: () => 0,
       packetBytes: 1_200,
       random: (length) => ++own.randomCalls && world.prng.bytes(length),
       send: (_, packet) => own.sent.push(packet) && own.route(packet),

@@ -1,0 +1,114 @@
+/**
+ * The two layouts of a session's packets: `sealed`, whose fields have fixed lengths, and `short`, which has varints and leaves
+ * out what is empty. `docs/reference/formats/group.md` is the specification.
+ */
+
+import { ByteReader } from '../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { type Cipher, TAG_BYTES } from './cipher.ts';
+import {
+  HEAD,
+  HELD_BYTES,
+  PACKET_KIND,
+  PACKET_VERSION,
+  SESSION_STATES,
+  type SessionState,
+} from './packet.ts';
+import type { Acknowledgement, SegmentData } from './send-window.ts';
+import { readVarint, writeVarint } from './varint.ts';
+
+/** The bits of the first byte in a short plaintext. */
+const FLAGS = { state: 7, isProbe: 8, hasHeld: 16 } as const;
+/** The `held` of a receiver that has read all its segments. */
+export const NONE_HELD = new Uint8Array(HELD_BYTES);
+const NO_TAG = new Uint8Array(TAG_BYTES);
+
+/** What every packet of a session says. */
+interface Report extends Acknowledgement {
+  readonly counter: number;
+  readonly state: SessionState;
+  /** Whether the sender asks for a packet at once. */
+  readonly isProbe: boolean;
+  /** The position of the sender's log. */
+  readonly position: number;
+}
+
+/** An authentic packet. */
+export interface Opened extends Report {
+  /** Whether it was sent after all packets that have arrived so far. Only then are `state` and `position` current. */
+  readonly isNewest: boolean;
+  /** The number of its segment, and the bytes. Those are empty if it has none. */
+  readonly segment: number;
+  readonly data: Uint8Array;
+}
+
+/** One direction of a session. */
+export interface Direction {
+  readonly cipher: Cipher;
+  readonly key: Uint8Array;
+  /** The recipient's id of the session. */
+  readonly id: number;
+  readonly isShort: boolean;
+}
+
+/** All packets are built here, because the first view of a new array costs more than a copy. */
+const writer = new ByteWriter();
+
+export function sealPacket(direction: Direction, report: Report, segment?: SegmentData): Uint8Array {
+  const { cipher, key, id, isShort } = direction;
+  const { counter, isProbe, held } = report;
+  const write = isShort ? writeVarint : writeFixed;
+  writeFixed(writer.u8(PACKET_VERSION).u8(isShort ? PACKET_KIND.short : PACKET_KIND.sealed), id);
+  write(writer, counter);
+  const headBytes = writer.length;
+  const state = SESSION_STATES.indexOf(report.state);
+  const hasHeld = !isShort || held !== NONE_HELD;
+  if (isShort) writer.u8(state + (isProbe ? FLAGS.isProbe : 0) + (hasHeld ? FLAGS.hasHeld : 0));
+  else writer.u8(state).u8(isProbe ? 1 : 0);
+  write(writer, report.position);
+  write(writer, report.unread);
+  write(writer, report.newest);
+  if (hasHeld) writer.raw(held);
+  if (!isShort || segment !== undefined) write(writer, segment?.number ?? 0);
+  for (const part of segment?.parts ?? []) writer.raw(part);
+  const { bytes, length } = writer.raw(NO_TAG);
+  cipher.seal(key, counter, bytes.subarray(0, headBytes), bytes.subarray(headBytes, length));
+  return writer.take();
+}
+
+/** Returns undefined unless the packet is authentic and has all its fields. `heardCounter` is the highest so far. */
+export function openPacket(
+  direction: Direction,
+  packet: Uint8Array,
+  heardCounter: number,
+): Opened | undefined {
+  const { cipher, key, isShort } = direction;
+  const read = isShort ? readVarint : readFixed;
+  const reader = new ByteReader(packet, HEAD.counter);
+  const counter = read(reader);
+  if (reader.error !== undefined || reader.remaining <= TAG_BYTES) return undefined;
+  const plain = cipher.open(key, counter, packet.subarray(0, reader.at), packet.subarray(reader.at));
+  if (plain === undefined) return undefined;
+  const first = reader.begin(plain).u8();
+  const opened = {
+    counter,
+    isNewest: counter > heardCounter,
+    state: SESSION_STATES[isShort ? first & FLAGS.state : first] ?? 'reset',
+    isProbe: isShort ? (first & FLAGS.isProbe) !== 0 : reader.u8() === 1,
+    position: read(reader),
+    unread: read(reader),
+    newest: read(reader),
+    held: isShort && (first & FLAGS.hasHeld) === 0 ? NONE_HELD : reader.copy(HELD_BYTES),
+    segment: isShort && reader.remaining === 0 ? 0 : read(reader),
+    data: reader.view(reader.remaining),
+  };
+  return reader.error === undefined ? opened : undefined;
+}
+
+function writeFixed(into: ByteWriter, value: number): void {
+  into.u16(Math.floor(value / 2 ** 32)).u32(value >>> 0);
+}
+
+function readFixed(reader: ByteReader): number {
+  return reader.u16() * 2 ** 32 + reader.u32();
+}

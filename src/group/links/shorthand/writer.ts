@@ -1,0 +1,145 @@
+/**
+ * Writes this member's frames for one session, in shorthand where it can. Records that wait together share a frame.
+ *
+ * Invariants:
+ * - The reader gets exactly the messages that were written, in order.
+ * - No frame exceeds `EXPANDED_BYTES_MAX`.
+ * - While the ration is spent, frames stay as they are.
+ */
+
+import { bytesEqual } from '../../../base/bytes.ts';
+import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import { FRAME_KIND, WIRE_VERSION } from '../../../base/codec/frame.ts';
+import { DIGEST_BYTES, type Digest } from '../../../base/crypto/digest.ts';
+import type { OpenFrame } from '../send-window.ts';
+import { writeVarint } from '../varint.ts';
+import type { Ration } from './ration.ts';
+import {
+  CODE,
+  EXPANDED_BYTES_MAX,
+  FORM,
+  type Numbers,
+  Said,
+  SEEN_AT,
+  SENDERS,
+  slotOf,
+  VOTE_BITS,
+  writeDifference,
+} from './records.ts';
+import type { Item, Splitter } from './splitter.ts';
+
+/** A vote names no mark whose round is further than this from the writer's own. A liar could send any number of those. */
+const ROUNDS_APART_MAX = 2;
+
+export class ShorthandWriter implements OpenFrame {
+  readonly #n: number;
+  readonly #splitter: Splitter;
+  readonly #ration: Ration;
+  readonly #push: (frames: Uint8Array, isRepeatable: boolean) => void;
+  readonly #said = new Said();
+  readonly #frame = new ByteWriter();
+  #expandedBytes = 0;
+
+  /** `push` takes the finished frames. Only one that `isRepeatable` may be left out after an equal one. */
+  constructor(
+    n: number,
+    splitter: Splitter,
+    ration: Ration,
+    push: (frames: Uint8Array, isRepeatable: boolean) => void,
+  ) {
+    this.#n = n;
+    this.#splitter = splitter;
+    this.#ration = ration;
+    this.#push = push;
+  }
+
+  get length(): number {
+    return this.#frame.length;
+  }
+
+  write(frames: Uint8Array): void {
+    for (const part of this.#ration.isSpent() ? [frames] : this.#splitter.split(frames)) {
+      if (ArrayBuffer.isView(part)) {
+        this.close();
+        this.#push(part, true);
+      } else this.#writeItem(part);
+    }
+  }
+
+  close(): void {
+    const frame = this.#frame;
+    if (frame.length > 0) this.#push(frame.patchU32(0, frame.length - 4).take(), false);
+    this.#expandedBytes = 0;
+  }
+
+  #writeItem(item: Item): void {
+    const [frame, said] = [this.#frame, this.#said];
+    if (this.#expandedBytes + item.bytes > EXPANDED_BYTES_MAX) this.close();
+    if (frame.length === 0) frame.u32(0).u8(WIRE_VERSION).u8(FRAME_KIND.shorthand);
+    this.#expandedBytes += item.bytes;
+    if (item.digest !== undefined) {
+      this.#writeVote(item, item.digest);
+      return;
+    }
+    this.#ration.spend(1);
+    if (item.kind === 'mark') {
+      writeVarint(frame.u8(CODE.mark), item.instance);
+      frame.raw(differenceOf(item, said.mark, SEEN_AT + this.#n));
+      said.mark = item.numbers;
+    } else {
+      frame
+        .u8(item.kind === 'resync' ? CODE.resync : CODE.status)
+        .raw(differenceOf(item, said.bases, this.#n));
+      said.bases = item.numbers;
+    }
+  }
+
+  #writeVote(vote: Item, digest: Digest): void {
+    const { sender, instance } = vote;
+    const { echoed, mark } = this.#said;
+    const slot = slotOf(sender, instance);
+    const echo = echoed[slot];
+    if (vote.kind === 'echo') echoed[slot] = { instance, digest };
+    else if (echo?.instance === instance && bytesEqual(echo.digest, digest)) {
+      echoed[slot] = undefined;
+      this.#beginVote(vote, FORM.echoed);
+      return;
+    }
+    const round = vote.numbers[0];
+    const isRecent = round !== undefined && Math.abs(round - (mark[0] ?? 0)) <= ROUNDS_APART_MAX;
+    const difference = isRecent ? differenceOf(vote, mark, SEEN_AT + this.#n) : digest;
+    if (difference.length >= DIGEST_BYTES) {
+      this.#beginVote(vote, FORM.digest).raw(digest);
+      return;
+    }
+    this.#ration.spend(1);
+    // A difference that begins with 0 changes nothing, but drops `expected`.
+    if (difference[0] === 0 && mark.length === vote.numbers.length) this.#beginVote(vote, FORM.same);
+    else this.#beginVote(vote, FORM.near).raw(difference);
+  }
+
+  #beginVote({ kind, sender, instance }: Item, form: number): ByteWriter {
+    const frame = this.#frame;
+    const isReady = kind === 'ready';
+    const last = isReady ? this.#said.last.ready : this.#said.last.echo;
+    const isNext = instance === (last[sender] ?? 0) + 1;
+    last[sender] = instance;
+    if (isNext && (isReady ? form === FORM.echoed : form !== FORM.digest))
+      return frame.u8(SENDERS * form + sender);
+    frame
+      .u8(CODE.vote + form + (isReady ? VOTE_BITS.isReady : 0) + (isNext ? 0 : VOTE_BITS.hasInstance))
+      .u8(sender);
+    if (!isNext) writeVarint(frame, instance);
+    return frame;
+  }
+}
+
+const scratch = new ByteWriter();
+
+function differenceOf(item: Item, from: Numbers, fixed: number): Uint8Array {
+  if (item.difference?.from !== from) {
+    writeDifference(scratch, from, item.numbers, fixed);
+    item.difference = { from, bytes: scratch.take() };
+  }
+  return item.difference.bytes;
+}
