@@ -174,6 +174,7 @@ export async function startGroup(
         coding: codingOf(plan, () => reports),
         isArriving: (sender, instance) => opened?.links.isArriving(sender, instance) === true,
         isLineSlow: (sender, instance) => opened?.links.isLineSlow(sender, instance) === true,
+        isQueued: () => opened?.links.isQueued === true,
         isSending: (peer) => opened?.links.isCongested(peer) === true,
       },
       hooks: internals.hooks?.(plan) ?? {},

@@ -41,8 +41,6 @@ import { Uplink } from './uplink.ts';
 
 /** How soon the signature queue is tried again while it has packets left. */
 const VERIFY_AGAIN_MS = 20;
-/** Half of the queue that links aim at when they have more to send than the line carries. */
-const CONGESTED_MS = 40;
 /** How long a failure of the transport is shown. */
 const TROUBLE_MS = 10_000;
 
@@ -145,9 +143,14 @@ export class PacketLinks implements NodeLinks {
     return this.#links.get(peer)?.queuedBytes ?? 0;
   }
 
+  /** Whether the uplink has a queue. */
+  get isQueued(): boolean {
+    return this.#uplink.isQueued;
+  }
+
   /** Whether bytes for this peer are under way while the uplink has a queue. */
   isCongested(peer: NodeId): boolean {
-    return this.queuedBytes(peer) > 0 && this.#uplink.queueMs > CONGESTED_MS;
+    return this.queuedBytes(peer) > 0 && this.isQueued;
   }
 
   /** The engine's short deferral of requests is not used: the member itself asks `isArriving`. */

@@ -16,6 +16,8 @@ import type { PathDelays, Uplink } from './uplink.ts';
 /** Frames from this length on are not queued twice. The oldest `LONG_FRAMES_MAX` unread ones are compared. */
 const LONG_FRAME_BYTES = 4_096;
 const LONG_FRAMES_MAX = 32;
+/** Behind this member's own queue, a timeout repeats no longer segment than this. */
+const QUEUED_REPEAT_BYTES_MAX = 64;
 
 /** A part of the stream that fits into one packet. */
 export interface SegmentData {
@@ -227,7 +229,8 @@ export class SendWindow {
     const oldest = this.#sent.find(({ state }) => state === 'in-flight');
     const number = (this.#sent[0]?.number ?? this.#next) - 1;
     this.#quietSinceMs = nowMs;
-    if (oldest !== undefined && (oldest.bytes <= SEGMENT_BYTES_MIN || number < 0))
+    const shortBytes = this.#uplink.hasOwnQueue ? QUEUED_REPEAT_BYTES_MAX : SEGMENT_BYTES_MIN;
+    if (oldest !== undefined && (oldest.bytes <= shortBytes || number < 0))
       this.#transmit(oldest, nowMs, send);
     else if (number >= 0)
       this.#note(send({ number, parts: [new Uint8Array(1)], bytes: 1 }, true), false, nowMs);

@@ -13,6 +13,8 @@ const QUEUED_BYTES = 16_384;
 /** The least shares of these two, for large groups. */
 const FIRST_SHARE_MIN = 4_096;
 const QUEUED_SHARE_MIN = 1_024;
+/** Half of the queue that links aim at when they have more to send than the line carries. */
+const CONGESTED_MS = 40;
 /** The least time between two looks at all links. */
 const UPDATE_MS = 4;
 /** After a pause, packets up to this many bytes count as having met no queue of this member's making. */
@@ -57,6 +59,15 @@ export class Uplink implements PathDelays {
     this.#queues = new Float64Array(this.peers);
     this.firstShareBytes = Math.max(FIRST_SHARE_MIN, FIRST_BYTES / this.peers);
     this.queuedShareBytes = Math.max(QUEUED_SHARE_MIN, QUEUED_BYTES / this.peers);
+  }
+
+  get isQueued(): boolean {
+    return this.queueMs > CONGESTED_MS;
+  }
+
+  /** Whether this member has also sent enough to have caused that queue. With few peers, a lost packet looks like one too. */
+  get hasOwnQueue(): boolean {
+    return this.isQueued && this.#bytesSincePause > QUIET_BYTES;
   }
 
   /** Takes the delays of all links that are up. With at most f of them, nothing is known. */

@@ -42,6 +42,11 @@ export interface MemberOptions {
    * peer ask again, so it is sent less often then. Default: never.
    */
   readonly isSending?: (peer: NodeId) => boolean;
+  /**
+   * Whether this member's line has a queue. It then reports progress less often, and waits longer before it takes a standstill for
+   * a loss. Default: never.
+   */
+  readonly isQueued?: () => boolean;
   /** Signs this member's own batches, so that two of them for one instance prove equivocation. Default: unsigned. */
   readonly sign?: Sign;
   /**

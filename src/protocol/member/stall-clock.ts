@@ -3,6 +3,8 @@ import type { Stream } from '../stream/stream.ts';
 /** Ticks without progress of an open stream before peers are asked to repeat their messages. Doubles up to 64 times that. */
 const STALL_TICKS = 20;
 const STALL_DOUBLINGS = 6;
+/** What a tick counts while the line has a queue, in which the awaited votes probably are. A queue may last, so it is not 0. */
+const QUEUED_TICK = 1 / 8;
 
 /** `moved`: there was progress since the last tick. `stalled`: it is time to ask again. */
 type StreamState = 'moved' | 'waiting' | 'stalled';
@@ -21,8 +23,8 @@ export class StallClock {
     this.#base = base;
   }
 
-  /** Call it at every tick. */
-  read(stream: Stream, tick: number): StreamState {
+  /** Call it at every tick. `isQueued`: whether this member's line has a queue. */
+  read(stream: Stream, tick: number, isQueued = false): StreamState {
     // A stream that is catching up does not count as stalled, because `CatchUp` repeats its own requests.
     if (stream.catchingUp) {
       this.#sinceTick = tick;
@@ -36,6 +38,7 @@ export class StallClock {
     }
     if (stream.begunCount === 0 && !stream.missed) this.#sinceTick = tick;
     else if (stream.awaitsArrival) this.#sinceTick += 1;
+    else if (isQueued && !stream.missed) this.#sinceTick += 1 - QUEUED_TICK;
     if (tick - this.#sinceTick < STALL_TICKS << this.#doublings) return 'waiting';
     this.#sinceTick = tick;
     this.#doublings = Math.min(this.#doublings + 1, STALL_DOUBLINGS);
