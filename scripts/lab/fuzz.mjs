@@ -1,5 +1,5 @@
 // Bytes that are almost right, by the million, for everything that reads what others wrote: frames of messages,
-// batches, the words of a link, records of the log. Nothing may throw, and what is accepted must encode to itself.
+// batches, the words of a link, records of the log, shorthand. Nothing may throw, and what is accepted must encode to itself.
 // A worker of `campaigns.mjs`; by hand: npm run lab -- fuzz [inputs] [seed]
 import { readFileSync } from 'node:fs';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
@@ -19,7 +19,11 @@ import { decodeHandshake, encodeHandshake } from '../../dist/base/codec/handshak
 import { FramePacker } from '../../dist/base/codec/message-codec.js';
 import { Committee } from '../../dist/base/committee/committee.js';
 import { LIMITS_DEFAULT } from '../../dist/base/committee/limits.js';
+import { PayloadHasher, portableSha256 } from '../../dist/base/crypto/digest.js';
 import { Prng } from '../../dist/base/prng.js';
+import { Marks } from '../../dist/group/links/shorthand/marks.js';
+import { Ration } from '../../dist/group/links/shorthand/ration.js';
+import { ShorthandReader } from '../../dist/group/links/shorthand/reader.js';
 import { decodeBody, recordBytes, writeBody } from '../../dist/host/storage/record.js';
 import { decodeBracha87 } from '../../dist/protocol/agreement/bracha87/codec.js';
 
@@ -58,6 +62,24 @@ function record(bytes) {
   const body = Buffer.alloc(recordBytes(read) - HEAD);
   writeBody({ bytes: body, view: new DataView(body.buffer, body.byteOffset, body.length) }, 0, read);
   return Uint8Array.of(kind, ...body);
+}
+
+const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));
+const SHARED_MARKS = new Marks(HASHER);
+const RATION = new Ration({ nowMs: () => 0, deliveries: () => 0 }, BOUNDS.committee.n, 'reader');
+/**
+ * Shorthand has several encodings of a message. So the check is that its meaning does not depend on the marks that earlier inputs have
+ * left behind. @param {Uint8Array} bytes
+ */
+function shorthand(bytes) {
+  /** @param {Marks} marks */
+  const read = (marks) => new ShorthandReader(BOUNDS, marks, BOUNDS.committee.member(0), RATION).read(bytes);
+  const expanded = read(SHARED_MARKS);
+  if (expanded === undefined) return undefined;
+  const alone = read(new Marks(HASHER));
+  if (alone === undefined || !bytesEqual(alone, expanded))
+    throw new Error('its meaning depends on other links');
+  return decodeMessages(expanded, BOUNDS).ok ? bytes : undefined;
 }
 
 /** @type {readonly Reader[]} */
@@ -114,6 +136,11 @@ const READERS = [
       [8, 18, 26, 42, 50, 54, 55, 90].map((length) => Uint8Array.of(kind, ...new Uint8Array(length).fill(1))),
     ),
     read: record,
+  },
+  {
+    name: 'shorthand',
+    corpus: vectors('shorthand').map((frame) => frame.subarray(FRAME_HEADER_BYTES)),
+    read: shorthand,
   },
 ];
 

@@ -4,8 +4,9 @@ import { toHex } from '../../../src/base/bytes.ts';
 import { FRAME_KIND, MESSAGES_AT } from '../../../src/base/codec/frame.ts';
 import { Prng } from '../../../src/base/prng.ts';
 import { CODE, EXPANDED_BYTES_MAX } from '../../../src/group/links/shorthand/records.ts';
+import VECTORS from '../../kit/golden/shorthand.json' with { type: 'json' };
 import { runs } from '../../kit/runs.ts';
-import { about, frameOf, linkOf, markOf, memberOf, statusOf, voteOn } from './kit.ts';
+import { about, frameOf, linkOf, markOf, memberOf, shorthandFrame, statusOf, voteOn } from './kit.ts';
 
 const SIZES = [4, 5, 6, 7, 8, 9, 10, 11, 12, 64];
 const LARGEST = Number.MAX_SAFE_INTEGER;
@@ -40,6 +41,26 @@ function randomRound(prng, { anna: { n }, hear }, round) {
     return usual.map((message) => (prng.chance(2, 3) ? message : prng.pick(odd)));
   });
 }
+
+describe('the vectors of docs/reference/formats/shorthand.md', () => {
+  const [own, equal, near] = [markOf(4, 0, 1), markOf(4, 2, 1), markOf(4, 3, 1, { seen: [0, 0, 1, 0] })];
+  const leading = markOf(4, 0, 2, { expected: [0, 0, 300, 0] });
+  const digest = new Uint8Array(32).fill(0xab);
+  const MESSAGES = {
+    round: [own, voteOn(equal), voteOn(near), voteOn(equal, 'ready')],
+    leader: [own, leading, voteOn(near, 'ready')],
+    digest: [about(1, 300, { kind: 'echo', digest }), about(1, 300, { kind: 'ready', digest })],
+    status: [statusOf([1, 1, 1, 1], true), statusOf([2, 2, 1, 4])],
+  };
+
+  test.each(VECTORS)('$name', ({ name, frame }) => {
+    const { hear, write, read } = scene(4);
+    for (const mark of [equal, near]) hear(mark.sender, mark);
+    const frames = write(MESSAGES[name]);
+    expect(frames.map(({ body }) => toHex(shorthandFrame(body)))).toEqual([frame]);
+    expect(hexOf(read(frames))).toBe(hexOf(MESSAGES[name]));
+  });
+});
 
 test.each(SIZES)('among %i, the reader gets exactly the messages that were written, in order', (n) => {
   const [prng, link] = [new Prng(n), scene(n)];
