@@ -1123,6 +1123,7 @@ interface MemberOptions {
     readonly isArriving?: (sender: NodeId, instance: number) => boolean;
     readonly isLineSlow?: (sender: NodeId, instance: number) => boolean;
     readonly isSending?: (peer: NodeId) => boolean;
+    readonly isQueued?: () => boolean;
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;

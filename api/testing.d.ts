@@ -1476,6 +1476,7 @@ interface MemberOptions {
     readonly isArriving?: (sender: NodeId, instance: number) => boolean;
     readonly isLineSlow?: (sender: NodeId, instance: number) => boolean;
     readonly isSending?: (peer: NodeId) => boolean;
+    readonly isQueued?: () => boolean;
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;

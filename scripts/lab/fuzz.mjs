@@ -66,14 +66,17 @@ function record(bytes) {
 
 const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));
 const SHARED_MARKS = new Marks(HASHER);
-const RATION = new Ration({ nowMs: () => 0, deliveries: () => 0 }, BOUNDS.committee.n, 'reader');
 /**
  * Shorthand has several encodings of a message. So the check is that its meaning does not depend on the marks that earlier inputs have
  * left behind. @param {Uint8Array} bytes
  */
 function shorthand(bytes) {
   /** @param {Marks} marks */
-  const read = (marks) => new ShorthandReader(BOUNDS, marks, BOUNDS.committee.member(0), RATION).read(bytes);
+  function read(marks) {
+    const ration = new Ration({ nowMs: () => 0, deliveries: () => 0 }, BOUNDS.committee.n);
+    ration.grant();
+    return new ShorthandReader(BOUNDS, marks, BOUNDS.committee.member(0), ration).read(bytes);
+  }
   const expanded = read(SHARED_MARKS);
   if (expanded === undefined) return undefined;
   const alone = read(new Marks(HASHER));

@@ -4,6 +4,7 @@ import { encodeFrame } from '../../src/base/codec/message-codec.ts';
 import { Session } from '../../src/group/links/session.ts';
 import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
 import { variants } from '../kit/runs.ts';
 
@@ -58,6 +59,25 @@ test('votes that take seconds to leave are not sent again behind themselves', as
   const { world, all, uploaded } = await start(7, 25, { lineOf: () => ({ upKbits: 64 }) });
   await world.wait(Promise.all(all.map(({ group }) => group.gather('round', group.name))), 20_000);
   expect(Math.max(...uploaded.map(({ bytes }) => bytes))).toBeLessThan(150_000);
+});
+
+test('a standstill behind a queue causes no request for repetition', async () => {
+  const { world, all } = await start(7, 25, { lineOf: () => ({ upKbits: 64 }) });
+  const handle = vi.spyOn(Member.prototype, 'handle');
+  onTestFinished(() => handle.mockRestore());
+  const startMs = world.nowMs;
+  await world.wait(
+    Promise.all(all.map(({ group }) => group.broadcast('x'.repeat(3_000), { waitFor: 'ordered' }))),
+  );
+  expect(world.nowMs - startMs).toBeGreaterThan(2_000);
+  expect(handle.mock.calls.filter(([, { resync }]) => resync).length).toBe(0);
+});
+
+test('moves in quick succession cost each of seven members under 5 kB, also once the first grants are used up', async () => {
+  const { world, all, uploaded } = await start(7, 10, { lineOf: () => ({ upKbits: 100_000 }) });
+  for (let move = 0; move < 30; move += 1)
+    await world.wait(all[move % 7].group.broadcast('a move', { waitFor: 'ordered' }));
+  expect(Math.max(...uploaded.map(({ bytes }) => bytes)) / 30).toBeLessThan(5_000);
 });
 
 test('on a wide line that is never idle, a refused payload is repeated soon', async () => {

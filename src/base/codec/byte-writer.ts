@@ -92,9 +92,9 @@ export class ByteWriter {
     return this;
   }
 
-  /** Returns a copy of the bytes written, from `start` on. The writer is empty afterwards, and keeps its buffer. */
-  take(start = 0): Uint8Array {
-    const bytes = this.#bytes.slice(start, this.#length);
+  /** Returns a copy of the bytes written. The writer is empty afterwards, and keeps its buffer. */
+  take(): Uint8Array {
+    const bytes = this.#bytes.slice(0, this.#length);
     this.#length = 0;
     return bytes;
   }

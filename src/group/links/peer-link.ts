@@ -10,7 +10,7 @@
  * - A peer's log position is judged against what it had reported before the session began, or earlier in that session. So
  *   a delayed packet cannot make a log look rolled back.
  *
- * Limits: one active session, and one candidate for each `Origin`. The frames of at most one segment wait for the `Ration`.
+ * Limits: one active session, and one candidate for each `Origin`.
  */
 
 import { FRAME_KIND, isOfMember, WIRE_VERSION_LENGTHS } from '../../base/codec/frame.ts';
@@ -42,8 +42,6 @@ const HEALTHY_MS = 4_000;
 /** The least time between two sessions that this member requests, and the pause after a refusal. */
 const REDIAL_MS = 500;
 const REFUSED_MS = 2_000;
-/** How soon a frame is tried again that waits for its ration. */
-const RATION_AGAIN_MS = 25;
 
 /** What the links to all peers share. */
 export interface PeerLinkContext extends HandshakeContext, RationContext, Omit<SessionContext, 'transmit'> {
@@ -77,12 +75,9 @@ export class PeerLink implements Claimant {
   /** A session that was active when its peer was refused. The next `flush` tells the peer, since nothing is sent during a packet. */
   #refused: Session | undefined;
   #reader = new FrameReader();
-  /** Complete frames of the active session that the engine has not got yet. */
-  #frames: { readonly kind: number; readonly body: Uint8Array }[] = [];
   /** Of the active session; undefined if its peer does not know shorthand. */
   #shorthand: { readonly writer: ShorthandWriter; readonly reader: ShorthandReader } | undefined;
-  readonly #writerRation: Ration;
-  readonly #readerRation: Ration;
+  readonly #ration: Ration;
   /** The highest log position of the peer that this process has admitted. */
   #position = 0;
   #dialMs = 0;
@@ -100,8 +95,7 @@ export class PeerLink implements Claimant {
     this.#isLeader = context.self < member.id;
     this.#changedMs = context.nowMs();
     this.#arrival = new Arrival(context.f);
-    this.#writerRation = new Ration(context, context.cluster.committee.n, 'writer');
-    this.#readerRation = new Ration(context, context.cluster.committee.n, 'reader');
+    this.#ration = new Ration(context, context.cluster.committee.n);
     const transmit = (packet: Uint8Array, hasData = false): void => {
       this.#counts.sentBytes += packet.length;
       context.transmit(member.name, packet, hasData);
@@ -236,14 +230,13 @@ export class PeerLink implements Claimant {
     if (active !== undefined) {
       this.#read(active);
       dueMs = Math.min(dueMs, active.flush(nowMs));
-      if (this.#frames.length > 0) dueMs = Math.min(dueMs, nowMs + RATION_AGAIN_MS);
     }
     const events = this.#context.events();
     const isWaiting = active === undefined && this.#candidates.get('own')?.hasEnded !== false;
     if (isWaiting && nowMs < this.#dialMs) dueMs = Math.min(dueMs, this.#dialMs);
     if (events !== undefined)
       dueMs = Math.min(dueMs, this.#handshakes.flush(isWaiting && nowMs >= this.#dialMs, nowMs));
-    this.dueMs = this.#ending === undefined ? dueMs : 0;
+    this.dueMs = dueMs;
     if (!this.#isAboveDrain || this.queuedBytes >= DRAIN_BYTES) return;
     this.#isAboveDrain = false;
     if (this.#active !== undefined) events?.onDrain?.(this.#member.id);
@@ -325,8 +318,9 @@ export class PeerLink implements Claimant {
   #beginShorthand({ outgoing }: Session): void {
     const { cluster, marks, splitter } = this.#context;
     const push = outgoing.push.bind(outgoing);
-    const writer = new ShorthandWriter(cluster.committee.n, splitter, this.#writerRation, push);
-    const reader = new ShorthandReader(cluster, marks, this.#member.id, this.#readerRation);
+    const writer = new ShorthandWriter(cluster, splitter, this.#ration, push);
+    const reader = new ShorthandReader(cluster, marks, this.#member.id, this.#ration);
+    this.#ration.beginSession();
     outgoing.openFrame = writer;
     // Numbers near 2^53 make a record slightly longer than its message.
     this.#reader.shorthandBytesMax = 2 * EXPANDED_BYTES_MAX;
@@ -340,7 +334,6 @@ export class PeerLink implements Claimant {
     this.#active = undefined;
     this.#ending = undefined;
     this.#reader = new FrameReader();
-    this.#frames = [];
     this.#shorthand = undefined;
     this.#context.routes.delete(session.id);
     this.#changedMs = this.#context.nowMs();
@@ -354,7 +347,7 @@ export class PeerLink implements Claimant {
 
   /** Passes the frames that have arrived to the engine. While the links are closing, they are discarded. */
   #read(session: Session): void {
-    while (this.#passFrames() && !this.#isPaused) {
+    while (this.#ending === undefined && !this.#isPaused) {
       const data = session.read();
       if (data === undefined) return;
       const fault = this.#reader.push(data, this.#onFrame);
@@ -364,28 +357,13 @@ export class PeerLink implements Claimant {
   }
 
   readonly #onFrame = (kind: number, body: Uint8Array): boolean => {
-    if (this.#frames.length > 0 || !this.#pass(kind, body)) this.#frames.push({ kind, body });
-    return this.#ending === undefined;
-  };
-
-  /** Passes on the frames that have waited. Returns whether more can be read. */
-  #passFrames(): boolean {
-    const frames = this.#frames;
-    while (frames[0] !== undefined && this.#pass(frames[0].kind, frames[0].body)) frames.shift();
-    return frames.length === 0 && this.#ending === undefined;
-  }
-
-  /** Returns false if the frame must wait for the ration. */
-  #pass(kind: number, body: Uint8Array): boolean {
     const receiver = this.#context.events()?.receiver;
-    if (receiver === undefined || this.#ending !== undefined) return true;
-    if (isOfMember(kind)) receiver.frame(this.#member.id, body, kind);
+    if (isOfMember(kind)) receiver?.frame(this.#member.id, body, kind);
     else if (kind === FRAME_KIND.shorthand && this.#shorthand !== undefined) {
-      if (this.#readerRation.isSpent()) return false;
       const messages = this.#shorthand.reader.read(body);
       if (messages === undefined) this.end('malformed-frame', 'invalid-shorthand');
-      else receiver.frame(this.#member.id, messages, FRAME_KIND.messages);
+      else if (messages.length > 0) receiver?.frame(this.#member.id, messages, FRAME_KIND.messages);
     } else this.end('malformed-frame', 'unknown-kind');
-    return true;
-  }
+    return this.#ending === undefined;
+  };
 }

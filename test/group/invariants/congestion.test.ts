@@ -1,6 +1,7 @@
 // src/group/links/uplink.ts and congestion.ts
 import { expect, test } from 'vitest';
 import { Congestion } from '../../../src/group/links/congestion.ts';
+import { SendWindow } from '../../../src/group/links/send-window.ts';
 import { Uplink } from '../../../src/group/links/uplink.ts';
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((extra) => [3 * f + extra, f]));
@@ -63,6 +64,24 @@ test("a link counts the uplink's queue, although its own peer reports none", () 
     return Math.sign(windowOf(link) - before);
   };
   expect([0, 900].map(growthWith)).toEqual([1, -1]);
+});
+
+test.each([
+  ['without a queue', 0, 5_000, 500, 500],
+  ['behind a queue that this member cannot have caused', 200, 0, 500, 500],
+  ['behind its own queue, if it is very short', 200, 5_000, 20, 20],
+  ['only as one byte behind its own queue', 200, 5_000, 500, 1],
+])('a timeout repeats a segment %s', (_, queueMs, othersBytes, bytes, repeatedBytes) => {
+  const uplink = uplinkOf(4, 1, Array(3).fill({ roundTripMs: 250, queueMs }));
+  const [window, sent] = [new SendWindow(16_384, uplink), []];
+  const flush = (nowMs) => window.flush(nowMs, true, (segment) => sent.push(segment.bytes));
+  window.push(new Uint8Array(10));
+  flush(0);
+  window.acknowledge({ unread: 1, newest: 1, held: [] }, 50);
+  uplink.onSent(othersBytes, 50);
+  window.push(new Uint8Array(bytes));
+  flush(flush(50));
+  expect(sent).toEqual([10, bytes, repeatedBytes]);
 });
 
 test("losses shrink only their link's window, once for the packets that were in flight together", () => {

@@ -141,6 +141,7 @@ describe('handshakes', () => {
       events: () => ({}),
       transmit() {},
       wake() {},
+      cluster: { committee: { n: 2 } },
     };
     const link = new PeerLink(context, { id: 0, name: 'peer' }, filled(2));
     for (const stamp of [10, 1, 11, 2, 12]) {

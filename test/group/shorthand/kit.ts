@@ -53,16 +53,23 @@ export function memberOf(n, id) {
   return { n, id, bounds, hasher, marks, splitter: new Splitter(bounds, marks, id), nowMs: 0 };
 }
 
-/** One direction of a session. `write` returns the frames for some lists of messages, and `read` the messages of such frames. */
+/**
+ * One direction of a session. `write` returns the frames for some lists of messages, and `read` the messages of such frames. `grant`
+ * stands for the other direction.
+ */
 export function linkOf(from, to) {
-  const rationOf = (member, end) =>
-    new Ration({ nowMs: () => member.nowMs, deliveries: () => 0 }, member.n, end);
+  const [ours, theirs] = [from, to].map(
+    (member) => new Ration({ nowMs: () => member.nowMs, deliveries: () => 0 }, member.n),
+  );
   const pushed = [];
-  const ration = rationOf(to, 'reader');
-  const writer = new ShorthandWriter(from.n, from.splitter, rationOf(from, 'writer'), (frames) =>
+  const writer = new ShorthandWriter(from.bounds, from.splitter, ours, (frames) =>
     pushed.push(...framesIn(frames)),
   );
-  const reader = new ShorthandReader(to.bounds, to.marks, from.id, ration);
+  const reader = new ShorthandReader(to.bounds, to.marks, from.id, theirs);
+  function grant() {
+    ours.own += theirs.grant();
+  }
+  grant();
   function write(...lists) {
     for (const messages of lists) writer.write(frameOf(messages));
     writer.close();
@@ -71,7 +78,7 @@ export function linkOf(from, to) {
   const read = (frames) =>
     frames.flatMap(
       ({ kind, body }) =>
-        decodeMessages(kind === FRAME_KIND.shorthand ? reader.read(body) : body, to.bounds).value,
+        decodeMessages(kind === FRAME_KIND.shorthand ? reader.read(body) : body, to.bounds).value ?? [],
     );
-  return { write, read, reader, ration, pass: (...lists) => read(write(...lists)) };
+  return { write, read, reader, grant, pass: (...lists) => read(write(...lists)) };
 }

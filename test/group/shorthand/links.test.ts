@@ -1,10 +1,11 @@
 // Shorthand on real links, without an engine.
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { decodeMessages } from '../../../src/base/codec/frame-cursor.ts';
 import { planOf } from '../../../src/group/definition.ts';
 import { PacketLinks } from '../../../src/group/links/links.ts';
 import { PACKET_KIND } from '../../../src/group/links/packet.ts';
+import { Session } from '../../../src/group/links/session.ts';
 import { CODE } from '../../../src/group/links/shorthand/records.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
@@ -12,10 +13,11 @@ import { about, countingHasher, frameOf, markOf, shorthandFrame, statusOf, voteO
 
 const MARK = markOf(4, 1, 1);
 const ROUND = [MARK, voteOn(MARK), voteOn(MARK, 'ready'), statusOf([1, 2, 1, 1])];
-/** A mark, and 300 votes that each demand a hash. */
-const HASHES = [CODE.mark, 1, 2, ...Array(300).fill(3)];
-/** Among four: what a reader saves up, one frame beyond that, and the refill of two seconds. */
-const UNITS_IN_TWO_SECONDS = 64 + 372 + 64;
+/** What a peer can save up among four. */
+const SAVED_UNITS = 56;
+/** Each link begins with a STATUS, as under an engine. It takes the first grant along. */
+const GREETING = frameOf([statusOf([1, 1, 1, 1], true)]);
+const FIRST_MARK = shorthandFrame([CODE.mark, 1, 2]);
 
 /** The first members of a group of four, which offer these wire versions. */
 async function linked(versions = [15, 15]) {
@@ -44,7 +46,7 @@ async function linked(versions = [15, 15]) {
     own.links = new PacketLinks(options, {
       claim: () => ({ logId: new Uint8Array(16), position: 0 }),
       admit: () => 'ok',
-      onUp() {},
+      onUp: (peer) => own.links.send(peer, GREETING),
       onDown: (peer, _, detail) => own.downs.push([peer, detail]),
       receiver: { frame: (from, body) => own.got[from].push(...decodeMessages(body, cluster).value) },
     });
@@ -52,69 +54,50 @@ async function linked(versions = [15, 15]) {
   });
   world.arrive = (to, packet) => all[world.names.indexOf(to)]?.links.receive(packet);
   await world.pass(500);
-  for (const { sent } of all) sent.length = 0;
+  for (const own of all) Object.assign(own, { sent: [], got: [[], [], []] });
   return [world, ...all];
 }
 
 describe('a liar gets no more work than its ration', () => {
   test.each([
-    ['votes that demand hashes', HASHES, 1],
-    ['marks', Array(100).fill([CODE.mark, 1, 2]).flat(), 1],
-    ['STATUS', Array(300).fill([CODE.status, 2]).flat(), 1],
-    [
-      'votes on a known mark',
-      [
-        CODE.mark,
-        1,
-        2,
-        ...Array(300)
-          .fill([CODE.vote + 8, 1, 1])
-          .flat(),
-      ],
-      4,
-    ],
-  ])('from a flood of %s, and delays no other link', async (_, records, messagesPerUnit) => {
+    ['votes that demand hashes', [3]],
+    ['marks', [CODE.mark, 1, 2]],
+    ['STATUS', [CODE.status, 2]],
+    ['votes on a known mark', [CODE.vote + 8, 2, 1]],
+  ])('from a flood of %s, and loses only its own link', async (_, record) => {
     const [world, anna, ben, liar] = await linked([15, 15, 15]);
-    for (let i = 0; i < 30; i += 1) liar.links.send(0, shorthandFrame(records));
-    await world.pass(2_000);
-    expect(anna.got[2].length).toBeGreaterThan(0);
-    expect(anna.got[2].length / messagesPerUnit).toBeLessThan(UNITS_IN_TWO_SECONDS);
-    expect(anna.hasher.hashes).toBeLessThan(UNITS_IN_TWO_SECONDS);
+    liar.links.send(0, FIRST_MARK);
+    for (let i = 0; i < 300; i += 1) liar.links.send(0, shorthandFrame(record));
+    await world.pass(5);
+    expect(anna.got[2]).toHaveLength(SAVED_UNITS);
+    expect(anna.hasher.hashes).toBeLessThanOrEqual(SAVED_UNITS);
     ben.links.send(0, frameOf(ROUND));
     await world.pass(5);
-    expect([anna.got[1], anna.downs]).toEqual([ROUND, []]);
+    expect([anna.got[1], anna.downs]).toEqual([ROUND, [[2, 'invalid-shorthand']]]);
   });
 
-  test('from new sessions and malformed frames', async () => {
+  test('from saving up, or from new sessions', async () => {
     const [world, anna, liar] = await linked();
-    for (let i = 0; i < 3; i += 1) {
-      expect(liar.links.send(0, shorthandFrame([...HASHES, 255]))).toBe(true);
-      await world.pass(20);
-      liar.links.drop(0, '');
+    anna.deliveries += 1_000;
+    anna.links.send(1, GREETING);
+    for (let i = 0; i < 4; i += 1) {
+      liar.links.send(0, shorthandFrame([CODE.mark, 1, 2, ...Array(300).fill(3)]));
       await world.pass(600);
     }
-    expect(anna.hasher.hashes).toBe(301);
-  });
-
-  test('and what it sends meanwhile stays in its own queue', async () => {
-    const [world, , liar] = await linked();
-    const frame = shorthandFrame(HASHES);
-    for (let i = 0; i < 10_000; i += 1) liar.links.send(0, frame);
-    await world.pass(1_000);
-    expect(liar.links.queuedBytes(0)).toBeGreaterThan(10_000 * frame.length - 130 * 16_384);
+    expect(anna.downs).toHaveLength(4);
+    expect(anna.hasher.hashes).toBeLessThanOrEqual(SAVED_UNITS + 2 * 32);
   });
 });
 
-test('frames that wait for the ration keep their order, and deliveries refill it', async () => {
+test("the reader's deliveries keep a busy link short", async () => {
   const [world, anna, ben] = await linked();
-  const last = voteOn(MARK, 'done');
-  for (const frame of [shorthandFrame(HASHES), shorthandFrame(HASHES), frameOf([last])])
-    ben.links.send(0, frame);
-  await world.pass(200);
-  expect(anna.got[1]).toHaveLength(301);
-  anna.deliveries += 150;
-  await world.pass(30);
-  expect(anna.got[1].slice(602)).toEqual([last]);
+  for (let round = 0; round < 30; round += 1) {
+    for (let i = 0; i < 8; i += 1) ben.links.send(0, GREETING);
+    anna.deliveries += 4;
+    anna.links.send(1, GREETING);
+    await world.pass(20);
+  }
+  expect(ben.sent.filter(({ to, packet }) => to === 'p00' && packet.length > 70)).toEqual([]);
 });
 
 test('a correct peer does not wait for the ration, however much it sends', async () => {
@@ -138,9 +121,13 @@ test('a malformed frame ends only its link, and the next session begins afresh a
   for (const frame of [frameOf(ROUND), shorthandFrame([255]), frameOf([markOf(4, 1, 2)])])
     ben.links.send(0, frame);
   await world.pass(1_000);
-  ben.links.send(0, frameOf(ROUND));
-  await world.pass(10);
-  expect([anna.got[1], anna.downs]).toEqual([[...ROUND, ...ROUND], [[1, 'invalid-shorthand']]]);
+  anna.got[1].length = 0;
+  for (let i = 0; i < SAVED_UNITS; i += 1) ben.links.send(0, frameOf(ROUND));
+  await world.pass(100);
+  expect([anna.got[1], anna.downs]).toEqual([
+    Array(SAVED_UNITS).fill(ROUND).flat(),
+    [[1, 'invalid-shorthand']],
+  ]);
 });
 
 test.each([
@@ -160,16 +147,12 @@ test.each([
   expect(anna.downs).toEqual(kind === 'short' ? [] : [[1, 'unknown-kind']]);
 });
 
-test('a short packet with data lets the other links show life first', async () => {
-  const [world, anna] = await linked([15, 15, 15]);
-  const frame = frameOf([about(0, 1, { kind: 'payload', payload: new Uint8Array(8) })]);
-  // Without delays, so that 100 kB leave before any timer is due.
-  world.relay = ({ to, packet }) => world.deliver(to, packet);
-  for (let i = 0; i < 1_500; i += 1) {
-    anna.links.send(1, frame);
-    await world.pass(0.5);
-  }
-  const packetsTo = (name) => anna.sent.filter(({ to }) => to === name).map(({ packet }) => packet.length);
-  expect(Math.max(...packetsTo('p01'))).toBeLessThanOrEqual(72);
-  expect(packetsTo('p02')).toHaveLength(1);
+test('all links may show life before a packet with data, however short, but not before an acknowledgement', async () => {
+  const [world, anna, ben] = await linked([15, 15, 15]);
+  const showLife = vi.spyOn(Session.prototype, 'showLife');
+  onTestFinished(() => showLife.mockRestore());
+  anna.links.send(1, GREETING);
+  await world.pass(50);
+  expect(ben.sent.filter(({ to }) => to === 'p00')).toHaveLength(1);
+  expect(showLife).toHaveBeenCalledTimes(2);
 });

@@ -65,7 +65,8 @@ describe('the vectors of docs/reference/formats/shorthand.md', () => {
 test.each(SIZES)('among %i, the reader gets exactly the messages that were written, in order', (n) => {
   const [prng, link] = [new Prng(n), scene(n)];
   for (let round = 1; round <= runs(400); round += 1) {
-    link.anna.nowMs += prng.below(1_000);
+    link.ben.nowMs += prng.below(500);
+    link.grant();
     const lists = randomRound(prng, link, round);
     expect(hexOf(link.pass(...lists)), `round ${round}`).toBe(hexOf(lists.flat()));
   }
@@ -92,12 +93,14 @@ test.each(SIZES)('among %i, damaged records throw nothing, cost little, and chan
 
 test.each([
   ['no record', []],
-  ['an unknown code', [CODE.resync + 1, 1, 2]],
+  ['an unknown code', [CODE.grant + 1, 1, 2]],
   ['an unknown sender', [CODE.mark, 1, 2, 4]],
   ['the same mark before any', [2]],
   ['a READY without its ECHO', [128 + 2]],
   ['a second READY for one ECHO', [CODE.mark, 1, 2, 2, 128 + 2, CODE.vote + 14, 2, 1]],
   ['an ECHO of an ECHO', [CODE.mark, 1, 2, 2, CODE.vote + 10, 2, 1]],
+  ['half a grant', [CODE.grant, 128]],
+  ['an endless grant', [CODE.grant, ...Array(20).fill(255)]],
   ['half a digest', [CODE.vote + 3, 2, ...Array(16).fill(1)]],
   ['a negative number', [CODE.status, 4, 2]],
   ['a correction beyond the last number', [CODE.status, 4, 17]],
@@ -117,17 +120,13 @@ describe('the bound on a frame', () => {
   });
 
   test.each([4, 64])('admits all that a correct writer has queued among %i, with an empty cache', (n) => {
-    const { hear, write, read, ration } = scene(n);
+    const { hear, write, read } = scene(n);
     const lists = Array.from({ length: 640 / n }, (_, before) => {
       const marks = Array.from({ length: n }, (_, sender) => markOf(n, sender, before + 1));
       if (before < 4) for (const mark of marks.slice(1)) hear(mark.sender, mark);
       return [marks[0], ...marks.flatMap((mark) => [voteOn(mark), voteOn(mark, 'ready')])];
     });
-    const messages = write(...lists).flatMap((frame) => {
-      expect(ration.isSpent()).toBe(false);
-      return read([frame]);
-    });
-    expect(hexOf(messages)).toBe(hexOf(lists.flat()));
+    expect(hexOf(read(write(...lists)))).toBe(hexOf(lists.flat()));
   });
 });
 

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { encodeBatch } from '../../../src/base/codec/batch.ts';
 import { Committee } from '../../../src/base/committee/committee.ts';
 import { LIMITS_DEFAULT } from '../../../src/base/committee/limits.ts';
 import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
@@ -8,9 +9,16 @@ const committee = new Committee(4, 1);
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const p1 = committee.member(1);
 
-function connected(): Member {
+function connected(options = {}): Member {
   const limits = { ...LIMITS_DEFAULT, window: 4 };
-  const member = new Member({ committee, self: committee.member(0), form: 'early', limits, hasher });
+  const member = new Member({
+    committee,
+    self: committee.member(0),
+    form: 'early',
+    limits,
+    hasher,
+    ...options,
+  });
   for (const peer of committee.ids.slice(1)) {
     member.linkUp(peer);
     member.handle(peer, { kind: 'status', bases: [1, 1, 1, 1], resync: false });
@@ -36,6 +44,44 @@ test('requests about a stalled stream become less frequent', () => {
   const digest = hasher.digest(1, 1, new Uint8Array());
   member.handle(p1, { kind: 'instance', sender: p1, instance: 1, body: { kind: 'echo', digest } });
   expect(asks(member, 6_000)).toEqual([20, 60, 140, 300, 620, 1_260, 2_540, 3_820, 5_100]);
+});
+
+describe('while the line has a queue', () => {
+  const payload = encodeBatch([Uint8Array.of(1)]);
+  const about = (instance, body) => ({ kind: 'instance', sender: p1, instance, body });
+
+  function deliver(member, instance) {
+    const digest = hasher.digest(p1, instance, payload);
+    member.handle(p1, about(instance, { kind: 'initial', payload }));
+    for (const peer of committee.ids) member.handle(peer, about(instance, { kind: 'ready', digest }));
+  }
+
+  test('a stalled stream asks after eight seconds, and at the usual pace once the queue is gone', () => {
+    let isQueued = true;
+    const member = connected({ isQueued: () => isQueued });
+    member.handle(p1, about(1, { kind: 'initial', payload }));
+    expect(asks(member, 160)).toEqual([160]);
+    isQueued = false;
+    expect(asks(member, 40)).toEqual([40]);
+  });
+
+  test('a payload that this member has dropped is requested as soon as ever', () => {
+    const member = connected({ isQueued: () => true, limits: { ...LIMITS_DEFAULT, bytesPerSender: 1 } });
+    for (const instance of [1, 2, 3]) member.handle(p1, about(instance, { kind: 'initial', payload }));
+    expect(asks(member, 20)).toEqual([20]);
+  });
+
+  test('progress is reported every ten ticks, and a quarter of a window at once', () => {
+    const member = connected({ isQueued: () => true, limits: LIMITS_DEFAULT });
+    const reports = (effects) => effects.some(({ message }) => message?.kind === 'status');
+    const ticks = Array.from({ length: 20 }, (_, i) => i + 1).filter((instance) => {
+      deliver(member, instance);
+      return reports(member.tick());
+    });
+    expect(ticks).toEqual([10, 20]);
+    for (let i = 1; i <= LIMITS_DEFAULT.window / 4; i += 1) deliver(member, 20 + i);
+    expect(reports(member.flush())).toBe(true);
+  });
 });
 
 test('a peer that requests a resync too often gets one every ten ticks', () => {

@@ -13,7 +13,7 @@ import { encodeMark, markOf } from '../../../base/codec/mark.ts';
 import type { Digest, PayloadHasher } from '../../../base/crypto/digest.ts';
 import { areEqual, type Numbers, slotOf } from './records.ts';
 
-export interface KnownMark {
+interface KnownMark {
   readonly instance: number;
   readonly numbers: Numbers;
   readonly payload: Uint8Array;
@@ -40,7 +40,7 @@ export class Marks {
 
   /** Takes a mark from its sender. */
   hear(sender: number, instance: number, numbers: Numbers): KnownMark {
-    const mark = this.find(sender, instance, numbers) ?? this.rebuild(sender, instance, numbers);
+    const mark = this.named(sender, instance, numbers);
     const round = numbers[0] ?? 0;
     if (round > (this.#rounds[sender] ?? 0)) {
       this.#rounds[sender] = round;
@@ -49,16 +49,15 @@ export class Marks {
     return mark;
   }
 
-  /** Returns undefined if the mark would have to be hashed. */
-  find(sender: number, instance: number, numbers: Numbers): KnownMark | undefined {
+  /** The mark that anybody names by these numbers. */
+  named(sender: number, instance: number, numbers: Numbers): KnownMark {
     const slot = slotOf(sender, instance);
-    return ifEqual(this.#heard[slot], instance, numbers) ?? ifEqual(this.#rebuilt[slot], instance, numbers);
-  }
-
-  rebuild(sender: number, instance: number, numbers: Numbers): KnownMark {
+    const known =
+      ifEqual(this.#heard[slot], instance, numbers) ?? ifEqual(this.#rebuilt[slot], instance, numbers);
+    if (known !== undefined) return known;
     const payload = payloadOf(numbers);
     const mark = { instance, numbers, payload, digest: this.#hasher.digest(sender, instance, payload) };
-    this.#rebuilt[slotOf(sender, instance)] = mark;
+    this.#rebuilt[slot] = mark;
     return mark;
   }
 }

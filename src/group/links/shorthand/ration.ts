@@ -1,18 +1,16 @@
 /**
- * Bounds the work that shorthand causes in one direction of one link. One byte can demand a hash, so the line is no bound. The
- * unit is one rebuilt mark or STATUS.
+ * Bounds the work that a peer's shorthand causes. One byte can demand a hash, so the line is no bound. A record that makes its reader
+ * rebuild a mark or a STATUS costs one unit, which the reader must have granted. A writer without units uses the longer forms, so
+ * nothing waits for a grant.
  *
- * The reader stops reading its link while the ration is spent. The writer keeps a smaller ration, in which it assumes that the
- * reader knows no mark, and sends ordinary frames while that is spent. So a correct peer does not have to wait.
- *
- * Invariant: only time and this member's deliveries refill a ration. A new session does not.
+ * Invariant: only time and this member's deliveries earn a peer units. A new session does not.
  */
 
 /** A correct peer names each delivered mark once, and adds its own marks and a STATUS for each tick. */
 const PER_DELIVERY = 2;
 const PER_SECOND = 32;
-/** How many rounds of the order each end can save up for, beside one second's refill. */
-const SAVED_ROUNDS = { writer: 4, reader: 8 } as const;
+/** For how many rounds of the order a peer can save up, beside the units of one second. */
+const SAVED_ROUNDS = 6;
 
 export interface RationContext {
   readonly nowMs: () => number;
@@ -20,30 +18,46 @@ export interface RationContext {
   readonly deliveries: () => number;
 }
 
+/** The units of one link, in both directions. */
 export class Ration {
+  /** What the peer has granted in this session, and this member has not used. */
+  own = 0;
   readonly #context: RationContext;
-  readonly #savedMax: number;
-  /** Negative after a frame that cost more than was left. */
-  #left: number;
-  /** What time and deliveries had earned at the last refill. */
+  readonly #n: number;
+  /** What the peer has earned and not used. It begins with the most that it can save. */
+  #saved = Number.POSITIVE_INFINITY;
+  /** The part of that which it has been granted in this session. */
+  #granted = 0;
+  /** What time and deliveries had earned at the last call of `grant`. */
   #earned = 0;
 
-  constructor(context: RationContext, n: number, end: keyof typeof SAVED_ROUNDS) {
+  constructor(context: RationContext, n: number) {
     this.#context = context;
-    this.#savedMax = SAVED_ROUNDS[end] * n + PER_SECOND;
-    this.#left = this.#savedMax;
+    this.#n = n;
   }
 
-  /** Ask before each frame. */
-  isSpent(): boolean {
+  beginSession(): void {
+    this.own = 0;
+    this.#granted = 0;
+  }
+
+  /** Returns the further units of which the peer must now be told: 0, or at least those of a round. */
+  grant(): number {
     const { nowMs, deliveries } = this.#context;
     const earned = (PER_SECOND * nowMs()) / 1_000 + PER_DELIVERY * deliveries();
-    this.#left = Math.min(this.#savedMax, this.#left + earned - this.#earned);
+    this.#saved = Math.min(SAVED_ROUNDS * this.#n + PER_SECOND, this.#saved + earned - this.#earned);
     this.#earned = earned;
-    return this.#left <= 0;
+    const units = Math.floor(this.#saved) - this.#granted;
+    if (units < this.#n) return 0;
+    this.#granted += units;
+    return units;
   }
 
-  spend(units: number): void {
-    this.#left -= units;
+  /** Charges the peer one unit. Returns false if it has none. */
+  charge(): boolean {
+    if (this.#granted === 0) return false;
+    this.#granted -= 1;
+    this.#saved -= 1;
+    return true;
   }
 }

@@ -3,13 +3,12 @@
  *
  * Invariants:
  * - It needs nothing but the earlier records of its session, and throws for no input.
- * - Each record costs a part of the ration, or a digest on the line. A digest pays for at most two votes.
+ * - Each message costs the peer a unit of its `Ration` or a digest on the line. Only one READY for each ECHO is free.
  *
  * Limits: reading a frame stops at `EXPANDED_BYTES_MAX`, which is 372 votes.
  */
 
 import { ByteReader } from '../../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../../base/codec/byte-writer.ts';
 import { FRAME_HEADER_BYTES } from '../../../base/codec/frame.ts';
 import type { MessageBounds } from '../../../base/codec/frame-cursor.ts';
 import type { MemberMessage } from '../../../base/codec/message.ts';
@@ -32,16 +31,12 @@ import {
   VOTE_BITS,
 } from './records.ts';
 
-/** What a vote costs of the ration if its mark is known. */
-const LOOKUP_UNITS = 1 / 4;
-
 export class ShorthandReader {
   readonly #committee: Committee;
   readonly #marks: Marks;
   readonly #speaker: NodeId;
   readonly #ration: Ration;
   readonly #said = new Said();
-  readonly #expanded = new ByteWriter();
   readonly #packer: FramePacker;
 
   constructor({ committee, epoch }: MessageBounds, marks: Marks, speaker: NodeId, ration: Ration) {
@@ -49,29 +44,35 @@ export class ShorthandReader {
     this.#marks = marks;
     this.#speaker = speaker;
     this.#ration = ration;
-    this.#packer = new FramePacker(epoch, this.#expanded);
+    this.#packer = new FramePacker(epoch);
   }
 
-  /** Returns the body of a frame of messages. If `body` is malformed it returns undefined, and must not be called again. */
+  /**
+   * Returns the body of a frame of messages, which is empty if there were only grants. If `body` is malformed it returns undefined,
+   * and must not be called again.
+   */
   read(body: Uint8Array): Uint8Array | undefined {
     const reader = new ByteReader(body);
     let expandedBytes = 0;
     do {
       const code = reader.u8();
+      if (code === CODE.grant) {
+        this.#ration.own += readVarint(reader);
+        continue;
+      }
       const message = code < CODE.mark ? this.#readVote(reader, code) : this.#readReport(reader, code);
       if (message === undefined || reader.error !== undefined) return undefined;
       expandedBytes += encodedBytes(message);
       if (expandedBytes > EXPANDED_BYTES_MAX) return undefined;
       this.#packer.add(message);
-    } while (reader.remaining > 0);
-    this.#packer.finish();
-    return this.#expanded.take(FRAME_HEADER_BYTES);
+    } while (reader.remaining > 0 && reader.error === undefined);
+    return reader.error === undefined ? this.#packer.take().subarray(FRAME_HEADER_BYTES) : undefined;
   }
 
   /** Reads a mark or a STATUS. */
   #readReport(reader: ByteReader, code: number): MemberMessage | undefined {
     const [said, sender] = [this.#said, this.#speaker];
-    this.#ration.spend(1);
+    if (!this.#ration.charge()) return undefined;
     if (code === CODE.status || code === CODE.resync) {
       said.bases = readDifference(reader, said.bases, this.#committee.n, 0);
       return { kind: 'status', bases: said.bases, resync: code === CODE.resync };
@@ -116,9 +117,7 @@ export class ShorthandReader {
       return echo?.instance === instance ? echo.digest : undefined;
     }
     const numbers = form === FORM.same ? mark : this.#readMark(reader);
-    if (numbers.length === 0 || reader.error !== undefined) return undefined;
-    const known = this.#marks.find(sender, instance, numbers);
-    this.#ration.spend(known === undefined ? 1 : LOOKUP_UNITS);
-    return (known ?? this.#marks.rebuild(sender, instance, numbers)).digest;
+    if (numbers.length === 0 || reader.error !== undefined || !this.#ration.charge()) return undefined;
+    return this.#marks.named(sender, instance, numbers).digest;
   }
 }

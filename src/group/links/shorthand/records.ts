@@ -17,7 +17,7 @@ export const FORM = { same: 0, near: 1, echoed: 2, digest: 3 } as const;
 /** The usual votes are the byte `SENDERS * form + sender`: an ECHO in the first two forms, and a READY in the third. */
 export const SENDERS = 64;
 /** The first bytes of all other records. A vote adds its form and its `VOTE_BITS`. */
-export const CODE = { vote: 192, mark: 208, status: 209, resync: 210 } as const;
+export const CODE = { vote: 192, mark: 208, status: 209, resync: 210, grant: 211 } as const;
 export const VOTE_BITS = { form: 3, isReady: 4, hasInstance: 8 } as const;
 
 /** The bases of a STATUS, or a mark as `round`, `decided`, `ordered`, `seen` and perhaps `expected`. */

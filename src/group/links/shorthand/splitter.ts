@@ -7,7 +7,7 @@ import { readU32 } from '../../../base/codec/byte-reader.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../../base/codec/frame.ts';
 import { decodeMessages, type MessageBounds } from '../../../base/codec/frame-cursor.ts';
 import type { MemberMessage } from '../../../base/codec/message.ts';
-import { encodedBytes, FramePacker } from '../../../base/codec/message-codec.ts';
+import { FramePacker } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { copyDigest, type Digest } from '../../../base/crypto/digest.ts';
 import { type Marks, numbersOf } from './marks.ts';
@@ -16,8 +16,7 @@ import { EXPANDED_BYTES_MAX, type Numbers } from './records.ts';
 /** A message that has a short form. */
 export interface Item {
   readonly kind: 'echo' | 'ready' | 'mark' | 'status' | 'resync';
-  /** Its length in an ordinary frame. */
-  readonly bytes: number;
+  readonly message: MemberMessage;
   readonly sender: number;
   readonly instance: number;
   /** Only of a vote. */
@@ -69,7 +68,7 @@ export class Splitter {
   #itemOf(message: MemberMessage): Item | undefined {
     const { sender, instance } = message.kind === 'status' ? { sender: 0, instance: 0 } : message;
     const item = (kind: Item['kind'], numbers: Numbers = [], digest?: Digest): Item => {
-      return { kind, bytes: encodedBytes(message), sender, instance, digest, numbers, difference: undefined };
+      return { kind, message, sender, instance, digest, numbers, difference: undefined };
     };
     if (message.kind === 'status') return item(message.resync ? 'resync' : 'status', message.bases);
     const { body } = message;

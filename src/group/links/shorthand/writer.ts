@@ -3,13 +3,14 @@
  *
  * Invariants:
  * - The reader gets exactly the messages that were written, in order.
- * - No frame exceeds `EXPANDED_BYTES_MAX`.
- * - While the ration is spent, frames stay as they are.
+ * - No frame exceeds `EXPANDED_BYTES_MAX`, and no record needs a unit that the reader has not granted.
  */
 
 import { bytesEqual } from '../../../base/bytes.ts';
 import { ByteWriter } from '../../../base/codec/byte-writer.ts';
 import { FRAME_KIND, WIRE_VERSION } from '../../../base/codec/frame.ts';
+import type { MessageBounds } from '../../../base/codec/frame-cursor.ts';
+import { encodedBytes, encodeFrame } from '../../../base/codec/message-codec.ts';
 import { DIGEST_BYTES, type Digest } from '../../../base/crypto/digest.ts';
 import type { OpenFrame } from '../send-window.ts';
 import { writeVarint } from '../varint.ts';
@@ -30,9 +31,11 @@ import type { Item, Splitter } from './splitter.ts';
 
 /** A vote names no mark whose round is further than this from the writer's own. A liar could send any number of those. */
 const ROUNDS_APART_MAX = 2;
+const GRANT_BYTES_MAX = 3;
 
 export class ShorthandWriter implements OpenFrame {
   readonly #n: number;
+  readonly #epoch: number;
   readonly #splitter: Splitter;
   readonly #ration: Ration;
   readonly #push: (frames: Uint8Array, isRepeatable: boolean) => void;
@@ -42,12 +45,13 @@ export class ShorthandWriter implements OpenFrame {
 
   /** `push` takes the finished frames. Only one that `isRepeatable` may be left out after an equal one. */
   constructor(
-    n: number,
+    { committee, epoch }: MessageBounds,
     splitter: Splitter,
     ration: Ration,
     push: (frames: Uint8Array, isRepeatable: boolean) => void,
   ) {
-    this.#n = n;
+    this.#n = committee.n;
+    this.#epoch = epoch;
     this.#splitter = splitter;
     this.#ration = ration;
     this.#push = push;
@@ -58,11 +62,14 @@ export class ShorthandWriter implements OpenFrame {
   }
 
   write(frames: Uint8Array): void {
-    for (const part of this.#ration.isSpent() ? [frames] : this.#splitter.split(frames)) {
-      if (ArrayBuffer.isView(part)) {
-        this.close();
-        this.#push(part, true);
-      } else this.#writeItem(part);
+    const parts = this.#splitter.split(frames);
+    const units = parts.every(ArrayBuffer.isView) ? 0 : this.#ration.grant();
+    if (units > 0) writeVarint(this.#reserve(GRANT_BYTES_MAX).u8(CODE.grant), units);
+    for (const part of parts) {
+      if (ArrayBuffer.isView(part)) this.#writeOrdinary(part);
+      else if (part.digest !== undefined) this.#writeVote(part, part.digest);
+      else if (this.#ration.own > 0) this.#writeReport(part);
+      else this.#writeOrdinary(encodeFrame(this.#epoch, part.message));
     }
   }
 
@@ -72,16 +79,23 @@ export class ShorthandWriter implements OpenFrame {
     this.#expandedBytes = 0;
   }
 
-  #writeItem(item: Item): void {
-    const [frame, said] = [this.#frame, this.#said];
-    if (this.#expandedBytes + item.bytes > EXPANDED_BYTES_MAX) this.close();
-    if (frame.length === 0) frame.u32(0).u8(WIRE_VERSION).u8(FRAME_KIND.shorthand);
-    this.#expandedBytes += item.bytes;
-    if (item.digest !== undefined) {
-      this.#writeVote(item, item.digest);
-      return;
-    }
-    this.#ration.spend(1);
+  #writeOrdinary(frames: Uint8Array): void {
+    this.close();
+    this.#push(frames, true);
+  }
+
+  /** Returns a frame that has room for a record which stands for this many bytes. */
+  #reserve(expandedBytes: number): ByteWriter {
+    const frame = this.#frame;
+    if (this.#expandedBytes + expandedBytes > EXPANDED_BYTES_MAX) this.close();
+    this.#expandedBytes += expandedBytes;
+    return frame.length > 0 ? frame : frame.u32(0).u8(WIRE_VERSION).u8(FRAME_KIND.shorthand);
+  }
+
+  /** Writes a mark or a STATUS. */
+  #writeReport(item: Item): void {
+    const [frame, said] = [this.#reserve(encodedBytes(item.message)), this.#said];
+    this.#ration.own -= 1;
     if (item.kind === 'mark') {
       writeVarint(frame.u8(CODE.mark), item.instance);
       frame.raw(differenceOf(item, said.mark, SEEN_AT + this.#n));
@@ -107,19 +121,20 @@ export class ShorthandWriter implements OpenFrame {
     }
     const round = vote.numbers[0];
     const isRecent = round !== undefined && Math.abs(round - (mark[0] ?? 0)) <= ROUNDS_APART_MAX;
-    const difference = isRecent ? differenceOf(vote, mark, SEEN_AT + this.#n) : digest;
+    const difference =
+      isRecent && this.#ration.own > 0 ? differenceOf(vote, mark, SEEN_AT + this.#n) : digest;
     if (difference.length >= DIGEST_BYTES) {
       this.#beginVote(vote, FORM.digest).raw(digest);
       return;
     }
-    this.#ration.spend(1);
+    this.#ration.own -= 1;
     // A difference that begins with 0 changes nothing, but drops `expected`.
     if (difference[0] === 0 && mark.length === vote.numbers.length) this.#beginVote(vote, FORM.same);
     else this.#beginVote(vote, FORM.near).raw(difference);
   }
 
-  #beginVote({ kind, sender, instance }: Item, form: number): ByteWriter {
-    const frame = this.#frame;
+  #beginVote({ kind, sender, instance, message }: Item, form: number): ByteWriter {
+    const frame = this.#reserve(encodedBytes(message));
     const isReady = kind === 'ready';
     const last = isReady ? this.#said.last.ready : this.#said.last.echo;
     const isNext = instance === (last[sender] ?? 0) + 1;
