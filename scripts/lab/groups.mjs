@@ -3,13 +3,15 @@
 //   FIRST_SEED RUNS  default: 1 and 200, or with --minutes as many as fit. Each seed gives one run of each part
 //   --only PART      faults: a hostile relay, crashes and the simulator's liars
 //                    times: honest links, and liars that try to slow moves and draws down
+//                    asks: a game on ask, with liars, reloads, trimmed logs, used-up quotas and members that leave
 //   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead or mixed. Default: the seed decides
 //   --members N      4 to 31. Default: the seed decides
-//   --code CODE      what correct members run in the part faults: node or browser. Default: browser for every third seed
+//   --code CODE      what correct members run in the parts faults and asks: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
 //   --json           a line of JSON for each run
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
 import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
 import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
 import { runTimed } from '../../dist/lab/campaigns/groups/timed-run.js';
@@ -25,15 +27,20 @@ const LIARS = [undefined, ...COMMON_STRATEGIES];
 const TIMED_SIZES = [4, 7, 4, 10, 4, 7, 4];
 const TIMED_LIARS = [...Object.keys(TACTICS), ...new Array(15).fill('mixed')];
 
+async function onChosenCode(runOne, scenario) {
+  const code = flags.code ?? (isBrowserSeed(scenario.seed) ? 'browser' : 'node');
+  const { checksums, ...run } = await (code === 'browser'
+    ? runOnBrowserCode(runOne, scenario, browserCode)
+    : runOne(scenario));
+  return { code, run };
+}
+
 async function faults(seed) {
   const n = members ?? SIZES[seed % SIZES.length];
   const liars = n >= 7 && seed % 2 === 0 ? SHARDED_STRATEGIES : LIARS;
   const strategy = liars[(liars === LIARS ? seed : seed / 2) % liars.length];
   const scenario = { seed, n, f: Math.floor((n - 1) / 3), strategy };
-  const code = flags.code ?? (isBrowserSeed(seed) ? 'browser' : 'node');
-  const { checksums, ...run } = await (code === 'browser'
-    ? runOnBrowserCode(runGroup, scenario, browserCode)
-    : runGroup(scenario));
+  const { code, run } = await onChosenCode(runGroup, scenario);
   const summary = `${run.messages} messages, ${run.restarts} restarts, complete after ${Math.round(run.recoveryMs)} ms`;
   return { n, code, liar: strategy ?? 'no liar', run, summary };
 }
@@ -51,7 +58,20 @@ async function times(seed) {
   return { n, liar, run, summary: summary.filter(Boolean).join(', ') };
 }
 
-const PARTS = { faults, times };
+async function asks(seed) {
+  const n = members ?? SIZES[seed % SIZES.length];
+  const { code, run } = await onChosenCode(runAsks, { seed, n });
+  const faulty = run.faults.flatMap((fault) => (fault === 'none' ? [] : `one ${fault}`));
+  return {
+    n,
+    code,
+    liar: [run.hardship, ...faulty].join(', '),
+    run,
+    summary: `reached ${run.reached.join(', ')}`,
+  };
+}
+
+const PARTS = { faults, times, asks };
 const TEXT = { type: 'string' };
 const { values: flags, positionals } = flagsOf(
   () =>

@@ -25,6 +25,7 @@ import { parseRounds, roundsText } from './rounds-file.ts';
 /** The reserved prefix, a format byte that nothing else uses, and a version. */
 export const ASK_MARKER: Uint8Array = Uint8Array.of(...RESERVED_PREFIX, 0x83, 1);
 export const ASKS_FILE = 'asks';
+export const ASK_CHANNEL = 'group-asks';
 
 export interface AskRunnerOptions extends FollowerOptions {
   /** This member's secret key for private messages. */
@@ -106,7 +107,7 @@ export class AskRunner {
       onStopped: () => this.#step(),
     });
     this.catchUp = new CatchUp(options, this.follower);
-    this.#channel = node.channels.open('group-asks', {
+    this.#channel = node.channels.open(ASK_CHANNEL, {
       receive: (name, payload) => {
         const sender = plan.cluster.memberNamed(name)?.id ?? plan.self;
         if (isOfAsk(payload) && this.book.direct(sender, bodyOf(payload))) this.step();

@@ -178,6 +178,8 @@ export class GroupWorld {
     const random = (length: number): Uint8Array => this.prng.bytes(length);
     const platform: GroupPlatform = {
       ...code.PLATFORM,
+      // WebCrypto answers in real time.
+      exchange: PLATFORM.exchange,
       clock,
       random,
       openStorage: async (_, retentionBytes) => {
