@@ -6,6 +6,9 @@ import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
 import { ANSWER_BYTES_MAX } from '../protocol/ask/codec.ts';
 import type { AskOptions } from './ask.ts';
 
+/** A recursive schema could overflow the stack on a deeper value, and at some members only. */
+const DEPTH_MAX = 32;
+
 type Schema = AskOptions['schema'];
 
 /** What `validate` of a Standard Schema returns. */
@@ -22,6 +25,8 @@ export function readAnswer(
 ): { readonly value: unknown } | { readonly reason: string } {
   try {
     const parsed: unknown = JSON.parse(decodeUtf8(text), onlyWritable);
+    if (isDeeper(parsed, DEPTH_MAX))
+      return { reason: `it must have at most ${DEPTH_MAX} levels of arrays and objects` };
     if (schema === undefined) return { value: parsed };
     const result = schema['~standard'].validate(parsed) as Validated;
     if (typeof result.then === 'function') {
@@ -34,6 +39,11 @@ export function readAnswer(
   } catch (error) {
     return { reason: reasonOf(error) };
   }
+}
+
+function isDeeper(value: unknown, levels: number): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeper(inner, levels - 1));
 }
 
 /** `JSON.parse` reads `1e999` and `-0`, which no correct member can send. */

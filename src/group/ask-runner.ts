@@ -7,13 +7,15 @@
  */
 
 import { bytesEqualAt, concatBytes } from '../base/bytes.ts';
+import { TOPIC_BYTES_MAX } from '../base/codec/agreement-frame.ts';
 import { utf8Bytes } from '../base/utf8.ts';
 import { allowReserved, RESERVED_PREFIX } from '../node/calls/reserved.ts';
 import { Condition } from '../node/calls/wait.ts';
 import type { Channel } from '../node/channels.ts';
 import { AskBook, type AsksSnapshot } from '../protocol/ask/ask-book.ts';
 import type { AskOutcome, AskRound } from '../protocol/ask/ask-round.ts';
-import { type AskMessage, encodeAsk } from '../protocol/ask/codec.ts';
+import { ANSWER_BYTES_MAX, type AskMessage, answerBytes, encodeAsk } from '../protocol/ask/codec.ts';
+import { FIELD_BYTES } from '../protocol/rounds/codec.ts';
 import type { AskNotes } from './ask-notes.ts';
 import { CatchUp } from './catch-up.ts';
 import { compute } from './key-exchange.ts';
@@ -137,10 +139,19 @@ export class AskRunner {
 
   /** The lengths of the messages for which a new one must leave room in the quota. */
   reservedBytes(): readonly number[] {
+    if (!this.isReady) return this.#reservedAtStart();
     if (this.#isUsingReserve || this.book.rounds.size === 0) return [];
     return [...this.book.rounds.values()].flatMap((round) =>
       round.owedBytes().map((bytes) => messageBytesOf(round.topic, bytes)),
     );
+  }
+
+  /** Until the book is restored, each stored deadline stands for a round with the longest answer, a vote and a key. */
+  #reservedAtStart(): readonly number[] {
+    const { plan, notes } = this.#options;
+    const bodies = [answerBytes(plan.cluster.committee, true, ANSWER_BYTES_MAX), 0, FIELD_BYTES];
+    const messages = bodies.map((bytes) => messageBytesOf('', TOPIC_BYTES_MAX + bytes));
+    return [...notes.deadlines].flatMap(() => messages);
   }
 
   get #isRunning(): boolean {

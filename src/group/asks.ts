@@ -17,7 +17,7 @@ import { OPEN_ASKS_MAX } from '../protocol/ask/ask-book.ts';
 import type { AskOutcome, AskRound } from '../protocol/ask/ask-round.ts';
 import { answerBytes, isSameTerms, type Terms } from '../protocol/ask/codec.ts';
 import { readAnswer, writeAnswer } from './answers.ts';
-import type { AskOptions, AskResult, Question } from './ask.ts';
+import type { AskOptions, AskResult } from './ask.ts';
 import { AskRunner, type AskRunnerOptions, messageBytesOf } from './ask-runner.ts';
 import {
   checkFits,
@@ -44,7 +44,7 @@ const UNDER_WAY_MS = 2_000;
 const STORE_DEADLINE_MS = 250;
 
 /** One call that waits. */
-interface Call extends Pick<AskOptions, 'schema' | 'onChange'> {
+interface Call extends Pick<AskOptions, 'schema' | 'onChange' | 'signal'> {
   /** Stands for the last question that `onChange` got; undefined if it got none. */
   shown: string | undefined;
 }
@@ -59,12 +59,12 @@ interface Asked {
   readonly outcome: Deferred<AskOutcome>;
   /** Resolves when this member's answer is stored, or can no longer count. */
   readonly answered: Deferred<void>;
-  /** `waiting` for the opening, `running` until the deadline, `due` until the own answer is ordered, and then `voting`. */
-  timer: 'waiting' | 'running' | 'due' | 'voting';
+  /** `waiting` for the opening, `running` until the deadline, `due` until the own answer is ordered, and `voting` until the close. */
+  timer: 'waiting' | 'running' | 'due' | 'voting' | 'closed';
   /** The deadline, in milliseconds since 1970. Undefined while the timer is `waiting`. */
   dueAt: number | undefined;
   cancelTimer: Cancel | undefined;
-  /** When the call was made or its time was up, whichever was later. `waits` counts from then. */
+  /** When the call was made, its time was up or the round closed, whichever was last. `waits` counts from then. */
   sinceMs: number;
 }
 
@@ -95,40 +95,11 @@ export class Asks {
   async ask(topic: string, options: AskOptions): Promise<AskResult> {
     const terms = this.#termsOf(topic, options);
     const { timeoutMs, schema, onChange, signal } = options;
-    const { book, follower } = this.runner;
     const what = `ask "${topic}"`;
     if (signal?.aborted === true) throw abortError(signal, what);
-    this.isUsed = follower.isUsed = true;
-    const id = book.idOf(topic);
-    const isPast = (): boolean => book.isFinished(id) || book.rounds.get(id)?.isClosed === true;
-    const until = async (isDone: () => boolean): Promise<void> => {
-      while (!isDone() && follower.failure === undefined)
-        await withSignal(this.runner.changed.wait(), signal, what);
-    };
-    await until(() => this.runner.isReady);
-    if (!isPast() && follower.failure === undefined) {
-      let isCurrent = false;
-      void this.runner.catchUp.wait().then(() => {
-        isCurrent = true;
-        this.runner.step();
-      });
-      await until(() => isCurrent || isPast());
-    }
-    if (isPast()) this.runner.catchUp.missed();
-    let outcome = book.outcome(id);
-    if (outcome === 'forgotten') throw forgottenResult(what);
-    if (outcome === undefined) {
-      if (follower.failure !== undefined) throw follower.failure;
-      const asked = this.#join(topic, terms, timeoutMs);
-      const call = {
-        schema,
-        onChange: onChange && ((question: Question) => signal?.aborted || onChange(question)),
-        shown: undefined,
-      };
-      asked.calls.add(call);
-      this.runner.step();
-      outcome = await withSignal(asked.outcome.promise, signal, what).finally(() => asked.calls.delete(call));
-    }
+    this.isUsed = this.runner.follower.isUsed = true;
+    const call = { schema, onChange, signal, shown: undefined };
+    const outcome = await withSignal(this.#takePart(topic, terms, timeoutMs, call), signal, what);
     if (!isSameTerms(outcome.terms, terms)) throw this.#conflict(topic, terms, outcome.terms, 'the group');
     const answers = outcome.texts.flatMap(([member, text]) => {
       const read = readAnswer(text, schema);
@@ -141,7 +112,7 @@ export class Asks {
   waits(ms: number): readonly { readonly names: readonly string[]; readonly reason: string }[] {
     const { node, plan } = this.#options;
     return [...this.#asked.values()].flatMap(({ round, timer, sinceMs }) => {
-      if ((timer === 'running' && !round.isClosed) || node.ports.clock.nowMs() - sinceMs < ms) return [];
+      if (timer === 'running' || node.ports.clock.nowMs() - sinceMs < ms) return [];
       const names = round.awaited().flatMap((member) => (member === plan.self ? [] : this.#nameOf(member)));
       const step = round.isClosed
         ? 'send their keys'
@@ -195,6 +166,34 @@ export class Asks {
     return { from: committee.ids.filter((id) => from?.includes(this.#nameOf(id)) ?? true), sealed };
   }
 
+  /** Goes on after the call's signal, since the other members may need this one's entry and vote. */
+  async #takePart(topic: string, terms: Terms, timeoutMs: number, call: Call): Promise<AskOutcome> {
+    const { book, follower, catchUp, changed } = this.runner;
+    const id = book.idOf(topic);
+    const isPast = (): boolean => book.isFinished(id) || book.rounds.get(id)?.isClosed === true;
+    const until = async (isDone: () => boolean): Promise<void> => {
+      while (!isDone() && follower.failure === undefined) await changed.wait();
+    };
+    await until(() => this.runner.isReady);
+    if (!isPast() && follower.failure === undefined) {
+      let isCurrent = false;
+      void catchUp.wait().then(() => {
+        isCurrent = true;
+        this.runner.step();
+      });
+      await until(() => isCurrent || isPast());
+    }
+    if (isPast()) catchUp.missed();
+    const outcome = book.outcome(id);
+    if (outcome === 'forgotten') throw forgottenResult(`ask "${topic}"`);
+    if (outcome !== undefined) return outcome;
+    if (follower.failure !== undefined) throw follower.failure;
+    const asked = this.#join(topic, terms, timeoutMs);
+    asked.calls.add(call);
+    this.runner.step();
+    return asked.outcome.promise;
+  }
+
   /** @throws QuorumcastError ERR_BACKLOG_FULL, ERR_IDEMPOTENCY_CONFLICT */
   #join(topic: string, terms: Terms, timeoutMs: number): Asked {
     const round = this.runner.book.join(topic);
@@ -234,10 +233,18 @@ export class Asks {
       asked.outcome.resolve(outcome);
     } else if (failure !== undefined) this.#fail(asked, failure);
     else {
-      if (round.isClosed) asked.answered.resolve();
+      if (round.isClosed) this.#awaitKeys(asked);
       else this.#advanceTimer(asked);
       this.#show(asked, round.isClosed);
     }
+  }
+
+  #awaitKeys(asked: Asked): void {
+    if (asked.timer === 'closed') return;
+    asked.cancelTimer?.();
+    asked.timer = 'closed';
+    asked.sinceMs = this.#options.node.ports.clock.nowMs();
+    asked.answered.resolve();
   }
 
   #advanceTimer(asked: Asked): void {
@@ -287,8 +294,9 @@ export class Asks {
     const { round, terms, dueAt } = asked;
     const awaited = isOver ? [] : round.unanswered(terms);
     for (const call of [...asked.calls]) {
-      const { schema, onChange } = call;
-      if (onChange === undefined || (isOver && call.shown === undefined)) continue;
+      const { schema, onChange, signal } = call;
+      if (signal?.aborted === true) asked.calls.delete(call);
+      if (onChange === undefined || !asked.calls.has(call) || (isOver && call.shown === undefined)) continue;
       const text = round.ownText;
       const shown = `${awaited} ${dueAt} ${text === undefined} ${isOver}`;
       if (shown === call.shown) continue;

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { readAnswer } from '../../src/group/answers.ts';
+import { readAnswer, writeAnswer } from '../../src/group/answers.ts';
 
 const fail = () => {
   throw new Error('the refinement failed');
@@ -23,3 +23,10 @@ test.each([
     expect(unhandled).toEqual([]);
   },
 );
+
+test("a liar's deep answer does not reach the schema, whose stack might suffice only at some members", () => {
+  const nested = (depth) => `${'['.repeat(depth - 1)}{"a":"[["}${']'.repeat(depth - 1)}`;
+  const counts = (depth) => 'value' in readAnswer(encodeUtf8(nested(depth)), z.json());
+  expect([32, 33, 500].map(counts)).toEqual([true, false, false]);
+  expect(() => writeAnswer(JSON.parse(nested(33)), undefined)).toThrow('at most 32 levels');
+});

@@ -3,7 +3,10 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
+import { planOf } from '../../src/group/definition.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
+import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
+import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { FULL_SIZE, variants } from '../kit/runs.ts';
 import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
@@ -68,6 +71,19 @@ describe('the time-out', () => {
     expect([(await aborted.result).code, aborted.questions.length]).toEqual(['ERR_ABORTED', 1]);
     expect(await common(world, askAll([members[0]], 'a'))).toEqual(result);
   });
+
+  test('a member takes part although its signal ends the wait before the question is shown', async () => {
+    const { world, members } = await started(20, { ...MEMORY, f: 0 }, 2);
+    const controller = new AbortController();
+    const aborted = asking(members[0], 'a', { timeoutMs: 500, signal: controller.signal });
+    controller.abort();
+    const { answers } = await common(world, askAll([members[1]], 'a', { timeoutMs: 500 }), 5_000);
+    expect([answers, (await aborted.result).code, aborted.questions]).toEqual([
+      { p01: 1 },
+      'ERR_ABORTED',
+      [],
+    ]);
+  });
 });
 
 describe('a liar', () => {
@@ -81,6 +97,34 @@ describe('a liar', () => {
       Promise.all(members.slice(0, 3).map(({ group }) => group.gather('a', 'x'))),
     );
     expect(contributions.map(({ senderName }) => senderName).sort()).toEqual(['p00', 'p01', 'p02']);
+  });
+
+  test.each([
+    ['costs it its turns if they can be long', 65_536, 8, {}],
+    ['costs it no turn if `payloadBytes` is 3,000', 3_000, 175, { p03: 3 }],
+  ])('that trickles its messages to a player %s', async (_, payloadBytes, count, answers) => {
+    const world = new GroupWorld(4, 23);
+    const { cluster } = planOf('test', {
+      name: 'virtual',
+      members: world.members,
+      key: world.keys[0],
+      payloadBytes,
+    });
+    const liars = new SlowLiars(world, cluster, [3, 2, 1]);
+    await liars.start(0, { ...MEMORY, payloadBytes });
+    const members = [...liars.running];
+    for (const id of [1, 2, 3]) members.push(await world.start(id, { ...MEMORY, payloadBytes }));
+    await world.pass(1_000);
+    liars.begin({ ...TACTICS.trickle, marks: 'sent', rotation: 'never' });
+    for (let sent = 0; sent < count; sent += 1)
+      world.after(10 * sent, () => members[0].group.broadcast(world.prng.bytes(payloadBytes)));
+    await world.pass(500);
+    const options = { from: ['p03'], sealed: true, timeoutMs: 2_000, value: 3 };
+    const results = await common(
+      world,
+      members.map((member) => play(member, 3, options)),
+    );
+    expect(results.map((result) => result.answers)).toEqual([answers, answers, answers]);
   });
 
   test('gives a valid answer or none, also if it makes the schema throw', async () => {
@@ -169,6 +213,18 @@ test('status() says for whom a round waits, and which peer lacks ask', async () 
   expect(status().reasons).toEqual([old]);
   await world.pass(2_000);
   expect(status().reasons).toEqual(['ask "a" waits for some of p00, p03 to reach their time-out', old]);
+});
+
+test('status() reports missing keys a second after the close, however long the answers took', async () => {
+  const { world, members } = await started(21, { ...MEMORY, f: 0 }, 2);
+  const [call] = members.map((member) => asking(member, 'a', { sealed: true, from: ['p00'] }));
+  await world.pass(2_000);
+  for (const round of members[1].parts.asks.runner.book.rounds.values()) round.withdraw();
+  void call.question.answer(1);
+  await world.until(() => call.question.awaited.length === 0);
+  expect(members[0].group.status().reasons).toEqual([]);
+  await world.pass(1_000);
+  expect(members[0].group.status().reasons).toEqual(['ask "a" waits for some of p01 to send their keys']);
 });
 
 describe.each(KINDS)('a reload while a question is %s', (_, sealed) => {
@@ -324,6 +380,23 @@ describe('the quota', () => {
     expect((await common(world, calls)).answers).toEqual({ p00: 'x'.repeat(1_022) });
     await world.pass(500);
     expect(members[1].parts.node.store.messageCount(0)).toBe(sentBy(members[0]));
+  });
+
+  test('so does a message that is sent at once after a reload', async () => {
+    const options = { f: 0, quotaBytes: MIB };
+    const { world, members } = await started(22, options, 1);
+    await world.wait(play(members[0], 5).result);
+    asking(members[0], 'a', { sealed: true });
+    await world.pass(500);
+    const rest = new Uint8Array(members[0].group.status().quota.leftBytes - 1_500);
+    members[0].kill();
+    let sent: Promise<unknown> | undefined;
+    const onStarted = ({ node }) => {
+      sent = node.broadcast(rest).catch((error) => error);
+    };
+    const again = await world.start(0, { ...options, onStarted });
+    expect(await world.wait(sent)).toMatchObject({ code: 'ERR_PAYLOAD_TOO_LARGE' });
+    expect((await common(world, askAll([again], 'a', { sealed: true }))).answers).toEqual({ p00: 0 });
   });
 });
 
