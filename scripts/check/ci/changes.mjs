@@ -10,7 +10,7 @@ const GROUP_PAGES = /^test\/system\/browser\/(group|lobby|dice)/;
 
 /** Tests that lie elsewhere than in the folder of the same name: a pattern of changed files, then patterns of checks. */
 const ELSEWHERE = [
-  [/^src\/(group|lobby|relay|protocol\/rounds|server\/relay)\b/, GROUP_TESTS, GROUP_PAGES],
+  [/^src\/(group|lobby|relay|protocol\/(ask|rounds)|server\/relay)\b/, GROUP_TESTS, GROUP_PAGES],
   [/^src\/keys\//, GROUP_TESTS, GROUP_PAGES, /^test\/client\//],
   [/^src\/protocol\/(stream|member|order)\//, GROUP_TESTS],
   [/^src\/lab\/(campaigns|virtual-ports)\//, /^test\/lab\/virtual\//],

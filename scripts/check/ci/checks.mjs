@@ -33,7 +33,7 @@ const UNMEASURED_SECONDS = 20;
 
 /** The long tests of groups, their rounds, their relay and their campaigns. */
 export const GROUP_TESTS =
-  /^test\/(group\/|protocol\/rounds\/|server\/relay\/|lab\/virtual\/(group|browser-code))/;
+  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|browser-code))/;
 
 /** The parts of every release that always run. */
 export const RELEASED_ALWAYS = ['data', 'types'];

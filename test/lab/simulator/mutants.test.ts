@@ -5,12 +5,13 @@ import { KILLS, MUTANTS } from '../../../src/simulator.ts';
 import { ENDING_MUTANTS } from '../../proofs/ending-mutants.ts';
 import { BRACHA87_MUTANTS } from '../../protocol/agreement/bracha87/mutants.ts';
 import { AGREEMENT_MUTANTS } from '../../protocol/agreement/mmr/mutants.ts';
+import { LEAKS, UNCOMPARED_BOXES } from '../../protocol/ask/mutants.ts';
 import { HASH_MUTANTS } from '../../protocol/member/hash-mutants.ts';
 import { ORDER_MUTANTS } from '../../protocol/order/mutants.ts';
 import { DRAW_MUTANTS } from '../../protocol/rounds/mutants.ts';
 import { SUBSET_MUTANTS } from '../../protocol/subset/mutants.ts';
 import { NO_CODED_ECHO, NO_ECHO } from '../explorer/mutants.ts';
-import { BROWSER_MUTANTS, GROUP_MUTANTS, TIMED_MUTANTS } from '../virtual/group-mutants.ts';
+import { ASK_MUTANTS, BROWSER_MUTANTS, GROUP_MUTANTS, TIMED_MUTANTS } from '../virtual/group-mutants.ts';
 import { LEDGER_MUTANTS } from '../virtual/ledger-mutants.ts';
 import { ASSERTED_MUTANTS, QUORUM_MUTANTS } from '../virtual/quorum-mutants.ts';
 import { REPLAY_MUTANTS } from '../virtual/replay-mutants.ts';
@@ -25,6 +26,8 @@ describe.each([
   ['running hashes', HASH_MUTANTS],
   ['the common subset', SUBSET_MUTANTS],
   ['the draw', DRAW_MUTANTS],
+  ['the sealing', [...LEAKS, UNCOMPARED_BOXES]],
+  ['games on ask', ASK_MUTANTS],
   ['the ledger', LEDGER_MUTANTS],
   ['changes with a quorum', QUORUM_MUTANTS],
   ['the assertions', ASSERTED_MUTANTS.map((one) => ({ ...one, find: one.find + (one.after ?? '') }))],

@@ -75,3 +75,39 @@ export const TIMED_MUTANTS = [
     checker: /^a move after 100000 bytes takes/,
   },
 ];
+
+/** Bugs in `ask`. Each has the scenario that exposes it, and the violation. */
+export const ASK_MUTANTS = [
+  {
+    name: 'one vote closes a round',
+    file: 'protocol/ask/ask-round.js',
+    find: 'late.length >= quorums.correct',
+    replace: 'late.length >= 1',
+    scenario: { hardship: 'quota', fault: 'lies' },
+    checker: /^time-out: /,
+  },
+  {
+    name: 'the quota keeps no room for an open round',
+    file: 'group/policy.js',
+    find: 'checkNew(messages, this.reservedBytes)',
+    replace: 'checkNew(messages)',
+    scenario: { hardship: 'quota', fault: 'none' },
+    checker: /fails in turn .* quota/,
+  },
+  {
+    name: 'the saved book lacks the open rounds',
+    file: 'protocol/ask/ask-book.js',
+    find: 'return { open, ',
+    replace: 'return { open: [], ',
+    scenario: { hardship: 'retention', fault: 'none' },
+    checker: /^(progress|replay): /,
+  },
+  {
+    name: 'keys are not checked against the entries',
+    file: 'protocol/ask/ask-round.js',
+    find: 'bytesEqual(publicKey, this.#keyOf(holder))',
+    replace: 'true',
+    scenario: { hardship: 'quota', fault: 'lies' },
+    checker: /^(agreement|time-out): /,
+  },
+];

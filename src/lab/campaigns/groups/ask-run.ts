@@ -201,15 +201,10 @@ class AskGame {
     );
     if (spendsAtOnce) void this.#spend(page);
     const expected = { leaves: 'ERR_CLOSED', spends: 'ERR_PAYLOAD_TOO_LARGE', none: undefined }[fault];
-    this.#rules(page).catch((error: QuorumcastError) => {
+    this.#rules(page, fault).catch((error: QuorumcastError) => {
       if (fault !== 'none' && error.code === expected) reached.add(`a member ${fault}`);
       else violations.push(`${page.name} fails in turn ${page.turns}: ${error}`);
     });
-    if (fault !== 'none')
-      world.after(
-        world.prng.below(4_000),
-        () => void (fault === 'leaves' ? page.group.close() : this.#spend(page)),
-      );
   }
 
   async #reload(id: number, spendsAtOnce = false): Promise<void> {
@@ -221,11 +216,18 @@ class AskGame {
   }
 
   /** The application, which each process runs from its start. */
-  async #rules(page: Page): Promise<void> {
+  async #rules(page: Page, fault: Fault): Promise<void> {
     const { name, group, parts } = page;
+    const { prng } = this.#world;
+    const faultyTurn = fault === 'none' ? undefined : prng.below(TURNS - 1);
     for (const judge of this.#judges) {
       const { topic, terms, timeoutMs, hasDraw } = judge.turn;
       if (page.turns === TURNS) await this.#last.asking.promise;
+      if (page.turns === faultyTurn)
+        this.#world.after(
+          prng.below(300),
+          () => void (fault === 'leaves' ? group.close() : this.#spend(page)),
+        );
       const onChange = (question: Question<number>): void => {
         if (page.question === undefined) void this.#answer(page, judge);
         page.question = question;
