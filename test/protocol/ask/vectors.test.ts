@@ -7,9 +7,9 @@ import { ASK_MARKER } from '../../../src/group/ask-runner.ts';
 import { decodeAsk } from '../../../src/protocol/ask/codec.ts';
 import { sha256 } from '../rounds/scene.ts';
 import { AskScene } from './scene.ts';
+import { ID, SEALED } from './sealed-vector.ts';
 
 const TOPIC = toHex(Buffer.from('\x06hand 1'));
-const ID = '9da37584e9b32a8e3cefe7c7ed7e8ab1e5ca888f1953d0309dfb218793224023';
 
 /** Members 1 to 3 of four ask members 0 and 1, and member 1 answers. */
 function answered(sealed) {
@@ -37,17 +37,12 @@ test('a sealed round', () => {
   const [entry, answer, , key] = finish(scene);
   const { salt, box, text } = scene.said(1)[1];
   expect(scene.members[1].book.idOf('hand 1')).toBe(ID);
-  expect(entry).toBe(`01${TOPIC}0157c84529580a83dc89ea7405bdb6555255d7935fd5284ed2569279ad671cbc4c0001`);
+  expect(entry).toBe(`01${TOPIC}01${SEALED.publicKey}0001`);
   expect(answer).toBe(`03${TOPIC}${[salt, box, text].map(toHex).join('')}`);
-  expect(toHex(salt)).toBe('4793d438eb5dcf65fae9fd5b04cf6ea1642789fd320360478130b3865350e8df');
-  expect(toHex(box).match(/.{64}/g)).toEqual([
-    'f3669e0d7cedbaa4b0b3a8016a04a1e7d15aa03a34d40180a6dbc1149fc39c71',
-    '1ea332568100c1cfd66f7df0accac97f863d27009aa569093aa43d6122055c7e',
-    '2f6fdc14957634a77d333d88714fd521c787e7fec67059ba4dea9ecaf69ebd85',
-    '99678da66730c24420ad23382feef73addbd3dee9ee16c485f975bc05f17dd47',
-  ]);
-  expect(toHex(sha256(text))).toBe('0bc0a3b160a570092e570d8da987effa75e9978c57c5233436dbcc6921a0afe7');
-  expect(key).toBe(`05${TOPIC}dd6ca1cbb2a9e1ae43879d92f533e03929515ed0524768789f2e7bcf446a913d`);
+  expect(toHex(salt)).toBe(SEALED.salt);
+  expect(toHex(box).match(/.{64}/g)).toEqual(SEALED.box);
+  expect(toHex(sha256(text))).toBe(SEALED.textDigest);
+  expect(key).toBe(`05${TOPIC}${SEALED.secretKey}`);
 });
 
 test('the file `asks`, with an open round and with its result', () => {
