@@ -6,7 +6,7 @@ import { joinLobby } from 'quorumcast/lobby';
 import { startRelay } from 'quorumcast/relay';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { type Game, TURNS } from './game.ts';
-import { invite, openTable, type Settings, type Table } from './table.ts';
+import { invite, LIMITS, openTable, type Settings, type Table } from './table.ts';
 
 const relay = await startRelay();
 afterAll(relay.close);
@@ -94,7 +94,13 @@ test('a liar can neither end the turn of another, nor choose a die', async () =>
   const { invitation, tables } = await seatAll(['Anna', 'Ben', 'Zoë'], {}, (table) => {
     if (table.lobby.isHost) steps.add(table.state.game?.last);
   });
-  const liar = await joinLobby({ invitation, name: '<b>Dan</b>', relay: relay.url, storage: 'memory' });
+  const liar = await joinLobby({
+    invitation,
+    name: '<b>Dan</b>',
+    relay: relay.url,
+    storage: 'memory',
+    group: LIMITS,
+  });
   onTestFinished(liar.close);
   await begin(tables[0], tables);
   const group = await liar.group;
@@ -168,7 +174,7 @@ test('after a reload a player is back at the same step, and sees no old question
 });
 
 test('a player whose quota is nearly used up declines another game', async () => {
-  const group = { quotaBytes: 2 ** 21 };
+  const group = { quotaBytes: 2 ** 21, payloadBytes: 800_000 };
   const { tables } = await seatAll(['Anna', 'Ben', 'Zoë', 'Dan'], { group }, hold);
   const [anna, ben] = tables;
   await begin(anna, [anna]);

@@ -32,6 +32,8 @@ export type Table = Awaited<ReturnType<typeof openTable>>;
 
 /** How long a player who leaves tries to tell the others. */
 const FAREWELL_MS = 3_000;
+/** With longer messages, a liar could delay a player beyond its turn by sending them slowly. */
+export const LIMITS = { payloadBytes: 3_000 };
 
 export function invite({ storage, profile }: Settings): Promise<string> {
   return createInvitation({ storage, profile, seatsMax: PLAYERS_MAX, data: RULES });
@@ -49,7 +51,8 @@ export async function openTable({ turnMs, ...where }: Settings, invitation: stri
 
   const confirm = () =>
     new Promise<boolean>((resolve) => update({ accept: () => objection() === undefined && resolve(true) }));
-  const lobby = await joinLobby({ ...where, invitation, seatsMin: PLAYERS_MIN, confirm });
+  const limits = { ...LIMITS, ...where.group };
+  const lobby = await joinLobby({ ...where, group: limits, invitation, seatsMin: PLAYERS_MIN, confirm });
   lobby.subscribe(onChange);
 
   /** Why this page cannot play with the final list. The host chooses the list, and may lie. */

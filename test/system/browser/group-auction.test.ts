@@ -26,7 +26,13 @@ async function openPage(files: Record<string, string>) {
 }
 
 async function enter(invitation: string, name: string, relay: string) {
-  const lobby = await joinLobby({ invitation, name, relay, storage: 'memory' });
+  const lobby = await joinLobby({
+    invitation,
+    name,
+    relay,
+    storage: 'memory',
+    group: { payloadBytes: 3_000 },
+  });
   onTestFinished(lobby.close);
   return lobby;
 }
