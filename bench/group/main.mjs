@@ -1,10 +1,12 @@
 // Groups with encrypted links. Figures are medians [least..most] of interleaved rounds, until the last member has a message.
 // docs/reference/performance.md says what they mean.
-// npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--beside FOLDER] [--checkout FOLDER] [--json]
+// npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--lines LINE,...] [--calls CALL,...] [--beside FOLDER] [--checkout FOLDER] [--json]
 //   --rounds N          default: 3
 //   --only PART,...     default: all
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
 //                       rounds     gather, random and agree on bytes, likewise
+//                       ask        open and sealed questions, with answers 300 ms apart and at once, in virtual time
+//                       sealing    what a member computes in a sealed round, in Chromium with native and with portable X25519
 //                       life       how many moves or draws a lobby's quota holds, in virtual time
 //                       liars      a move and a draw while f liars try to slow them down, in virtual time
 //                       long       1 MiB, whole and in shards, in virtual time
@@ -17,7 +19,9 @@
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
-//   --members N,...     only these sizes in moves, rounds, life, liars, long, downlink and members
+//   --members N,...     only these sizes in moves, rounds, ask, sealing, life, liars, long, downlink and members
+//   --lines LINE,...    the lines in rounds and ask: wide, absent (wide, with f members absent), or an uplink in kbit/s
+//   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, long and downlink without shards, and members
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
@@ -35,6 +39,8 @@ import { reloadRows } from './reload.mjs';
 const RELEASE = 'bd10f5b7';
 /** The narrowest uplink that the guide to groups recommends for each size. */
 const SUITED_KBITS = { 4: 128, 10: 500, 16: 1_000 };
+const ROUND_CALLS = ['gather', 'random', 'agree'];
+const ASK_CALLS = ['open', 'sealed', 'open-at-once', 'sealed-at-once'];
 const TIMES = { warmUpMs: 5_000, measureMs: 3_000 };
 
 const { values: flags } = parseArgs({
@@ -42,6 +48,8 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string', default: '3' },
     only: { type: 'string' },
     members: { type: 'string' },
+    lines: { type: 'string' },
+    calls: { type: 'string' },
     beside: { type: 'string' },
     checkout: { type: 'string' },
     minutes: { type: 'string' },
@@ -73,6 +81,19 @@ function inVirtualTime(trial) {
   return { group: run(undefined), ...(beside && !trial.shards && { beside: run(beside) }) };
 }
 
+function roundRows(usualCalls, usualLines) {
+  const calls = flags.calls?.split(',') ?? usualCalls;
+  return forMembers([4, 16, 31], (n) =>
+    (flags.lines?.split(',') ?? usualLines).map((line) => {
+      const [isFAbsent, kbits] = [line === 'absent', Number(line) || undefined];
+      return [
+        `${n} members${isFAbsent ? ', f absent' : ''}, ${lineOf(kbits)}`,
+        { group: (seed) => inProcess({ n, seed, calls, isFAbsent, kbits }, 'rounds.mjs') },
+      ];
+    }),
+  );
+}
+
 /**
  * Each row has a title, and the measurements that are compared. Each gives a number, or numbers by name. With two, the ratio of
  * the first to the second is shown.
@@ -87,13 +108,15 @@ const PARTS = {
         ]),
       ),
     ),
-  rounds: () =>
-    forMembers([4, 16, 31], (n) =>
-      [{}, { isFAbsent: true }, { kbits: 1_000 }].map((line) => [
-        `${n} members${line.isFAbsent ? ', f absent' : ''}, ${lineOf(line.kbits)}`,
-        { group: (seed) => inProcess({ n, seed, ...line }, 'rounds.mjs') },
-      ]),
-    ),
+  rounds: () => roundRows(ROUND_CALLS, ['wide', 'absent', '1000']),
+  ask: () => roundRows(ASK_CALLS, ['wide', '1000']),
+  sealing: () =>
+    forMembers([16], (n) => [
+      [
+        `a sealed round of ${n}, Chromium`,
+        { group: async () => (await import('./browser.mjs')).sealingInChromium({ n }) },
+      ],
+    ]),
   life: () =>
     forMembers([4, 7, 12, 16, 31], (n) => [
       [`a lobby of ${n}`, { group: (seed) => inProcess({ n, seed }, 'life.mjs') }],
@@ -217,6 +240,16 @@ if (
 ) {
   console.error(
     `--rounds and --minutes take a positive integer, --members sizes from 4 to 64, and --only takes ${Object.keys(PARTS).join(', ')}`,
+  );
+  process.exit(64);
+}
+const knownCalls = [...ROUND_CALLS, ...ASK_CALLS];
+if (
+  flags.lines?.split(',').some((line) => !/^(wide|absent|[1-9]\d*)$/.test(line)) ||
+  flags.calls?.split(',').some((call, at, all) => !knownCalls.includes(call) || all.indexOf(call) < at)
+) {
+  console.error(
+    `--lines takes wide, absent and numbers of kbit/s, and --calls takes ${knownCalls.join(', ')}, each once`,
   );
   process.exit(64);
 }

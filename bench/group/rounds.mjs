@@ -1,14 +1,12 @@
-// What `gather`, `random` and `agree` on bytes cost, in virtual time: the one-way delays of 20 to 30 ms from the calls, which all
-// members make at once, until the last has the result, and what each member sends. The argument and the output are JSON.
+// What `gather`, `random`, `agree` on bytes and `ask` cost, in virtual time: the one-way delays of 20 to 30 ms until the last member has
+// the result, and what each member sends. The argument and the output are JSON.
 import { importBuilt, ROOT } from '../kit/checkout.mjs';
 
-const CALLS = {
-  gather: (group) => group.gather('round', `from ${group.name}`),
-  random: (group) => group.random('round'),
-  agree: (group) => group.agree('round', `from ${group.name}`),
-};
+const APART_MS = 300;
+const PATIENCE_MS = 600_000;
 
-const { n, seed, kbits, isFAbsent } = JSON.parse(process.argv[2]);
+const { n, seed, kbits, isFAbsent, calls } = JSON.parse(process.argv[2]);
+const { ask } = await importBuilt(ROOT, 'group/ask.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
 const { throttle } = await importBuilt(ROOT, 'lab/campaigns/groups/lines.js');
 const world = new GroupWorld(n, seed);
@@ -23,16 +21,65 @@ const all = await world.startAll({ disk: 'memory' });
 if (isFAbsent) for (const each of all.splice(n - Math.floor((n - 1) / 3))) each.kill();
 await world.pass(isFAbsent ? 15_000 : 2_000);
 
-const sentKb = () => uploaded.reduce((sum, { bytes }) => sum + bytes, 0) / all.length / 1_000;
-const figures = {};
-for (const [name, call] of Object.entries(CALLS)) {
-  const before = { ms: world.nowMs, kB: sentKb() };
-  await world.wait(Promise.all(all.map(({ group }) => call(group))), 600_000);
-  figures[`${name}: delays`] = (world.nowMs - before.ms) / 25;
-  console.error(`${name} is done after ${figures[`${name}: delays`]} delays`);
+/** All members call at once. Returns the time of the calls. */
+async function atOnce(call) {
+  const startMs = world.nowMs;
+  await world.wait(Promise.all(all.map(({ group }) => call(group))), PATIENCE_MS);
+  return startMs;
+}
+
+async function askAll(group, topic, sealed, onChange) {
+  const from = all.map(({ name }) => name);
+  const { answers } = await ask(group, topic, { from, sealed, timeoutMs: PATIENCE_MS, onChange });
+  if (answers.size !== from.length) throw new Error(`only ${answers.size} answers count`);
+}
+
+/** Once the round is open, members answer one after the other in a random order. Returns the time of the last answer. */
+async function answeredApart(topic, sealed) {
+  const questions = new Map();
+  const results = all.map(({ group }) =>
+    askAll(group, topic, sealed, (question) => questions.set(group, question)),
+  );
+  await world.until(() => all.every(({ group }) => questions.get(group)?.dueAt !== undefined), PATIENCE_MS);
+  await untilQuiet();
+  for (const left = [...questions.values()]; left.length > 0; ) {
+    await world.pass(APART_MS);
+    const [{ answer }] = left.splice(world.prng.below(left.length), 1);
+    void answer('rock');
+  }
+  const lastMs = world.nowMs;
+  await world.wait(Promise.all(results), PATIENCE_MS);
+  return lastMs;
+}
+
+const answeredAtOnce = (topic, sealed) =>
+  atOnce((group) => askAll(group, topic, sealed, ({ answer }) => answer?.('rock')));
+
+async function untilQuiet() {
   do await world.pass(400);
   while (all.some(({ parts }) => parts.node.status().order.waiting > 0));
-  figures[`${name}: kB`] = sentKb() - before.kB;
+}
+
+/** Each plays a round, and returns the time from which its delays count. */
+const CALLS = {
+  gather: () => atOnce((group) => group.gather('round', `from ${group.name}`)),
+  random: () => atOnce((group) => group.random('round')),
+  agree: () => atOnce((group) => group.agree('round', `from ${group.name}`)),
+  open: () => answeredApart('hand 1', false),
+  sealed: () => answeredApart('hand 2', true),
+  'open-at-once': () => answeredAtOnce('hand 3', false),
+  'sealed-at-once': () => answeredAtOnce('hand 4', true),
+};
+
+const sentKb = () => uploaded.reduce((sum, { bytes }) => sum + bytes, 0) / all.length / 1_000;
+const figures = {};
+for (const name of calls) {
+  const kbBefore = sentKb();
+  const startMs = await CALLS[name]();
+  figures[`${name}: delays`] = (world.nowMs - startMs) / 25;
+  console.error(`${name} is done after ${figures[`${name}: delays`]} delays`);
+  await untilQuiet();
+  figures[`${name}: kB`] = sentKb() - kbBefore;
 }
 console.log(JSON.stringify(figures));
 process.exit();
