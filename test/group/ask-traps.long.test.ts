@@ -8,7 +8,7 @@ import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
 import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
-import { FULL_SIZE, variants } from '../kit/runs.ts';
+import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
 import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
 
 const MEMORY = { disk: 'memory' };
@@ -306,9 +306,16 @@ test('a long game with draws is replayed after a reload, without a question or a
   const { world, members } = await started(12, options, 1);
   // Long answers make the texts move from the notes into the saved book.
   const rules = (member) =>
-    play(member, FULL_SIZE ? 5_000 : 80, { sealed: true, schema: undefined, value: 'x'.repeat(700) }, true);
+    play(
+      member,
+      FULL_SIZE ? runs(5_000) : 80,
+      { sealed: true, schema: undefined, value: 'x'.repeat(700) },
+      true,
+    );
   const results = await world.wait(rules(members[0]).result, 10_000_000);
-  await world.wait(members[0].group.close());
+  expect(results.filter((result) => result instanceof Error)).toEqual([]);
+  await world.pass(100);
+  members[0].kill();
   const { exchange } = PLATFORM;
   let exchanges = 0;
   PLATFORM.exchange = (secret) => ++exchanges && exchange(secret);
