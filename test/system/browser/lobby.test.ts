@@ -50,7 +50,9 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     const invitation = await tab.evaluate('location.href');
     const names = ['Ben', 'Cleo', 'Dan'];
     const guests = await Promise.all(
-      names.map((name) => joinLobby({ invitation, name, relay: relay.url, storage: 'memory' })),
+      names.map((name) =>
+        joinLobby({ invitation, name, relay: relay.url, storage: 'memory', group: { payloadBytes: 3_000 } }),
+      ),
     );
     onTestFinished(() => Promise.all(guests.map((guest) => guest.close())));
     for (const name of names) await tab.see('#output', name);
