@@ -7,7 +7,7 @@ import { planOf } from '../../src/group/definition.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
 import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
 import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
 
@@ -326,6 +326,29 @@ test('a long game with draws is replayed after a reload, without a question or a
   await world.wait(asking(again, 'new', { sealed: true, value: 1 }).result);
   expect(exchanges).toBeGreaterThan(0);
 }, 1_800_000);
+
+test.each([
+  ['without a quota fails', {}, { code: 'ERR_RETENTION' }],
+  ['with a quota succeeds', { quotaBytes: 16 * MIB }, { index: 1 }],
+])('after more than 4,096 rounds that ask nobody, a replay %s', async (_, quota, first) => {
+  const { world, members } = await started(24, { ...MEMORY, f: 0, ...quota }, 1);
+  const round = (count) => asking(members[0], `${count}`, { from: [] }).result;
+  for (let count = 0; count <= 4_096; count += 32)
+    await world.wait(Promise.all(Array.from({ length: 32 }, (_, more) => round(count + more))));
+  expect(await world.wait(round(0))).toMatchObject(first);
+});
+
+test('an onChange that throws is reported, and the round goes on', async () => {
+  const errors = [];
+  const code = { ...NODE_CODE, PLATFORM: { ...PLATFORM, listenerThrew: (message) => errors.push(message) } };
+  const { world, members } = await started(25, { ...MEMORY, f: 0, code }, 1);
+  function onChange({ answer }) {
+    void answer?.(1);
+    throw new Error('no such element');
+  }
+  expect((await common(world, askAll(members, 'a', { onChange }))).answers).toEqual({ p00: 1 });
+  expect(errors[0]).toContain('no such element');
+});
 
 test('results and open rounds survive a trimmed log; without the file `asks` only ask fails', async () => {
   const { world, members } = await started(13, { ...SMALL_LOG, f: 0 }, 1);
