@@ -70,7 +70,7 @@ async function startWithLiars(n, sends, { marks = () => false, warmUpMoves = n }
     moves += 1;
     const [text, startMs] = [`move ${moves}`, world.nowMs];
     void correct[0].group.broadcast(text);
-    await world.until(() => readers.every(({ texts }) => texts.at(-1)?.endsWith(text)), 10_000);
+    await world.until(() => readers.every(({ texts }) => texts.some((one) => one.endsWith(text))), 10_000);
     const tookMs = world.nowMs - startMs;
     await world.pass(300);
     return tookMs;
@@ -112,6 +112,28 @@ test.each(
     expect(await move()).toBeLessThan(400 + allowedMs);
   },
 );
+
+test('a liar whose flood waits unread delays no request for its messages', async () => {
+  const victim = 3;
+  const { world, liars, move } = await startWithLiars(4, () => true);
+  const [{ sendRaw, parts, group }] = liars;
+  const body = { kind: 'echo', digest: new Uint8Array(32) };
+  const vote = encodeFrame(1, { kind: 'instance', sender: 1, instance: 1, body });
+  const votes = Buffer.concat(Array(70).fill(vote));
+  (function flood() {
+    for (let count = 0; count < 16 && parts.links.queuedBytes(victim) < 1_000_000; count += 1)
+      sendRaw(victim, votes);
+    world.after(20, flood);
+  })();
+  await world.pass(3_000);
+  const times = [];
+  for (let count = 0; count < 5; count += 1) {
+    void group.broadcast('x');
+    await world.pass(100);
+    times.push(await move());
+  }
+  expect(times.toSorted((a, b) => a - b)[2], times.join()).toBeLessThan(300);
+});
 
 test('a message that is never delivered fails one round, and not one of each leader', async () => {
   // All get the INITIAL of member 0, but it is not a batch, so nobody votes for it.

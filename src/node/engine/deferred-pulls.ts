@@ -17,7 +17,7 @@ interface DeferredPull {
  * Defers requests for payloads that appear to be arriving already. Votes overtake a large payload, so a
  * member often learns that an instance is decided while the sender is still transmitting it, and a request
  * would fetch the same bytes twice. Deferring is safe, because the protocol cannot tell it from a slow link.
- * A sender that provokes needless delays slows down only its own messages.
+ * A sender that provokes needless delays slows down its own messages, and the rounds of the order that name them.
  */
 export class DeferredPulls {
   readonly #isComing: (sender: NodeId) => boolean;

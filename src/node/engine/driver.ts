@@ -228,8 +228,10 @@ export class Driver {
         this.requestLimiter.isOver(peer, nowMs) || this.#messageLimiter.isOver(peer, nowMs),
       pause: (peer, paused) => links.pause(peer, paused),
     });
+    // A group has its own wait for payloads, which a sender cannot prolong with a flood.
+    const isGroup = options.policy !== undefined;
     this.#pulls = new DeferredPulls(
-      (sender) => links.isReceiving(sender) || this.#inbound.isLong(sender),
+      (sender) => !isGroup && (links.isReceiving(sender) || this.#inbound.isLong(sender)),
       (to, message) => this.#outgoing.add(to, message),
     );
     if (started.length > 0) this.#call(() => started);
