@@ -5,7 +5,7 @@ import { SlowLeaders } from '../../src/node/engine/ordering/slow-leaders.ts';
 import { TotalOrder } from '../../src/protocol/order/total-order.ts';
 
 const BROADCAST_MS = 100;
-const LATE_MS = 2 * BROADCAST_MS;
+const LATE_MS = 4 * BROADCAST_MS;
 
 /** The rounds of an order as its last member sees them. */
 function roundsOf(n, f) {
@@ -79,6 +79,18 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
       const { cycle } = roundsOf(n, f);
       for (let count = 0; count < 3; count += 1) cycle([1], { waitMs: BROADCAST_MS, omits });
       expect(cycle()).toEqual(omits ? [1] : []);
+    }
+  });
+
+  test('a leader has the time to fetch a new message, but not one that has waited for a round', () => {
+    for (const hasWaited of [false, true]) {
+      const { play, playUntil, cycle } = roundsOf(n, f);
+      for (let count = 0; count < 3; count += 1) {
+        playUntil(0);
+        play({ waitMs: 0.5 * BROADCAST_MS, omits: hasWaited });
+        play({ waitMs: 2.5 * BROADCAST_MS });
+      }
+      expect(cycle()).toEqual(hasWaited ? [1] : []);
     }
   });
 

@@ -15,8 +15,10 @@ import { at } from '../../../base/assert.ts';
 import type { Committee, NodeId } from '../../../base/committee/committee.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
 
-/** A leader may take this long to propose a message that is delivered here. */
+/** A proposal is due this long after its round has begun. */
 const PROPOSAL_BROADCASTS = 1;
+/** But it is not due sooner than this after its message was delivered here: the leader may have to fetch a message that a liar withholds. */
+const FETCH_BROADCASTS = 2.5;
 /** A proposal without the message was sent before the message reached the leader, so it is due earlier. */
 const OMISSION_BROADCASTS = 0.5;
 /** One round adds at most this much to a leader's lateness, and a slow leader has more: one outage does not make it slow. */
@@ -37,9 +39,11 @@ export class SlowLeaders {
   #slow: readonly NodeId[] = [];
   /** The last round in which there was an unordered message. */
   #round = 0;
+  /** Since when there has been one in that round. */
+  #roundMs = 0;
   /** The leader of `#round` while its proposal is awaited; otherwise undefined. */
   #leader: NodeId | undefined;
-  /** By sender: the instance that waits for that proposal, and since when. */
+  /** By sender: an unordered instance with messages, and since when it waits. */
   readonly #waiting = new Map<NodeId, { readonly instance: number; readonly sinceMs: number }>();
 
   constructor(committee: Committee, self: NodeId) {
@@ -70,15 +74,17 @@ export class SlowLeaders {
     this.#endWait(order, nowMs, broadcastMs);
     if (order.round > this.#round && order.pending) {
       this.#round = order.round;
+      this.#roundMs = nowMs;
       // A leader that is skipped has no chance to be in time.
       this.#leader = this.skips(order) ? undefined : order.leader(order.round);
       this.#endWait(order, nowMs, broadcastMs);
     }
-    if (this.#leader === undefined) return;
     for (const sender of this.#committee.ids) {
+      const ordered = at(order.decided.cut, sender);
+      if ((this.#waiting.get(sender)?.instance ?? 0) > ordered) continue;
       const instance = order.spoken(sender);
-      if (instance > at(order.decided.cut, sender) && !this.#waiting.has(sender))
-        this.#waiting.set(sender, { instance, sinceMs: nowMs });
+      if (instance > ordered) this.#waiting.set(sender, { instance, sinceMs: nowMs });
+      else this.#waiting.delete(sender);
     }
   }
 
@@ -91,10 +97,13 @@ export class SlowLeaders {
     // A round counts once, for the sender with the lowest sum. So a liar cannot draw the count to its own messages.
     const waits = [...this.#waiting].sort(([a], [b]) => at(bySender, a) - at(bySender, b));
     this.#leader = undefined;
-    this.#waiting.clear();
+    const inRound = (nowMs - this.#roundMs) / broadcastMs;
     for (const [sender, { instance, sinceMs }] of waits) {
-      const allowed = instance <= (cut?.[sender] ?? 0) ? PROPOSAL_BROADCASTS : OMISSION_BROADCASTS;
-      const late = (nowMs - sinceMs) / broadcastMs - allowed;
+      const waited = (nowMs - sinceMs) / broadcastMs;
+      const late =
+        instance <= (cut?.[sender] ?? 0)
+          ? Math.min(inRound - PROPOSAL_BROADCASTS, waited - FETCH_BROADCASTS)
+          : Math.min(inRound, waited) - OMISSION_BROADCASTS;
       if (late <= 0) continue;
       bySender[sender] = at(bySender, sender) + Math.min(late, ROUND_LATENESS_MAX);
       this.#rank();
@@ -102,7 +111,7 @@ export class SlowLeaders {
     }
   }
 
-  /** A sender can make a correct leader late by withholding its message, so lateness for more than f senders comes first. */
+  /** A sender can make a correct leader omit its message by withholding it, so lateness for more than f senders comes first. */
   #rank(): void {
     const { f } = this.#committee;
     const slow = new Set([
