@@ -41,7 +41,7 @@ export const REPLACED = {
   'node/record/cosigning.js': UNUSED,
   'node/record/recorder.js': UNUSED,
   'protocol/agreement/mmr/binary-agreement.js': UNUSED,
-  'protocol/member/closing.js': IDLE,
+  'protocol/member/ending.js': IDLE,
   'protocol/member/proof.js': UNUSED,
   'protocol/stream/final-allowance.js': UNUSED,
   'protocol/stream/held-answers.js': IDLE,

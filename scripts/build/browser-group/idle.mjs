@@ -36,10 +36,17 @@ export class OrderEnding {
   hasBegun = false;
 }
 
-// Only a member that ends its own stream reads what others say about the end of theirs.
-export class Closing {
-  said = [];
-  heard = nothing;
+// A member of a group never ends its stream. So it delivers no END, and ignores what others say about the end of theirs.
+export class Ending {
+  constructor({ streams }) {
+    for (const { end } of streams) end.deferEnd();
+  }
+  advance = none;
+  owedTo = none;
+  releaseEnds = nothing;
+  waitsFor = () => true;
+  onClosing = (from, { sender }) =>
+    sender === from ? [] : [{ kind: 'fault', accused: from, code: 'not-the-sender' }];
 }
 
 // Only the streams of evicted members hold answers back.

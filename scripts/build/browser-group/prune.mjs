@@ -16,11 +16,15 @@ const ENGINE = /^dist\/(?:node|protocol|host)\//;
 const FOR_OPERATORS = /`quorumcast |docs\/|limits\.\w/;
 /** Programs get instances of these. */
 const PUBLIC_CLASSES = ['DeliveredMessage', 'AcceptedBroadcast'];
-/** Only clusters call these, for their record and their changes of members, but other classes have methods of the same names. */
+/** Only clusters call these, for their record, their changes of members and `broadcastMany`, but code that stays has the same names. */
 const OF_CLUSTERS = {
-  Node: ['receipt', 'proposals', 'propose', 'vote', 'epochs'],
+  Node: ['receipt', 'proposals', 'propose', 'vote', 'epochs', 'broadcastMany'],
+  Publisher: ['broadcastMany'],
+  Driver: ['submitMany'],
   RunningEpoch: ['end', 'retire', 'freeze'],
-  Member: ['end', 'settle'],
+  Member: ['end', 'settle', 'submitMany'],
+  Batcher: ['end', 'close', 'submitMany'],
+  StreamEnd: ['settle', 'freeze', 'said'],
   FaultLog: ['recall'],
   EventReporter: ['machine'],
 };
