@@ -100,6 +100,8 @@ test.each([
   ['a second READY for one ECHO', [CODE.mark, 1, 2, 2, 128 + 2, CODE.vote + 14, 2, 1]],
   ['an ECHO of an ECHO', [CODE.mark, 1, 2, 2, CODE.vote + 10, 2, 1]],
   ['half a grant', [CODE.grant, 128]],
+  ['a grant of less than a round', [CODE.grant, 3]],
+  ['more grants than anybody can save up', [CODE.grant, 53, CODE.grant, 4]],
   ['an endless grant', [CODE.grant, ...Array(20).fill(255)]],
   ['half a digest', [CODE.vote + 3, 2, ...Array(16).fill(1)]],
   ['a negative number', [CODE.status, 4, 2]],

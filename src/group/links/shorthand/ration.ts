@@ -9,7 +9,7 @@
 /** A correct peer names each delivered mark once, and adds its own marks and a STATUS for each tick. */
 const PER_DELIVERY = 2;
 const PER_SECOND = 32;
-/** For how many rounds of the order a peer can save up, beside the units of one second. */
+/** For how many rounds of the order a peer can save up, beside the units of one second. The format fixes that sum. */
 const SAVED_ROUNDS = 6;
 
 export interface RationContext {
@@ -24,6 +24,7 @@ export class Ration {
   own = 0;
   readonly #context: RationContext;
   readonly #n: number;
+  readonly #savedMax: number;
   /** What the peer has earned and not used. It begins with the most that it can save. */
   #saved = Number.POSITIVE_INFINITY;
   /** The part of that which it has been granted in this session. */
@@ -34,6 +35,7 @@ export class Ration {
   constructor(context: RationContext, n: number) {
     this.#context = context;
     this.#n = n;
+    this.#savedMax = SAVED_ROUNDS * n + PER_SECOND;
   }
 
   beginSession(): void {
@@ -45,12 +47,18 @@ export class Ration {
   grant(): number {
     const { nowMs, deliveries } = this.#context;
     const earned = (PER_SECOND * nowMs()) / 1_000 + PER_DELIVERY * deliveries();
-    this.#saved = Math.min(SAVED_ROUNDS * this.#n + PER_SECOND, this.#saved + earned - this.#earned);
+    this.#saved = Math.min(this.#savedMax, this.#saved + earned - this.#earned);
     this.#earned = earned;
     const units = Math.floor(this.#saved) - this.#granted;
     if (units < this.#n) return 0;
     this.#granted += units;
     return units;
+  }
+
+  /** Takes the peer's grant. Returns false if no correct peer sends it: the engine's limits never see a flood of grants. */
+  receive(units: number): boolean {
+    this.own += units;
+    return units >= this.#n && this.own <= this.#savedMax;
   }
 
   /** Charges the peer one unit. Returns false if it has none. */

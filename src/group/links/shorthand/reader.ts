@@ -57,7 +57,7 @@ export class ShorthandReader {
     do {
       const code = reader.u8();
       if (code === CODE.grant) {
-        this.#ration.own += readVarint(reader);
+        if (!this.#ration.receive(readVarint(reader))) return undefined;
         continue;
       }
       const message = code < CODE.mark ? this.#readVote(reader, code) : this.#readReport(reader, code);
@@ -65,7 +65,7 @@ export class ShorthandReader {
       expandedBytes += encodedBytes(message);
       if (expandedBytes > EXPANDED_BYTES_MAX) return undefined;
       this.#packer.add(message);
-    } while (reader.remaining > 0 && reader.error === undefined);
+    } while (reader.remaining > 0);
     return reader.error === undefined ? this.#packer.take().subarray(FRAME_HEADER_BYTES) : undefined;
   }
 
