@@ -4,6 +4,7 @@
 //   --rounds N          default: 3
 //   --only PART,...     default: all
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
+//                       computing  the processor time of one move, with the cipher and the hash of browsers, in virtual time
 //                       rounds     gather, random and agree on bytes, likewise
 //                       ask        open and sealed questions, with answers 300 ms apart and at once, in virtual time
 //                       sealing    what a member computes in a sealed round, in Chromium with native and with portable X25519
@@ -19,10 +20,10 @@
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
-//   --members N,...     only these sizes in moves, rounds, ask, sealing, life, liars, long, downlink and members
-//   --lines LINE,...    the lines in rounds and ask: wide, absent (wide, with f members absent), or an uplink in kbit/s
+//   --members N,...     only these sizes in moves, computing, rounds, ask, sealing, life, liars, long, downlink and members
+//   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once
-//   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, long and downlink without shards, and members
+//   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
 //   Prints the memory of four members after each minute of load.
@@ -37,8 +38,6 @@ import { installGossipsub, measureProcesses, SYSTEMS } from './processes.mjs';
 import { reloadRows } from './reload.mjs';
 
 const RELEASE = 'bd10f5b7';
-/** The narrowest uplink that the guide to groups recommends for each size. */
-const SUITED_KBITS = { 4: 128, 10: 500, 16: 1_000 };
 const ROUND_CALLS = ['gather', 'random', 'agree'];
 const ASK_CALLS = ['open', 'sealed', 'open-at-once', 'sealed-at-once'];
 const TIMES = { warmUpMs: 5_000, measureMs: 3_000 };
@@ -81,16 +80,21 @@ function inVirtualTime(trial) {
   return { group: run(undefined), ...(beside && !trial.shards && { beside: run(beside) }) };
 }
 
+/** The row for a value of `--lines`. */
+function onLine(n, line, trialsOf) {
+  const [isFAbsent, kbits] = [line.startsWith('absent'), Number(line.replace('absent-', '')) || undefined];
+  return [
+    `${n} members${isFAbsent ? ', f absent' : ''}, ${lineOf(kbits)}`,
+    trialsOf({ n, isFAbsent, kbits }),
+  ];
+}
+
 function roundRows(usualCalls, usualLines) {
   const calls = flags.calls?.split(',') ?? usualCalls;
   return forMembers([4, 16, 31], (n) =>
-    (flags.lines?.split(',') ?? usualLines).map((line) => {
-      const [isFAbsent, kbits] = [line === 'absent', Number(line) || undefined];
-      return [
-        `${n} members${isFAbsent ? ', f absent' : ''}, ${lineOf(kbits)}`,
-        { group: (seed) => inProcess({ n, seed, calls, isFAbsent, kbits }, 'rounds.mjs') },
-      ];
-    }),
+    (flags.lines?.split(',') ?? usualLines).map((line) =>
+      onLine(n, line, (trial) => ({ group: (seed) => inProcess({ ...trial, seed, calls }, 'rounds.mjs') })),
+    ),
   );
 }
 
@@ -100,14 +104,18 @@ function roundRows(usualCalls, usualLines) {
  */
 const PARTS = {
   moves: () =>
-    forMembers([4, 10, 16, 31], (n) =>
-      [false, true].flatMap((isFAbsent) =>
-        [...new Set([undefined, 1_000, SUITED_KBITS[n]])].map((kbits) => [
-          `${n} members${isFAbsent ? ', f absent' : ''}, ${lineOf(kbits)}`,
-          inVirtualTime({ n, kbits, isFAbsent }),
-        ]),
+    forMembers([4, 10, 16, 31, 64], (n) =>
+      (flags.lines?.split(',') ?? ['wide', '1000', 'absent-1000']).map((line) =>
+        onLine(n, line, inVirtualTime),
       ),
     ),
+  computing: () =>
+    forMembers([16], (n) => [
+      [
+        `one move among ${n}, a member's processor time`,
+        { group: (seed) => inProcess({ n, seed, beside }, 'move-time.mjs') },
+      ],
+    ]),
   rounds: () => roundRows(ROUND_CALLS, ['wide', 'absent', '1000']),
   ask: () => roundRows(ASK_CALLS, ['wide', '1000']),
   sealing: () =>

@@ -20,8 +20,16 @@ const [port] = await once(
 );
 const keys = Array.from({ length: n }, generateKey);
 const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
+let sentBytes = 0;
 const join = (key) => {
-  const transport = webSocketTransport(`ws://127.0.0.1:${port}/bench`);
+  const socket = webSocketTransport(`ws://127.0.0.1:${port}/bench`);
+  const transport = {
+    listen: (onPacket, name) => socket.listen(onPacket, name),
+    send(to, packet) {
+      sentBytes += packet.length;
+      return socket.send(to, packet);
+    },
+  };
   return joinGroup({ name: 'bench', members, key, transport, shards: true });
 };
 const all = await Promise.all(keys.map(join));
@@ -39,23 +47,33 @@ for (const [id, group] of all.entries()) {
 
 /** The time until all have these members' messages in the total order. */
 async function timeOf(senders, payload) {
-  await sleep(1_000);
   const startMs = performance.now();
   for (const group of senders) void group.broadcast(payload);
   sent += senders.length;
   await ordered.reached(sent);
-  return performance.now() - startMs;
+  const ms = performance.now() - startMs;
+  await sleep(1_000);
+  return ms;
+}
+
+async function figuresOf(name, sendersOf) {
+  const times = [];
+  const [before, bytesBefore] = [performance.eventLoopUtilization(), sentBytes];
+  while (times.length < MOVES) times.push(await timeOf(sendersOf(times.length), 'a move'));
+  return {
+    [`${name}: delays`]: percentile(times, 50) / DELAY_MS,
+    [`${name}: delays of computing`]: performance.eventLoopUtilization(before).active / MOVES / DELAY_MS,
+    [`${name}: kB`]: (sentBytes - bytesBefore) / MOVES / n / 1_000,
+  };
 }
 
 for (let move = 0; move < WARM_UP_MOVES; move += 1) await timeOf(all, 'a move');
-const times = [];
-const before = performance.eventLoopUtilization();
-while (times.length < MOVES) times.push(await timeOf(all, 'a move'));
-const busyMs = performance.eventLoopUtilization(before).active / MOVES;
+const one = await figuresOf('one', (move) => [all[(2 + 5 * move) % n]]);
+const everybody = await figuresOf('everybody', () => all);
 const longMs = await timeOf(all.slice(0, 1), randomBytes(MIB));
 const figures = {
-  'everybody: delays': percentile(times, 50) / DELAY_MS,
-  'everybody: delays of computing': busyMs / DELAY_MS,
+  ...one,
+  ...everybody,
   '1 MiB in shards, in times of one copy': (longMs * kbits) / 8 / MIB,
   'ended links': endedLinks,
 };

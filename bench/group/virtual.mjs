@@ -21,14 +21,16 @@ const readAll = (readers, count) =>
     }),
   );
 
-/** One move, and then one of everybody, until all have them in the total order. One-way delays are 20 to 30 ms. */
+/** One move, and then one of everybody, until all have them in the total order. One-way delays are 20 to 30 ms, and downlinks ten times as wide as uplinks. */
 async function moves({ isFAbsent }) {
+  const { upKbits } = lineOf();
+  const line = { upKbits, downKbits: 10 * upKbits };
   const delays = new Map();
   world.relay = ({ from, to, packet }) => {
     if (!delays.has(from + to)) delays.set(from + to, 20 + world.prng.below(11));
     world.deliver(to, packet, delays.get(from + to));
   };
-  const uploaded = Object.values(throttle(world, { lineOf, headerBytes: HEADER_BYTES }));
+  const uploaded = Object.values(throttle(world, { lineOf: () => line, headerBytes: HEADER_BYTES }));
   const all = await world.startAll({ disk: 'memory' });
   if (isFAbsent) for (const each of all.splice(n - Math.floor((n - 1) / 3))) each.kill();
   await world.pass(isFAbsent ? 15_000 : 2_000);
@@ -40,7 +42,8 @@ async function moves({ isFAbsent }) {
     for (const { group } of senders) void group.broadcast('a move');
     await world.wait(readAll(readers, senders.length), 600_000);
     figures[`${name}: delays`] = (world.nowMs - before.ms) / 25;
-    await world.pass(400);
+    do await world.pass(400);
+    while (all.some(({ parts }) => parts.links.peers().some(({ queuedBytes }) => queuedBytes > 0)));
     figures[`${name}: packets`] = each('packets') - before.packets;
     figures[`${name}: kB`] = (each('bytes') - before.bytes) / 1_000;
   }

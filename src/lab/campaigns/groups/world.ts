@@ -95,8 +95,13 @@ export class GroupWorld {
   /** Runs `run` after `ms`, and returns a function that cancels it. */
   after(ms: number, run: () => void): () => void {
     const scheduled: Scheduled = { atMs: this.nowMs + Math.max(0, ms), run };
-    const later = this.#agenda.findLastIndex(({ atMs }) => atMs > scheduled.atMs);
-    this.#agenda.splice(later + 1, 0, scheduled);
+    let [low, high] = [0, this.#agenda.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#agenda[middle]?.atMs ?? 0) > scheduled.atMs) low = middle + 1;
+      else high = middle;
+    }
+    this.#agenda.splice(low, 0, scheduled);
     return () => {
       scheduled.run = undefined;
     };
