@@ -3,6 +3,8 @@
 import { importBuilt, ROOT } from '../kit/checkout.mjs';
 
 const APART_MS = 300;
+/** With more members only the last answers are apart, since each takes many seconds to simulate. */
+const LARGE = { members: 16, answersApart: 3 };
 const PATIENCE_MS = 600_000;
 
 const { n, seed, kbits, isFAbsent, calls } = JSON.parse(process.argv[2]);
@@ -41,11 +43,13 @@ async function answeredApart(topic, sealed) {
     askAll(group, topic, sealed, (question) => questions.set(group, question)),
   );
   await world.until(() => all.every(({ group }) => questions.get(group)?.dueAt !== undefined), PATIENCE_MS);
+  const left = [...questions.values()];
+  const answerNext = () => void left.splice(world.prng.below(left.length), 1)[0].answer('rock');
+  while (n > LARGE.members && left.length > LARGE.answersApart) answerNext();
   await untilQuiet();
-  for (const left = [...questions.values()]; left.length > 0; ) {
+  while (left.length > 0) {
     await world.pass(APART_MS);
-    const [{ answer }] = left.splice(world.prng.below(left.length), 1);
-    void answer('rock');
+    answerNext();
   }
   const lastMs = world.nowMs;
   await world.wait(Promise.all(results), PATIENCE_MS);
