@@ -22,7 +22,7 @@
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
 //   --members N,...     only these sizes in moves, computing, rounds, ask, sealing, life, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
-//   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once
+//   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
@@ -106,7 +106,9 @@ const PARTS = {
   moves: () =>
     forMembers([4, 10, 16, 31, 64], (n) =>
       (flags.lines?.split(',') ?? ['wide', '1000', 'absent-1000']).map((line) =>
-        onLine(n, line, inVirtualTime),
+        onLine(n, line, (trial) =>
+          inVirtualTime({ ...trial, calls: flags.only === 'moves' ? flags.calls?.split(',') : undefined }),
+        ),
       ),
     ),
   computing: () =>
@@ -251,13 +253,13 @@ if (
   );
   process.exit(64);
 }
-const knownCalls = [...ROUND_CALLS, ...ASK_CALLS];
+const knownCalls = flags.only === 'moves' ? ['one', 'everybody'] : [...ROUND_CALLS, ...ASK_CALLS];
 if (
-  flags.lines?.split(',').some((line) => !/^(wide|absent|[1-9]\d*)$/.test(line)) ||
+  flags.lines?.split(',').some((line) => !/^(wide|absent|(absent-)?[1-9]\d*)$/.test(line)) ||
   flags.calls?.split(',').some((call, at, all) => !knownCalls.includes(call) || all.indexOf(call) < at)
 ) {
   console.error(
-    `--lines takes wide, absent and numbers of kbit/s, and --calls takes ${knownCalls.join(', ')}, each once`,
+    `--lines takes wide, absent, KBITS and absent-KBITS, and --calls takes ${knownCalls.join(', ')}, each once`,
   );
   process.exit(64);
 }

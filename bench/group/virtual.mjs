@@ -22,7 +22,7 @@ const readAll = (readers, count) =>
   );
 
 /** One move, and then one of everybody, until all have them in the total order. One-way delays are 20 to 30 ms, and downlinks ten times as wide as uplinks. */
-async function moves({ isFAbsent }) {
+async function moves({ isFAbsent, calls = ['one', 'everybody'] }) {
   const { upKbits } = lineOf();
   const line = { upKbits, downKbits: 10 * upKbits };
   const delays = new Map();
@@ -37,7 +37,8 @@ async function moves({ isFAbsent }) {
   const readers = all.map(({ group }) => group.ordered());
   const each = (what) => uploaded.reduce((sum, counts) => sum + counts[what], 0) / all.length;
   const figures = {};
-  for (const [name, senders] of Object.entries({ one: [all[2]], everybody: all })) {
+  for (const name of calls) {
+    const senders = { one: [all[2]], everybody: all }[name];
     const before = { ms: world.nowMs, packets: each('packets'), bytes: each('bytes') };
     for (const { group } of senders) void group.broadcast('a move');
     await world.wait(readAll(readers, senders.length), 600_000);
