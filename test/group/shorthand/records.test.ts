@@ -121,7 +121,7 @@ describe('the bound on a frame', () => {
     expect(ben.hasher.hashes).toBeLessThanOrEqual(373);
   });
 
-  test.each([4, 64])('admits all that a correct writer has queued among %i, with an empty cache', (n) => {
+  test.each([16, 64])('admits all that a correct writer has queued among %i, with an empty cache', (n) => {
     const { hear, write, read } = scene(n);
     const lists = Array.from({ length: 640 / n }, (_, before) => {
       const marks = Array.from({ length: n }, (_, sender) => markOf(n, sender, before + 1));
