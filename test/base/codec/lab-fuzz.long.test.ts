@@ -26,6 +26,7 @@ test('half a million slightly changed inputs are refused, or encode to themselve
     'handshakes',
     'agreements',
     'records',
+    'shorthand',
   ]);
   for (const { name, inputs, accepted, bad } of outcomes) {
     expect(bad, name).toEqual([]);
