@@ -36,7 +36,9 @@ export class Witness {
     const message = cursor.message();
     if (message?.kind !== 'instance') return;
     const { sender, instance, body } = message;
-    if (body.kind === 'dispersal') this.#say(t, from, 'initial', sender, instance, body.digest);
+    // From another member than the sender, this message only states a length.
+    if (body.kind === 'dispersal' && sender === from)
+      this.#say(t, from, 'initial', sender, instance, body.digest);
     if (body.kind !== 'initial') return;
     this.#say(t, from, 'initial', sender, instance, this.#hasher.digest(sender, instance, body.payload));
     if (sender === from) this.#mark(t, from, instance, body.payload);
