@@ -273,7 +273,8 @@ export class Coded implements Protocol<Uint8Array, CodedMessage, CodedOutput> {
   /** A snapshot of this instance for diagnostics. */
   inspect(): BroadcastView {
     const view = { ...this.#votes.inspect(), begun: this.begun };
-    if (view.phase !== 'delivered' || this.#delivered) return view;
+    if (this.#delivered) return { ...view, phase: 'delivered', pulling: false, waitingFor: [] };
+    if (view.phase !== 'delivered') return view;
     return { ...view, phase: 'readied', pulling: true };
   }
 

@@ -36,6 +36,14 @@ describe('a member that lacks shards of what is decided', () => {
     expect(seven.shards(member, 1, 'X', [3])).toEqual(['keep X: X instead', 'output X: X']);
   });
 
+  test('reports no request once it has decoded the payload without its own shard', () => {
+    const member = seven.member(1);
+    seven.votes(member, 'done', 'X', [2, 3, 4]);
+    seven.shards(member, 1, 'X', [2, 3, 4]);
+    expect(member.terminated).toBe(true);
+    expect(member.inspect()).toMatchObject({ phase: 'delivered', pulling: false, waitingFor: [] });
+  });
+
   test("also asks the sender for this member's own shard", () => {
     const member = seven.member(1);
     seven.shards(member, 1, 'X', [3]);
