@@ -46,7 +46,7 @@ function roundsOf(n, f) {
   function playUntil(leader) {
     while (order.leader(order.round) !== leader) play();
   }
-  return { ids, order, pass, play, cycle, playUntil };
+  return { ids, order, leaders, seen, deliver, pass, play, cycle, playUntil };
 }
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f]));
@@ -105,6 +105,30 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     expect(cycle()).toEqual([0]);
     for (const sender of ids.slice(f + 1, 2 * f + 2)) cycle(liars, { senders: [1, sender], waitMs: LATE_MS });
     expect(cycle()).toEqual(liars);
+  });
+
+  test.each([
+    ['one of them', [1], []],
+    ['all of them, whose messages also wait for their own proposals', liars, liars],
+  ])('two late rounds show the liars, although a correct leader was made later by %s', (_, framers, also) => {
+    const { cycle } = roundsOf(n, f);
+    for (let count = 0; count < 3; count += 1) cycle([0], { senders: framers, waitMs: LATE_MS });
+    for (const sender of [n - 1, n - 2]) cycle(liars, { senders: [...also, sender], waitMs: LATE_MS });
+    expect(cycle()).toEqual(liars);
+  });
+
+  test.each([
+    ['joins f+1 others that skip a leader which was late once', {}, true],
+    ['does not join f others', { others: f }, false],
+    ['does not join them against a leader that was never late', { late: [] }, false],
+    ['does not join them while a message waits', { hasMessage: true }, false],
+  ])('a member %s', (_, { others = f + 1, late = [0], hasMessage = false }, isSkipped) => {
+    const { ids, order, leaders, seen, deliver, cycle, playUntil } = roundsOf(n, f);
+    cycle(late);
+    playUntil(0);
+    if (hasMessage) deliver(1);
+    for (const id of ids.slice(1, 1 + others)) deliver(id, { round: order.round, seen: seen() });
+    expect(leaders.skips(order)).toBe(isSkipped);
   });
 
   test('a member never skips its own turn', () => {

@@ -23,7 +23,7 @@ const FETCH_BROADCASTS = 2.5;
 const OMISSION_BROADCASTS = 0.5;
 /** One round adds at most this much to a leader's lateness, and a slow leader has more: one outage does not make it slow. */
 const ROUND_LATENESS_MAX = 1;
-/** The lateness that is tolerated apart from the f senders for which a leader was latest. */
+/** The lateness that is tolerated apart from the senders for which a leader was latest. */
 const SPREAD_LATENESS_MAX = 0.25;
 /** This many times the lateness that f+1 leaders have reached is tolerated on top of that. One of them is correct. */
 const USUAL_FACTOR = 2;
@@ -35,6 +35,8 @@ export class SlowLeaders {
   readonly #self: NodeId;
   /** By leader and sender: the sum of the times by which proposals were late for that sender's messages. */
   #lateness: number[][];
+  /** By leader: the same sum for all senders, in which each round counts once. */
+  #totals: number[];
   #halvedMs = 0;
   #slow: readonly NodeId[] = [];
   /** The last round in which there was an unordered message. */
@@ -50,6 +52,7 @@ export class SlowLeaders {
     this.#committee = committee;
     this.#self = self;
     this.#lateness = committee.ids.map(() => committee.ids.map(() => 0));
+    this.#totals = committee.ids.map(() => 0);
   }
 
   /** Whether this member marks the current round without waiting for its leader, or for a message. */
@@ -61,7 +64,18 @@ export class SlowLeaders {
     // One member can have the turns of all that are suspended, and only the next cut suspends it for missing the first.
     for (let missed = decided.round + 1; missed < round; missed += 1)
       if (order.leader(missed) === leader) return true;
-    return this.#slow.includes(leader);
+    return this.#slow.includes(leader) || this.#followsOthers(order, leader);
+  }
+
+  /**
+   * Members find a slow leader at different times, and a round that only some have skipped stays open for the next message. So
+   * an idle member that has seen the leader late joins f+1 others, of which one is correct.
+   */
+  #followsOthers(order: TotalOrder, leader: NodeId): boolean {
+    if (at(this.#totals, leader) < SPREAD_LATENESS_MAX || order.pending) return false;
+    const { n, f } = this.#committee;
+    const unmarked = order.unmarked();
+    return n - unmarked.length > f && unmarked.includes(leader);
   }
 
   /** Call it in each turn, after the turn's deliveries have been passed to `order`. */
@@ -69,6 +83,7 @@ export class SlowLeaders {
     if (nowMs - this.#halvedMs >= HALF_LIFE_MS) {
       this.#halvedMs = nowMs;
       this.#lateness = this.#lateness.map((bySender) => bySender.map((sum) => sum / 2));
+      this.#totals = this.#totals.map((total) => total / 2);
       this.#rank();
     }
     this.#endWait(order, nowMs, broadcastMs);
@@ -93,12 +108,12 @@ export class SlowLeaders {
     if (this.#leader === undefined) return;
     const cut = this.#round <= order.decided.round ? order.decided.cut : order.proposedCut(this.#round);
     if (cut === undefined && order.round === this.#round) return;
-    const bySender = at(this.#lateness, this.#leader);
-    // A round counts once, for the sender with the lowest sum. So a liar cannot draw the count to its own messages.
-    const waits = [...this.#waiting].sort(([a], [b]) => at(bySender, a) - at(bySender, b));
+    const leader = this.#leader;
+    const bySender = at(this.#lateness, leader);
     this.#leader = undefined;
     const inRound = (nowMs - this.#roundMs) / broadcastMs;
-    for (const [sender, { instance, sinceMs }] of waits) {
+    let latest = 0;
+    for (const [sender, { instance, sinceMs }] of this.#waiting) {
       const waited = (nowMs - sinceMs) / broadcastMs;
       const late =
         instance <= (cut?.[sender] ?? 0)
@@ -106,32 +121,34 @@ export class SlowLeaders {
           : Math.min(inRound, waited) - OMISSION_BROADCASTS;
       if (late <= 0) continue;
       bySender[sender] = at(bySender, sender) + Math.min(late, ROUND_LATENESS_MAX);
-      this.#rank();
-      return;
+      latest = Math.max(latest, late);
     }
+    if (latest === 0) return;
+    this.#totals[leader] = at(this.#totals, leader) + Math.min(latest, ROUND_LATENESS_MAX);
+    this.#rank();
   }
 
-  /** A sender can make a correct leader omit its message by withholding it, so lateness for more than f senders comes first. */
+  /**
+   * A sender can make a correct leader omit its message by withholding it. So leaders are compared without the f senders for which
+   * each was latest, then without one fewer, and so on. Those that stand out first take the f places.
+   */
   #rank(): void {
-    const { f } = this.#committee;
-    const slow = new Set([
-      ...this.#outliers(f, SPREAD_LATENESS_MAX),
-      ...this.#outliers(0, ROUND_LATENESS_MAX),
-    ]);
+    const { ids, f } = this.#committee;
+    const sorted = this.#lateness.map(descending);
+    const slow = new Set<NodeId>();
+    for (let ignored = f; ignored >= 0; ignored -= 1) {
+      const sums = ids.map((id) => Math.min(at(this.#totals, id), sumOf(at(sorted, id).slice(ignored))));
+      const tolerated = ignored === 0 ? ROUND_LATENESS_MAX : SPREAD_LATENESS_MAX;
+      const sumMax = tolerated + USUAL_FACTOR * at(descending(sums), f);
+      for (const id of ids)
+        if (at(sums, id) > sumMax && at(this.#totals, id) > ROUND_LATENESS_MAX) slow.add(id);
+    }
     this.#slow = [...slow].slice(0, f);
   }
+}
 
-  /** The leaders whose lateness stands out, without the `ignored` senders for which each was latest. */
-  #outliers(ignored: number, tolerated: number): readonly NodeId[] {
-    const { ids, f } = this.#committee;
-    const sums = this.#lateness.map((bySender) =>
-      descending(bySender)
-        .slice(ignored)
-        .reduce((sum, late) => sum + late, 0),
-    );
-    const sumMax = tolerated + USUAL_FACTOR * at(descending(sums), f);
-    return ids.filter((leader) => at(sums, leader) > sumMax);
-  }
+function sumOf(numbers: readonly number[]): number {
+  return numbers.reduce((sum, number) => sum + number, 0);
 }
 
 function descending(numbers: readonly number[]): readonly number[] {
