@@ -6,15 +6,19 @@
  * A *holder* is a member that has voted for the payload with ECHO or DONE. Before that vote it states the length of a long payload.
  * Each holder is *due* after the time that its own statement allows, and at once if it has stated nothing.
  *
+ * Once a sender has let a response overtake its own copy, its short payloads are requested *early*: with this member's READY, a
+ * message delay before the decision.
+ *
  * Invariants:
  * - What a holder states changes only when that holder is asked. So the true length bounds the wait, whatever f members send.
  * - Once the correct holders are due, enough are asked that the responses of correct ones complete the payload. Only bytes that a
  *   correct peer is still sending postpone that.
+ * - A holder responds only once, so a response that arrives before the decision is kept for it.
  *
- * Limits: one statement for each member and open instance.
+ * Limits: for each open instance, one statement of each member and one short payload.
  */
 
-import { bytesEqual } from '../../base/bytes.ts';
+import { bytesEqual, retained } from '../../base/bytes.ts';
 import { batchBytesMax } from '../../base/codec/batch.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
@@ -43,6 +47,12 @@ export function statementOf(
   return { kind: 'dispersal', digest, length: Math.min(length, batchBytesMax(limits)) };
 }
 
+/** A response to an early request, whose payload has the requested digest. */
+interface EarlyResponse {
+  readonly from: NodeId;
+  readonly payload: Uint8Array;
+}
+
 /** The wait for one payload. */
 interface Wait {
   readonly digest: Digest;
@@ -54,10 +64,13 @@ interface Wait {
   readonly asked: Set<NodeId>;
   /** The tick of the last request. */
   askedTick: number;
+  response?: EarlyResponse | undefined;
 }
 
 /** The waits of one stream. */
 export class PullSchedule {
+  /** Whether a response has completed a short payload of this stream. Until then an early request would mostly be needless. */
+  asksEarly = false;
   readonly #options: StreamOptions;
   /** By instance and member, the last statement. */
   readonly #statements = new Map<number, Map<NodeId, LengthStatement>>();
@@ -124,6 +137,29 @@ export class PullSchedule {
     const next = due.slice(0, Math.max(0, wanted - (others.length - unasked.length)));
     // Shards are forwarded after the votes, and a second copy would only slow the first one down.
     return next.length > 0 && this.#options.isLineSlow?.(sender, instance) === true ? [] : next;
+  }
+
+  /** The sources for an early request; undefined unless a correct one of these holders calls the payload short. */
+  earlySources(instance: number, digest: Digest, holders: readonly NodeId[]): PayloadSources | undefined {
+    const short = holders.filter((id) => this.isShort(instance, id, digest));
+    return short.length > this.#options.committee.f ? { digest, holders: short, needed: 1 } : undefined;
+  }
+
+  /** Keeps a payload that arrives before the decision, if it is the one that was requested from this member. */
+  keepResponse(from: NodeId, instance: number, payload: Uint8Array): void {
+    const { hasher, sender } = this.#options;
+    const wait = this.#waits.get(instance);
+    if (wait?.asked.has(from) !== true || payload.length > SHORT_PAYLOAD_BYTES) return;
+    if (bytesEqual(hasher.digest(sender, instance, payload), wait.digest))
+      wait.response ??= { from, payload: retained(payload) };
+  }
+
+  /** Removes and returns the response that was kept. */
+  takeResponse(instance: number): EarlyResponse | undefined {
+    const wait = this.#waits.get(instance);
+    const response = wait?.response;
+    if (wait !== undefined) wait.response = undefined;
+    return response;
   }
 
   /** Requests to `peer` may have been lost with its link. */

@@ -21,6 +21,12 @@ test.each(variants(CASES, 2))(
   },
 );
 
+test('so do liars that begin a round just before each move, and withhold its payloads and their votes', async () => {
+  const tactic = { ...TACTICS.withhold, votes: 'withheld', lengths: 'true', victims: 'f', leadMs: 2 };
+  const scenario = { seed: 38, n: 7, tactic, moves: 15, draws: 0, longBytes: 0, pauseMs: 400 };
+  expect((await runTimed(scenario)).violations).toEqual([]);
+});
+
 // CI runs the named tactics in the place of these.
 test.each(seeds(9))('so do mixtures: seed %i', { skip: !FULL_SIZE }, async (seed) => {
   expect((await runTimed({ seed, n: 4 + (seed % 6) })).violations).toEqual([]);

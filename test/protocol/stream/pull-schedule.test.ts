@@ -189,6 +189,56 @@ test('a response counts although the request was not repeated while it arrived',
   expect(stream.base).toBe(2);
 });
 
+describe.each([4, 5, 6, 7, 8, 9, 10, 11, 12])('with its READY, one of %i members', (n) => {
+  const others = range(0, n - 1);
+
+  /** The first instance is completed by `first`. The second has all ECHOs, and no READY but this member's. */
+  function readied({ first = 'payload', payload = SHORT, lengthBy = () => undefined } = {}) {
+    const victim = victimAmong(n);
+    const { handle, decide, pulls } = victim;
+    decide(digestOf(SHORT));
+    handle(first === 'payload' ? 1 : 0, { kind: first, payload: SHORT });
+    pulls.length = 0;
+    const digest = digestOf(payload, 2);
+    for (const from of others) {
+      const length = lengthBy(from);
+      if (length !== undefined) handle(from, { kind: 'dispersal', digest, length }, 2);
+      handle(from, { kind: 'echo', digest }, 2);
+    }
+    function finish() {
+      for (const from of others) if (victim.stream.base === 2) handle(from, { kind: 'ready', digest }, 2);
+    }
+    return { ...victim, finish };
+  }
+
+  test('asks f holders if the sender has withheld a payload before, and no more at the decision', () => {
+    const { f, stream, asked, handle, finish } = readied();
+    expect(asked()).toEqual(range(1, f + 1));
+    finish();
+    handle(f, { kind: 'payload', payload: SHORT }, 2);
+    expect([asked().length, stream.base]).toEqual([f, 3]);
+  });
+
+  test("asks nobody if the sender's copies have always come first", () => {
+    expect(readied({ first: 'initial' }).asked()).toEqual([]);
+  });
+
+  test('asks nobody for a long payload that liars call short', () => {
+    const lengthBy = (from) => (from <= faultyMax(n) ? undefined : LONG.length);
+    expect(readied({ payload: LONG, lengthBy }).asked()).toEqual([]);
+  });
+
+  test('keeps the true response until the decision, after a false one and across a new link', () => {
+    const { f, stream, handle, finish } = readied();
+    handle(1, { kind: 'payload', payload: encodeBatch([new Uint8Array(2)]) }, 2);
+    handle(f, { kind: 'payload', payload: SHORT }, 2);
+    stream.linkReset(f);
+    expect(stream.base).toBe(2);
+    finish();
+    expect(stream.base).toBe(3);
+  });
+});
+
 test('a holder is asked again on a new link', () => {
   const { stream, asked, decide, pass } = victimAmong(4);
   decide(digestOf(SHORT));
