@@ -165,7 +165,9 @@ class TimedGame {
   /** Returns the time of each move. A liar broadcasts `long` before the first. */
   moves(count: number, long?: Uint8Array): Promise<number[]> {
     const move = async (text: string): Promise<readonly unknown[]> => {
-      await at(this.#members, this.#steps % this.#members.length).group.broadcast(text);
+      // A move is faster if its sender leads. Players that take turns can keep step with the leaders for all the usual moves.
+      const turn = this.#tactic === HONEST ? 0 : this.#steps;
+      await at(this.#members, turn % this.#members.length).group.broadcast(text);
       return Promise.all(
         this.#readers.map(async (reader) => {
           for (;;) {
