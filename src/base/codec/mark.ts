@@ -76,9 +76,10 @@ export function encodeMark({ round, seen, expected = [], next, decided, ordered 
     .u64(round)
     .u64(decided)
     .u64(ordered ?? UNKNOWN);
-  for (const instance of [...seen, ...expected]) writer.u64(instance);
+  for (const instance of seen) writer.u64(instance);
+  for (const instance of expected) writer.u64(instance);
   if (digest !== undefined) writer.raw(digest);
-  return writer.raw(UNSIGNED).take();
+  return writer.raw(UNSIGNED).takeWhole();
 }
 
 const UNSIGNED = new Uint8Array(SIGNATURE_BYTES);

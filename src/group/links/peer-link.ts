@@ -167,7 +167,11 @@ export class PeerLink implements Claimant {
       this.end('queue-overflow', `${queued} bytes were waiting`);
       return false;
     }
+    const { uplink, nowMs } = this.#context;
+    uplink.onFrame(frames.length, nowMs);
     if (this.#shorthand === undefined) this.#active.outgoing.push(frames);
+    // Shorthand spends processor time to save bytes, and here only the former is scarce.
+    else if (uplink.isLocalBurst(nowMs)) this.#shorthand.writer.writeOrdinary(frames);
     else this.#shorthand.writer.write(frames);
     this.#isAboveDrain ||= queued >= DRAIN_BYTES;
     this.#context.wake(this);
@@ -358,6 +362,7 @@ export class PeerLink implements Claimant {
 
   readonly #onFrame = (kind: number, body: Uint8Array): boolean => {
     const receiver = this.#context.events()?.receiver;
+    this.#context.uplink.onFrame(body.length, this.#context.nowMs);
     if (isOfMember(kind)) receiver?.frame(this.#member.id, body, kind);
     else if (kind === FRAME_KIND.shorthand && this.#shorthand !== undefined) {
       const messages = this.#shorthand.reader.read(body);

@@ -22,6 +22,11 @@ const QUIET_BYTES = 2_048;
 /** A timer that is later than this shows a hidden tab. For `LATE_FOR_MS` afterwards, no packet waits for a timer. */
 const LATE_MS = 200;
 const LATE_FOR_MS = 10_000;
+/** A burst lasts for `BURST_MS` after a frame of more than `BURST_BYTES` has left or arrived. */
+const BURST_BYTES = 8_192;
+const BURST_MS = 500;
+/** Peers are on the local network if a round trip without queues takes less than this. */
+const LOCAL_MS = 10;
 
 /** What one link currently sees on the way to its peer and back. */
 export interface PathDelays {
@@ -51,6 +56,8 @@ export class Uplink implements PathDelays {
   #bytesSincePause = 0;
   #updatedMs = Number.NEGATIVE_INFINITY;
   #lateMs = Number.NEGATIVE_INFINITY;
+  #burstMs = Number.NEGATIVE_INFINITY;
+  #isLocal = false;
 
   constructor({ n, f }: { readonly n: number; readonly f: number }) {
     this.#f = f;
@@ -77,13 +84,16 @@ export class Uplink implements PathDelays {
     const roundTrips = this.#roundTrips.fill(Number.POSITIVE_INFINITY);
     const queues = this.#queues.fill(Number.POSITIVE_INFINITY);
     let count = 0;
+    let local = 0;
     for (const link of links) {
       const path = link.delays(nowMs);
       if (path === undefined) continue;
       roundTrips[count] = path.roundTripMs;
       queues[count] = path.queueMs;
       count += 1;
+      if (path.roundTripMs - path.queueMs < LOCAL_MS) local += 1;
     }
+    this.#isLocal = local > this.#f;
     this.isKnown = count > this.#f;
     this.roundTripMs = this.isKnown ? (roundTrips.sort()[this.#f] ?? 0) : 0;
     this.queueMs = this.isKnown ? (queues.sort()[this.#f] ?? 0) : 0;
@@ -98,6 +108,16 @@ export class Uplink implements PathDelays {
   checkTimer(dueMs: number, nowMs: number): void {
     if (nowMs - dueMs > LATE_MS) this.#lateMs = nowMs;
     this.hasTimers = nowMs - this.#lateMs > LATE_FOR_MS;
+  }
+
+  /** Call it for each frame, in either direction. */
+  onFrame(bytes: number, nowMs: () => number): void {
+    if (bytes > BURST_BYTES) this.#burstMs = nowMs();
+  }
+
+  /** Whether a burst is under way, and more than f peers are local. Rounds then follow each other as fast as processors allow. */
+  isLocalBurst(nowMs: () => number): boolean {
+    return this.#isLocal && nowMs() - this.#burstMs < BURST_MS;
   }
 
   /** Counts a packet with data. Returns whether the line is quiet: this member's earlier packets have left it. */

@@ -20,8 +20,9 @@ const GREETING = frameOf([statusOf([1, 1, 1, 1], true)]);
 const FIRST_MARK = shorthandFrame([CODE.mark, 1, 2]);
 
 /** The first members of a group of four, which offer these wire versions. */
-async function linked(versions = [15, 15]) {
+async function linked(versions = [15, 15], delayTo = undefined) {
   const world = new GroupWorld(4, 1);
+  if (delayTo) world.relay = ({ to, packet }) => world.deliver(to, packet, delayTo(to));
   const [nowMs, after] = [() => world.nowMs, world.after.bind(world)];
   const all = versions.map((wireVersion, id) => {
     const key = world.keys[id];
@@ -98,6 +99,25 @@ test("the reader's deliveries keep a busy link short", async () => {
     await world.pass(20);
   }
   expect(ben.sent.filter(({ to, packet }) => to === 'p00' && packet.length > 70)).toEqual([]);
+});
+
+test.each([
+  ['in full among local peers', () => 1, true],
+  ['in shorthand among distant peers', () => 25, false],
+  ['in shorthand if only f peers are local', (to) => (to === 'p02' ? 25 : 1), false],
+])('during a burst votes travel %s, and afterwards in shorthand', async (_, delayTo, isInFull) => {
+  const [world, anna, ben] = await linked([15, 15, 15], delayTo);
+  const long = about(0, 1, { kind: 'initial', payload: new Uint8Array(9_000) });
+  async function isRoundInFull() {
+    ben.sent.length = 0;
+    ben.links.send(0, frameOf(ROUND));
+    await world.pass(1_000);
+    return ben.sent.some(({ to, packet }) => to === 'p00' && packet.length > frameOf(ROUND).length);
+  }
+  anna.links.send(1, frameOf([long]));
+  await world.pass(100);
+  expect([await isRoundInFull(), await isRoundInFull()]).toEqual([isInFull, false]);
+  expect([ben.got[0], anna.got[1]]).toEqual([[long], [...ROUND, ...ROUND]]);
 });
 
 test('a correct peer does not wait for the ration, however much it sends', async () => {

@@ -11,7 +11,7 @@
 import { bytesEqual } from '../../../base/bytes.ts';
 import { encodeMark, markOf } from '../../../base/codec/mark.ts';
 import type { Digest, PayloadHasher } from '../../../base/crypto/digest.ts';
-import { areEqual, type Numbers, slotOf } from './records.ts';
+import { areEqual, type Numbers, SEEN_AT, slotOf } from './records.ts';
 
 interface KnownMark {
   readonly instance: number;
@@ -66,8 +66,9 @@ function ifEqual(mark: KnownMark | undefined, instance: number, numbers: Numbers
   return mark?.instance === instance && areEqual(mark.numbers, numbers) ? mark : undefined;
 }
 
-function payloadOf([round = 0, decided = 0, ordered, ...seen]: Numbers): Uint8Array {
-  return encodeMark({ round, decided, ordered, seen });
+function payloadOf(numbers: Numbers): Uint8Array {
+  const [round = 0, decided = 0, ordered] = numbers;
+  return encodeMark({ round, decided, ordered, seen: numbers.slice(SEEN_AT) });
 }
 
 /** The numbers of a mark among `n` members; undefined unless they give exactly this payload back. */

@@ -27,23 +27,28 @@ import {
   Said,
   SEEN_AT,
   SENDERS,
-  slotOf,
   VOTE_BITS,
 } from './records.ts';
+
+/** Consecutive frames share blocks of this length, because a buffer for each costs more than reading it. */
+const BLOCK_BYTES = 4_096;
 
 export class ShorthandReader {
   readonly #committee: Committee;
   readonly #marks: Marks;
   readonly #speaker: NodeId;
   readonly #ration: Ration;
-  readonly #said = new Said();
+  readonly #said: Said;
   readonly #packer: FramePacker;
+  #block = new Uint8Array(0);
+  #usedBytes = 0;
 
   constructor({ committee, epoch }: MessageBounds, marks: Marks, speaker: NodeId, ration: Ration) {
     this.#committee = committee;
     this.#marks = marks;
     this.#speaker = speaker;
     this.#ration = ration;
+    this.#said = new Said(committee.n);
     this.#packer = new FramePacker(epoch);
   }
 
@@ -66,7 +71,19 @@ export class ShorthandReader {
       if (expandedBytes > EXPANDED_BYTES_MAX) return undefined;
       this.#packer.add(message);
     } while (reader.remaining > 0);
-    return reader.error === undefined ? this.#packer.take().subarray(FRAME_HEADER_BYTES) : undefined;
+    return reader.error === undefined ? this.#takeBody() : undefined;
+  }
+
+  #takeBody(): Uint8Array {
+    const { length } = this.#packer;
+    if (this.#usedBytes + length > this.#block.length) {
+      this.#block = new Uint8Array(Math.max(length, BLOCK_BYTES));
+      this.#usedBytes = 0;
+    }
+    const at = this.#usedBytes;
+    this.#packer.takeInto(this.#block, at);
+    this.#usedBytes += length;
+    return this.#block.subarray(at + FRAME_HEADER_BYTES, at + length);
   }
 
   /** Reads a mark or a STATUS. */
@@ -97,26 +114,19 @@ export class ShorthandReader {
     const hasInstance = !isUsual && (code & VOTE_BITS.hasInstance) !== 0;
     const sender = this.#committee.node(isUsual ? code % SENDERS : reader.u8());
     if (sender === undefined) return undefined;
-    const last = isReady ? this.#said.last.ready : this.#said.last.echo;
-    const instance = hasInstance ? readVarint(reader) : (last[sender] ?? 0) + 1;
+    const instance = hasInstance ? readVarint(reader) : this.#said.next(sender, isReady);
     if (instance > Number.MAX_SAFE_INTEGER || (form === FORM.echoed && !isReady)) return undefined;
     const digest = this.#readDigest(reader, form, sender, instance);
     if (digest === undefined) return undefined;
-    last[sender] = instance;
-    if (!isReady) this.#said.echoed[slotOf(sender, instance)] = { instance, digest };
+    if (isReady) this.#said.noteReady(sender, instance, form);
+    else this.#said.noteEcho(sender, instance, digest);
     return { kind: 'instance', sender, instance, body: { kind: isReady ? 'ready' : 'echo', digest } };
   }
 
   #readDigest(reader: ByteReader, form: number, sender: NodeId, instance: number): Digest | undefined {
     if (form === FORM.digest) return asDigest(reader.copy(DIGEST_BYTES));
-    const { echoed, mark } = this.#said;
-    if (form === FORM.echoed) {
-      const slot = slotOf(sender, instance);
-      const echo = echoed[slot];
-      echoed[slot] = undefined;
-      return echo?.instance === instance ? echo.digest : undefined;
-    }
-    const numbers = form === FORM.same ? mark : this.#readMark(reader);
+    if (form === FORM.echoed) return this.#said.echoed(sender, instance);
+    const numbers = form === FORM.same ? this.#said.mark : this.#readMark(reader);
     if (numbers.length === 0 || reader.error !== undefined || !this.#ration.charge()) return undefined;
     return this.#marks.named(sender, instance, numbers).digest;
   }

@@ -27,6 +27,8 @@ export const SEEN_AT = 3;
 
 /** How many ECHOs and marks of each sender are remembered. */
 const SLOTS = 4;
+/** How many instances `Said` has for each sender. */
+const INSTANCES = 2 + SLOTS;
 
 export function slotOf(sender: number, instance: number): number {
   return SLOTS * sender + (instance % SLOTS);
@@ -36,14 +38,46 @@ export function slotOf(sender: number, instance: number): number {
 export class Said {
   mark: Numbers = [];
   bases: Numbers = [];
-  /** By sender: the instance of the last vote of each kind. */
-  readonly last: { readonly echo: number[]; readonly ready: number[] } = { echo: [], ready: [] };
-  /** By `slotOf`: the ECHOs to which no vote has referred yet. */
-  readonly echoed: ({ readonly instance: number; readonly digest: Digest } | undefined)[] = [];
+  /**
+   * For each sender, the instances of the last ECHO and READY, and then those of the ECHOs in its slots. They share an array, since
+   * a member goes through all its links in each round, and most of that time is spent waiting for memory.
+   */
+  readonly #instances: number[];
+  /** By `slotOf`: the digests of the ECHOs to which no vote has referred yet. */
+  readonly #digests: (Digest | undefined)[];
+
+  constructor(n: number) {
+    this.#instances = new Array<number>(n * INSTANCES).fill(0);
+    this.#digests = new Array<undefined>(n * SLOTS).fill(undefined);
+  }
+
+  /** The instance after that of the last such vote. */
+  next(sender: number, isReady: boolean): number {
+    return (this.#instances[INSTANCES * sender + (isReady ? 1 : 0)] ?? 0) + 1;
+  }
+
+  /** The digest of this ECHO, if a vote may still refer to it. */
+  echoed(sender: number, instance: number): Digest | undefined {
+    const isKept = this.#instances[INSTANCES * sender + 2 + (instance % SLOTS)] === instance;
+    return isKept ? this.#digests[slotOf(sender, instance)] : undefined;
+  }
+
+  noteEcho(sender: number, instance: number, digest: Digest): void {
+    this.#instances[INSTANCES * sender] = instance;
+    this.#instances[INSTANCES * sender + 2 + (instance % SLOTS)] = instance;
+    this.#digests[slotOf(sender, instance)] = digest;
+  }
+
+  noteReady(sender: number, instance: number, form: number): void {
+    this.#instances[INSTANCES * sender + 1] = instance;
+    if (form === FORM.echoed) this.#digests[slotOf(sender, instance)] = undefined;
+  }
 }
 
 export function areEqual(a: Numbers, b: Numbers): boolean {
-  return a === b || (a.length === b.length && a.every((value, i) => value === b[i]));
+  if (a === b) return true;
+  for (let i = 0; i < a.length; i += 1) if (a[i] !== b[i]) return false;
+  return a.length === b.length;
 }
 
 /** What a correction adds to the predicted number, by its code. Code 0 means that the number itself follows. */
@@ -54,11 +88,18 @@ function predicted(from: Numbers, fixed: number, rise: number, i: number): numbe
   return i < fixed ? (from[i] ?? 0) + rise : 0;
 }
 
+/** The places at which the prediction is wrong. */
+function mispredicted(from: Numbers, to: Numbers, fixed: number, rise: number): number[] {
+  const places: number[] = [];
+  for (let i = 0; i < to.length; i += 1) if (to[i] !== predicted(from, fixed, rise, i)) places.push(i);
+  return places;
+}
+
 export function writeDifference(writer: ByteWriter, from: Numbers, to: Numbers, fixed: number): void {
-  const wrongWith = (rise: number): number[] =>
-    [...to.keys()].filter((i) => to[i] !== predicted(from, fixed, rise, i));
-  const [level, risen] = [wrongWith(0), wrongWith(1)];
-  const [rise, places] = risen.length < level.length ? [1, risen] : [0, level];
+  const level = mispredicted(from, to, fixed, 0);
+  const risen = mispredicted(from, to, fixed, 1);
+  const rise = risen.length < level.length ? 1 : 0;
+  const places = rise === 1 ? risen : level;
   writeVarint(writer, 4 * places.length + 2 * rise + (to.length > fixed ? 1 : 0));
   let next = 0;
   for (const i of places) {

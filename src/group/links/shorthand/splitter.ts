@@ -72,12 +72,10 @@ export class Splitter {
     };
     if (message.kind === 'status') return item(message.resync ? 'resync' : 'status', message.bases);
     const { body } = message;
-    if (body.kind === 'echo' || body.kind === 'ready')
-      return item(
-        body.kind,
-        this.#marks.heard(sender, instance, body.digest)?.numbers,
-        copyDigest(body.digest),
-      );
+    if (body.kind === 'echo' || body.kind === 'ready') {
+      const mark = this.#marks.heard(sender, instance, body.digest);
+      return item(body.kind, mark?.numbers, mark?.digest ?? copyDigest(body.digest));
+    }
     if (body.kind !== 'initial' || sender !== this.#self) return undefined;
     const numbers = numbersOf(body.payload, this.#bounds.committee.n);
     return numbers && item('mark', this.#marks.hear(sender, instance, numbers).numbers);

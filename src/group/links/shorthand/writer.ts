@@ -23,7 +23,6 @@ import {
   Said,
   SEEN_AT,
   SENDERS,
-  slotOf,
   VOTE_BITS,
   writeDifference,
 } from './records.ts';
@@ -39,7 +38,7 @@ export class ShorthandWriter implements OpenFrame {
   readonly #splitter: Splitter;
   readonly #ration: Ration;
   readonly #push: (frames: Uint8Array, isRepeatable: boolean) => void;
-  readonly #said = new Said();
+  readonly #said: Said;
   readonly #frame = new ByteWriter();
   #expandedBytes = 0;
 
@@ -51,6 +50,7 @@ export class ShorthandWriter implements OpenFrame {
     push: (frames: Uint8Array, isRepeatable: boolean) => void,
   ) {
     this.#n = committee.n;
+    this.#said = new Said(committee.n);
     this.#epoch = epoch;
     this.#splitter = splitter;
     this.#ration = ration;
@@ -66,10 +66,10 @@ export class ShorthandWriter implements OpenFrame {
     const units = parts.every(ArrayBuffer.isView) ? 0 : this.#ration.grant();
     if (units > 0) writeVarint(this.#reserve(GRANT_BYTES_MAX).u8(CODE.grant), units);
     for (const part of parts) {
-      if (ArrayBuffer.isView(part)) this.#writeOrdinary(part);
+      if (ArrayBuffer.isView(part)) this.writeOrdinary(part);
       else if (part.digest !== undefined) this.#writeVote(part, part.digest);
       else if (this.#ration.own > 0) this.#writeReport(part);
-      else this.#writeOrdinary(encodeFrame(this.#epoch, part.message));
+      else this.writeOrdinary(encodeFrame(this.#epoch, part.message));
     }
   }
 
@@ -79,7 +79,8 @@ export class ShorthandWriter implements OpenFrame {
     this.#expandedBytes = 0;
   }
 
-  #writeOrdinary(frames: Uint8Array): void {
+  /** Passes the frames on as they are, after the records so far. */
+  writeOrdinary(frames: Uint8Array): void {
     this.close();
     this.#push(frames, true);
   }
@@ -110,13 +111,10 @@ export class ShorthandWriter implements OpenFrame {
 
   #writeVote(vote: Item, digest: Digest): void {
     const { sender, instance } = vote;
-    const { echoed, mark } = this.#said;
-    const slot = slotOf(sender, instance);
-    const echo = echoed[slot];
-    if (vote.kind === 'echo') echoed[slot] = { instance, digest };
-    else if (echo?.instance === instance && bytesEqual(echo.digest, digest)) {
-      echoed[slot] = undefined;
-      this.#beginVote(vote, FORM.echoed);
+    const { mark } = this.#said;
+    const echoed = vote.kind === 'ready' ? this.#said.echoed(sender, instance) : undefined;
+    if (echoed !== undefined && bytesEqual(echoed, digest)) {
+      this.#beginVote(vote, digest, FORM.echoed);
       return;
     }
     const round = vote.numbers[0];
@@ -124,21 +122,21 @@ export class ShorthandWriter implements OpenFrame {
     const difference =
       isRecent && this.#ration.own > 0 ? differenceOf(vote, mark, SEEN_AT + this.#n) : digest;
     if (difference.length >= DIGEST_BYTES) {
-      this.#beginVote(vote, FORM.digest).raw(digest);
+      this.#beginVote(vote, digest, FORM.digest).raw(digest);
       return;
     }
     this.#ration.own -= 1;
     // A difference that begins with 0 changes nothing, but drops `expected`.
-    if (difference[0] === 0 && mark.length === vote.numbers.length) this.#beginVote(vote, FORM.same);
-    else this.#beginVote(vote, FORM.near).raw(difference);
+    if (difference[0] === 0 && mark.length === vote.numbers.length) this.#beginVote(vote, digest, FORM.same);
+    else this.#beginVote(vote, digest, FORM.near).raw(difference);
   }
 
-  #beginVote({ kind, sender, instance, message }: Item, form: number): ByteWriter {
+  #beginVote({ kind, sender, instance, message }: Item, digest: Digest, form: number): ByteWriter {
     const frame = this.#reserve(encodedBytes(message));
     const isReady = kind === 'ready';
-    const last = isReady ? this.#said.last.ready : this.#said.last.echo;
-    const isNext = instance === (last[sender] ?? 0) + 1;
-    last[sender] = instance;
+    const isNext = instance === this.#said.next(sender, isReady);
+    if (isReady) this.#said.noteReady(sender, instance, form);
+    else this.#said.noteEcho(sender, instance, digest);
     if (isNext && (isReady ? form === FORM.echoed : form !== FORM.digest))
       return frame.u8(SENDERS * form + sender);
     frame
