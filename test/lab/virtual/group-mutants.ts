@@ -45,7 +45,7 @@ export const TIMED_MUTANTS = [
   {
     name: 'a member requests no payload while a peer seems to be sending it',
     file: 'protocol/stream/stream.js',
-    find: 'schedule.due(instance, sources, this.tick)',
+    find: 'this.#schedule?.due(instance, sources, this.tick)',
     replace: '[]',
     scenario: { tactic: 'trickle', moves: 3, longBytes: 0 },
     checker: /^the median move takes \d{5} ms/,
@@ -61,7 +61,7 @@ export const TIMED_MUTANTS = [
   {
     name: 'a member asks one holder at a time',
     file: 'protocol/stream/stream.js',
-    find: 'schedule.due(instance, sources, this.tick)',
+    find: 'this.#schedule?.due(instance, sources, this.tick)',
     replace: '[]',
     scenario: { tactic: 'withhold', pauseMs: 1_000, longBytes: 0 },
     checker: /^the median move takes/,
