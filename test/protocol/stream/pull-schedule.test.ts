@@ -228,6 +228,13 @@ describe.each([4, 5, 6, 7, 8, 9, 10, 11, 12])('with its READY, one of %i members
     expect(readied({ payload: LONG, lengthBy }).asked()).toEqual([]);
   });
 
+  test('also keeps a response that is offered, as all payloads are during catch-up', () => {
+    const { stream, finish } = readied();
+    stream.offerPayload(1, 2, SHORT);
+    finish();
+    expect(stream.base).toBe(3);
+  });
+
   test('keeps the true response until the decision, after a false one and across a new link', () => {
     const { f, stream, handle, finish } = readied();
     handle(1, { kind: 'payload', payload: encodeBatch([new Uint8Array(2)]) }, 2);
