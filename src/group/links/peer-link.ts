@@ -171,7 +171,7 @@ export class PeerLink implements Claimant {
     uplink.onFrame(frames.length, nowMs);
     if (this.#shorthand === undefined) this.#active.outgoing.push(frames);
     // Shorthand spends processor time to save bytes, and here only the former is scarce.
-    else if (uplink.isLocalBurst(nowMs)) this.#shorthand.writer.writeOrdinary(frames);
+    else if (uplink.isLocalBurst(this, nowMs)) this.#shorthand.writer.writeOrdinary(frames);
     else this.#shorthand.writer.write(frames);
     this.#isAboveDrain ||= queued >= DRAIN_BYTES;
     this.#context.wake(this);

@@ -35,6 +35,14 @@ export interface PathDelays {
   readonly queueMs: number;
 }
 
+interface MeasuredLink {
+  delays(nowMs: number): PathDelays | undefined;
+}
+
+function isLocal(path: PathDelays | undefined): boolean {
+  return path !== undefined && path.roundTripMs - path.queueMs < LOCAL_MS;
+}
+
 export class Uplink implements PathDelays {
   roundTripMs = 0;
   queueMs = 0;
@@ -78,7 +86,7 @@ export class Uplink implements PathDelays {
   }
 
   /** Takes the delays of all links that are up. With at most f of them, nothing is known. */
-  update(links: Iterable<{ delays(nowMs: number): PathDelays | undefined }>, nowMs: number): void {
+  update(links: Iterable<MeasuredLink>, nowMs: number): void {
     if (this.isKnown && nowMs - this.#updatedMs < UPDATE_MS) return;
     this.#updatedMs = nowMs;
     const roundTrips = this.#roundTrips.fill(Number.POSITIVE_INFINITY);
@@ -91,7 +99,7 @@ export class Uplink implements PathDelays {
       roundTrips[count] = path.roundTripMs;
       queues[count] = path.queueMs;
       count += 1;
-      if (path.roundTripMs - path.queueMs < LOCAL_MS) local += 1;
+      if (isLocal(path)) local += 1;
     }
     this.#isLocal = local > this.#f;
     this.isKnown = count > this.#f;
@@ -115,9 +123,14 @@ export class Uplink implements PathDelays {
     if (bytes > BURST_BYTES) this.#burstMs = nowMs();
   }
 
-  /** Whether a burst is under way, and more than f peers are local. Rounds then follow each other as fast as processors allow. */
-  isLocalBurst(nowMs: () => number): boolean {
-    return this.#isLocal && nowMs() - this.#burstMs < BURST_MS;
+  /**
+   * Whether a burst is under way, and the peer of this link is one of more than f local ones. Rounds can then follow each other as
+   * fast as processors allow.
+   */
+  isLocalBurst(link: MeasuredLink, nowMs: () => number): boolean {
+    if (!this.#isLocal) return false;
+    const atMs = nowMs();
+    return atMs - this.#burstMs < BURST_MS && isLocal(link.delays(atMs));
   }
 
   /** Counts a packet with data. Returns whether the line is quiet: this member's earlier packets have left it. */

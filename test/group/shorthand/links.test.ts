@@ -27,7 +27,7 @@ async function linked(versions = [15, 15], delayTo = undefined) {
   const all = versions.map((wireVersion, id) => {
     const key = world.keys[id];
     const { cluster, self } = planOf('joinGroup', { name: 'links', members: world.members, key });
-    const own = { hasher: countingHasher(), deliveries: 0, got: [[], [], []], downs: [], sent: [] };
+    const own = { hasher: countingHasher(), deliveries: 0, got: [[], [], [], []], downs: [], sent: [] };
     const options = {
       cluster,
       self,
@@ -55,7 +55,7 @@ async function linked(versions = [15, 15], delayTo = undefined) {
   });
   world.arrive = (to, packet) => all[world.names.indexOf(to)]?.links.receive(packet);
   await world.pass(500);
-  for (const own of all) Object.assign(own, { sent: [], got: [[], [], []] });
+  for (const own of all) Object.assign(own, { sent: [], got: [[], [], [], []] });
   return [world, ...all];
 }
 
@@ -104,9 +104,10 @@ test("the reader's deliveries keep a busy link short", async () => {
 test.each([
   ['in full among local peers', () => 1, true],
   ['in shorthand among distant peers', () => 25, false],
-  ['in shorthand if only f peers are local', (to) => (to === 'p02' ? 25 : 1), false],
+  ['in shorthand if only f peers are local', (to) => (to >= 'p02' ? 25 : 1), false],
+  ['in shorthand to the one distant peer', (to) => (to === 'p00' ? 25 : 1), false],
 ])('during a burst votes travel %s, and afterwards in shorthand', async (_, delayTo, isInFull) => {
-  const [world, anna, ben] = await linked([15, 15, 15], delayTo);
+  const [world, anna, ben] = await linked([15, 15, 15, 15], delayTo);
   const long = about(0, 1, { kind: 'initial', payload: new Uint8Array(9_000) });
   async function isRoundInFull() {
     ben.sent.length = 0;
