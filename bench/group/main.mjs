@@ -158,6 +158,10 @@ const PARTS = {
     ),
   sockets: () => [
     ['16 members, sockets, 1000 kbit/s', { group: () => inProcess({ n: 16, kbits: 1_000 }, 'sockets.mjs') }],
+    [
+      'the same, 8 times slower',
+      { group: () => inProcess({ n: 16, kbits: 1_000, slowdown: 8 }, 'sockets.mjs') },
+    ],
   ],
   relay() {
     installGossipsub();

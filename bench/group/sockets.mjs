@@ -7,13 +7,14 @@ import { generateKey, joinGroup, webSocketTransport } from 'quorumcast/group';
 import { percentile } from '../kit/numbers.mjs';
 import { tally } from './load.mjs';
 
-const DELAY_MS = 25;
 const WARM_UP_MOVES = 5;
 const MOVES = 5;
 const MIB = 2 ** 20;
 
-const { n, kbits } = JSON.parse(process.argv[2]);
-const workerData = { delayMs: DELAY_MS / 2, kbits };
+// All members share one thread. `slowdown` lengthens the delay and narrows the line alike, until that thread keeps up with them.
+const { n, kbits, slowdown = 1 } = JSON.parse(process.argv[2]);
+const DELAY_MS = 25 * slowdown;
+const workerData = { delayMs: DELAY_MS / 2, kbits: kbits / slowdown };
 const [port] = await once(
   new Worker(new URL('throttled-relay.mjs', import.meta.url), { workerData }),
   'message',
@@ -52,7 +53,7 @@ async function timeOf(senders, payload) {
   sent += senders.length;
   await ordered.reached(sent);
   const ms = performance.now() - startMs;
-  await sleep(1_000);
+  await sleep(Math.max(1_000, 10 * DELAY_MS));
   return ms;
 }
 
@@ -70,11 +71,11 @@ async function figuresOf(name, sendersOf) {
 for (let move = 0; move < WARM_UP_MOVES; move += 1) await timeOf(all, 'a move');
 const one = await figuresOf('one', (move) => [all[(2 + 5 * move) % n]]);
 const everybody = await figuresOf('everybody', () => all);
-const longMs = await timeOf(all.slice(0, 1), randomBytes(MIB));
+const longMs = slowdown === 1 && (await timeOf(all.slice(0, 1), randomBytes(MIB)));
 const figures = {
   ...one,
   ...everybody,
-  '1 MiB in shards, in times of one copy': (longMs * kbits) / 8 / MIB,
+  ...(longMs && { '1 MiB in shards, in times of one copy': (longMs * kbits) / 8 / MIB }),
   'ended links': endedLinks,
 };
 console.log(JSON.stringify(figures));
