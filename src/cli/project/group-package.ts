@@ -22,11 +22,22 @@ const DOCUMENTS = [
   ),
   ...['errors', 'group-limits', 'group-warnings'].map((name) => `docs/reference/${name}.md`),
 ];
+const RELATIVE_LINK = /(?<!\w)!?\[([^[\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)/g;
 const RELATIVE_IMPORT = /\b(?:from |import |import\()['"](\.\.?\/[^'"\n]+)['"]/g;
 
 /** Returns the archive of the package for groups. `root` is the folder of the whole package, built or installed. */
 export function packGroupPackage(root: string): Uint8Array {
-  return packPackage(root, groupManifest(root));
+  return packPackage(root, groupManifest(root), (path, content) =>
+    DOCUMENTS.includes(path) ? Buffer.from(withoutDeadLinks(path, content.toString())) : content,
+  );
+}
+
+/** Replaces each link to a file that this package lacks by its text and the file's path. */
+function withoutDeadLinks(path: string, page: string): string {
+  return page.replace(RELATIVE_LINK, (link: string, text: string, target: string) => {
+    const file = posix.join(posix.dirname(path), target);
+    return DOCUMENTS.includes(file) ? link : `${text} (\`${file}\` in the repository)`;
+  });
 }
 
 /** Returns its package.json, which names each of its files. */

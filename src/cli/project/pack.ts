@@ -10,9 +10,13 @@ const LEFT_OUT = /^\.|^(?:node_modules|token|coins)$|\.(?:key|coin)(?:\.|$)/;
 
 /**
  * Returns a gzipped tar archive of the manifest and of the `files` that it names. These may contain the wildcards `*` and `**`.
- * The same files give the same archive.
+ * The same files give the same archive. `edit` may replace the content of each.
  */
-export function packPackage(root: string, manifest: { readonly files: readonly string[] }): Uint8Array {
+export function packPackage(
+  root: string,
+  manifest: { readonly files: readonly string[] },
+  edit = (_path: string, content: Buffer): Uint8Array => content,
+): Uint8Array {
   const filesIn = (path: string): string[] => {
     const status = statSync(join(root, path), { throwIfNoEntry: false });
     if (status === undefined || manifest.files.includes(`!${path}`)) return [];
@@ -31,7 +35,7 @@ export function packPackage(root: string, manifest: { readonly files: readonly s
         'package.json',
         Buffer.from(JSON.stringify({ ...manifest, scripts: undefined }, undefined, 2)),
       ),
-      ...[...paths].flatMap((path) => entry(path, readFileSync(join(root, path)))),
+      ...[...paths].flatMap((path) => entry(path, edit(path, readFileSync(join(root, path))))),
       Buffer.alloc(2 * BLOCK_BYTES),
     ]),
   );
