@@ -52,6 +52,8 @@ export interface GroupInternals {
   readonly hooks?: (plan: GroupPlan) => EpochHooks;
   /** Wraps the links, to see or change the frames that the engine sends and receives. */
   readonly links?: (open: (events: LinkEvents) => PacketLinks, events: LinkEvents) => PacketLinks;
+  /** The version that the handshakes offer, to stand for a member of an earlier release. */
+  readonly wireVersion?: number;
   readonly onStarted?: (parts: GroupParts) => void;
 }
 
@@ -104,6 +106,7 @@ export async function startGroup(
           clock,
           random,
           packetBytes,
+          wireVersion: internals.wireVersion,
           send: (to, packet) =>
             stopListening === undefined || held.isPaused ? undefined : transport.send(to, packet),
           onMessageKey: ({ id }, theirs) => keys.learn(id, theirs),

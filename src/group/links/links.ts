@@ -62,7 +62,7 @@ export interface PacketLinksOptions
   readonly cipher: Cipher;
   readonly hasher: PayloadHasher;
   /** The version that the handshake offers. Default: the newest. */
-  readonly wireVersion?: number;
+  readonly wireVersion?: number | undefined;
   readonly clock: NodeClock;
   /** Gives a packet to the transport. It may throw, or return a promise that rejects. */
   readonly send: (to: string, packet: Uint8Array) => unknown;
