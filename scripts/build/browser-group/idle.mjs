@@ -30,6 +30,21 @@ export class BroadcastPause {
   release = nothing;
 }
 
+// A group waits for payloads by its `PullSchedule` alone.
+export class DeferredPulls {
+  holds = () => false;
+  delivered = nothing;
+  tick = nothing;
+  forget = nothing;
+  clear = nothing;
+}
+
+// These are counts for the status and the metrics of a cluster.
+export class Suspensions {
+  note = nothing;
+  view = none;
+}
+
 export class OrderEnding {
   isOver = false;
   isFrozen = false;

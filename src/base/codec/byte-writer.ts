@@ -94,11 +94,6 @@ export class ByteWriter {
 
   /** Returns a copy of the bytes written. The writer is empty afterwards, and keeps its buffer. */
   take(): Uint8Array {
-    if (this.#length <= ON_HEAP_BYTES) {
-      const short = new Uint8Array(this.#length);
-      this.takeInto(short, 0);
-      return short;
-    }
     const bytes = this.#bytes.slice(0, this.#length);
     this.#length = 0;
     return bytes;
@@ -154,7 +149,5 @@ export class ByteWriter {
 
 const EMPTY = new Uint8Array(0);
 const SHORT_BYTES = 128;
-/** V8 keeps arrays up to this length on its heap, and a loop fills them faster than `slice`. */
-const ON_HEAP_BYTES = 64;
 /** A whole array up to this length is copied faster by a loop than by `set`. */
 const LOOP_BYTES_MAX = 12;

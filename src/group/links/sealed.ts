@@ -53,8 +53,6 @@ export interface Direction {
 
 /** All packets are built here, because the first view of a new array costs more than a copy. */
 const writer = new ByteWriter();
-/** Short packets are opened here, for the same reason. */
-const received = new Uint8Array(64);
 
 export function sealPacket(direction: Direction, report: Report, segment?: SegmentData): Uint8Array {
   const { cipher, key, id, isShort } = direction;
@@ -89,14 +87,7 @@ export function openPacket(
   const reader = new ByteReader(packet, HEAD.counter);
   const counter = read(reader);
   if (reader.error !== undefined || reader.remaining <= TAG_BYTES) return undefined;
-  const bytes = packet.length > received.length ? packet : received;
-  if (bytes === received) received.set(packet);
-  const plain = cipher.open(
-    key,
-    counter,
-    bytes.subarray(0, reader.at),
-    bytes.subarray(reader.at, packet.length),
-  );
+  const plain = cipher.open(key, counter, packet.subarray(0, reader.at), packet.subarray(reader.at));
   if (plain === undefined) return undefined;
   const first = reader.begin(plain).u8();
   const opened = {

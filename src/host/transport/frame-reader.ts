@@ -61,7 +61,7 @@ export class FrameReader {
       }
       const missing = this.#body.length - this.#bodyFilled;
       const taken = Math.min(missing, chunk.length - at);
-      copyInto(this.#body, this.#bodyFilled, chunk, at, taken);
+      this.#body.set(chunk.subarray(at, at + taken), this.#bodyFilled);
       this.#bodyFilled += taken;
       at += taken;
       if (taken === missing && !this.#complete(onFrame)) return undefined;
@@ -103,12 +103,6 @@ export class FrameReader {
   }
 }
 
-/** A few bytes are copied faster than a view of them is created. */
-function copyInto(target: Uint8Array, to: number, source: Uint8Array, from: number, length: number): void {
-  if (length > LOOP_BYTES_MAX) target.set(source.subarray(from, from + length), to);
-  else for (let i = 0; i < length; i += 1) target[to + i] = source[from + i] as number;
-}
-
 /** Allocates a body. Long ones are not filled with zeros, since they are only used when complete. */
 function unfilled(length: number): Uint8Array {
   // Groups also read frames in browsers, which have no `Buffer`.
@@ -117,5 +111,4 @@ function unfilled(length: number): Uint8Array {
   return buffer === undefined ? new Uint8Array(length) : new Uint8Array(buffer);
 }
 
-const LOOP_BYTES_MAX = 64;
 const UNFILLED_BYTES_MIN = 4_096;

@@ -30,9 +30,6 @@ import {
   VOTE_BITS,
 } from './records.ts';
 
-/** Consecutive frames share blocks of this length, because a buffer for each costs more than reading it. */
-const BLOCK_BYTES = 4_096;
-
 export class ShorthandReader {
   readonly #committee: Committee;
   readonly #marks: Marks;
@@ -40,8 +37,6 @@ export class ShorthandReader {
   readonly #ration: Ration;
   readonly #said: Said;
   readonly #packer: FramePacker;
-  #block = new Uint8Array(0);
-  #usedBytes = 0;
 
   constructor({ committee, epoch }: MessageBounds, marks: Marks, speaker: NodeId, ration: Ration) {
     this.#committee = committee;
@@ -71,19 +66,7 @@ export class ShorthandReader {
       if (expandedBytes > EXPANDED_BYTES_MAX) return undefined;
       this.#packer.add(message);
     } while (reader.remaining > 0);
-    return reader.error === undefined ? this.#takeBody() : undefined;
-  }
-
-  #takeBody(): Uint8Array {
-    const { length } = this.#packer;
-    if (this.#usedBytes + length > this.#block.length) {
-      this.#block = new Uint8Array(Math.max(length, BLOCK_BYTES));
-      this.#usedBytes = 0;
-    }
-    const at = this.#usedBytes;
-    this.#packer.takeInto(this.#block, at);
-    this.#usedBytes += length;
-    return this.#block.subarray(at + FRAME_HEADER_BYTES, at + length);
+    return reader.error === undefined ? this.#packer.take().subarray(FRAME_HEADER_BYTES) : undefined;
   }
 
   /** Reads a mark or a STATUS. */
