@@ -223,10 +223,13 @@ test('revoking warns of a subject that had no session, and ends sessions even if
   expect(stderr).toMatch(/ended 1 session at "notes".*40 revoked users.*users restore/s);
   await expect(anna.client.submit({ type: 'write', text: 'late' })).rejects.toHaveProperty('refused');
   await until(async () => (await anna.client.query('$users.me')).result === null);
-  await expect(waiting.client.submit({ type: '$users.accept', member: 'p0', user })).rejects.toHaveProperty(
-    'refused',
-    'not-vouched',
-  );
+  // Each grant ends with the second in which it was replaced, so this one can outlast anna's, without its roles.
+  const accept = () => waiting.client.submit({ type: '$users.accept', member: 'p0', user });
+  await until(async () => {
+    const { result, refused } = await accept().catch((error) => error);
+    expect(result?.roles ?? []).toEqual([]);
+    return refused === 'not-vouched';
+  });
   await ben.client.submit({ type: 'write', text: 'still here' });
 });
 
