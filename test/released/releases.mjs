@@ -104,6 +104,22 @@ export const RELEASES = [
       usedBy: ['mixed', 'export'],
     },
   },
+  {
+    version: '0.8.0',
+    commit: '6d08d8d512f38a647f82d8f11b201ba6a7642ae4',
+    lanes: [
+      ['data', 'ask', 'cli', 'types'],
+      ['mixed', 'project'],
+    ],
+    stored: ['asked', 'trimmed', 'project'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
