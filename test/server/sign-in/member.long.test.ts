@@ -218,6 +218,7 @@ test('revoking warns of a subject that had no session, and ends sessions even if
   const others = Array.from({ length: 39 }, (_, i) => String(i).padStart(32, '0'));
   await Promise.all(others.map((other) => machine.submit({ type: '$users.revoke', user: other })));
   const { code, stdout, stderr } = await users('revoke', '--subject', 'anna-17');
+  const revokedAt = Date.now();
   expect(code).not.toBe(0);
   expect(stdout).toContain('is revoked at "other"');
   expect(stderr).toMatch(/ended 1 session at "notes".*40 revoked users.*users restore/s);
@@ -227,8 +228,9 @@ test('revoking warns of a subject that had no session, and ends sessions even if
   const accept = () => waiting.client.submit({ type: '$users.accept', member: 'p0', user });
   await until(async () => {
     const { result, refused } = await accept().catch((error) => error);
-    expect(result?.roles ?? []).toEqual([]);
-    return refused === 'not-vouched';
+    if (result === undefined) expect(refused).toBe('not-vouched');
+    else expect([result.roles, result.endsAt <= revokedAt + 1_000]).toEqual([[], true]);
+    return result === undefined;
   });
   await ben.client.submit({ type: 'write', text: 'still here' });
 });
