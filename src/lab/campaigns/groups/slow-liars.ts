@@ -20,7 +20,7 @@ import type { GroupProcess, GroupWorld, ProcessOptions } from './world.ts';
 
 /** How long a former victim still waits for an unfinished frame, so that the next one is held up before it is free. */
 const OVERLAP_MS = 100;
-/** How many instances more than it has delivered a false status claims. */
+/** How many instances more than it has delivered a false status or proposal claims. */
 const AHEAD_INSTANCES = 5_000;
 /** How long liars wait for the end of a round that they use up. */
 const ROUND_MS = 300;
@@ -94,7 +94,7 @@ export class SlowLiars {
     this.#isSteering = false;
   }
 
-  /** Call it `leadMs` before each move and each draw. */
+  /** Call it `leadMs` before each move and each draw, or as they begin if that is negative. */
   beforeMove(): void {
     if (this.#tactic.rotation === 'each-move') this.#rotate();
     if (this.#tactic.dropsLinks)
@@ -116,11 +116,11 @@ export class SlowLiars {
   }
 
   #broadcastBytes(): void {
-    const { senders, burst } = this.#tactic;
+    const { senders, burst, leadMs } = this.#tactic;
     const count = { none: 0, one: 1, all: this.running.length }[senders];
     for (const { group } of this.running.slice(0, count))
       for (let ms = 0; ms < burst; ms += 1)
-        this.#world.after(ms, () => void group.broadcast('x').catch(() => undefined));
+        this.#world.after(ms + Math.max(0, -leadMs), () => void group.broadcast('x').catch(() => undefined));
   }
 
   #rotate(): void {
@@ -151,6 +151,8 @@ export class SlowLiars {
   }
 
   #hooks(liar: Liar): EpochHooks {
+    const accused = Math.min(...this.#correct);
+    let hasAccused = false;
     return {
       marking: (honest) => {
         const falsifying = falseMarks(honest, this.#world.prng);
@@ -158,6 +160,11 @@ export class SlowLiars {
           const { marks } = this.#tactic;
           if (marks === 'stalling') {
             if (this.#leads(liar)) honest.mark(this.#isSteering ? mark : { ...mark, expected: [] });
+          } else if (marks === 'accusing') {
+            if (!this.#leads(liar)) return;
+            const expected = mark.seen.map((instance, id) => (id === accused ? instance + AHEAD_INSTANCES : 0));
+            honest.mark(hasAccused ? mark : { ...mark, expected });
+            hasAccused = true;
           } else if (marks !== 'withheld') (marks === 'false' ? falsifying : honest).mark(mark);
         });
       },

@@ -21,9 +21,10 @@ export interface Tactic {
   readonly packets: 'sent' | 'late' | 'lost';
   /**
    * What everybody gets of a liar's marks. With `stalling` it marks only the rounds that it leads. During a move it then leaves the
-   * move out if it can, and sends the mark `lateMs` after the others have begun to wait for it.
+   * move out if it can, and sends the mark `lateMs` after the others have begun to wait for it. With `accusing` its first proposal
+   * expects an instance that the first player has never sent, and it too marks only the rounds that it leads.
    */
-  readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling';
+  readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling' | 'accusing';
   /** Before each move, liars send up to this many messages, each in a round of its own, until it is their turn to lead. */
   readonly steeringMax: number;
   /**
@@ -43,7 +44,7 @@ export interface Tactic {
   readonly senders: 'none' | 'one' | 'all';
   /** How many bytes each of them broadcasts then, each in an instance of its own. */
   readonly burst: number;
-  /** How long before a move they do that. */
+  /** How long before a move they do that. If it is negative, they do it that long after the move has begun. */
   readonly leadMs: number;
   /** Whether liars end their links to victims before each move, which then need a new handshake. */
   readonly dropsLinks: boolean;

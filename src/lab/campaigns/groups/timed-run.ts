@@ -36,6 +36,8 @@ export interface TimedScenario {
   readonly tactic?: keyof typeof TACTICS | Tactic | undefined;
   /** How many moves are timed with liars. At least 1. */
   readonly moves?: number;
+  /** How many of the correct members take turns in those moves. Default: all. */
+  readonly players?: number;
   /** How many draws are timed with liars. */
   readonly draws?: number;
   /** The length of the message that a liar sends at the end. With 0 it sends none. */
@@ -99,7 +101,7 @@ export async function runTimed(given: TimedScenario): Promise<TimedRun> {
   const game = new TimedGame(world, members, liars, pauseMs);
   const usualMoves = await game.moves(USUAL_MOVES);
   const usualDraws = await game.draws(Math.min(draws, USUAL_DRAWS));
-  game.beginLies(tactic);
+  game.beginLies(tactic, given.players ?? members.length);
   const move = timesOf(usualMoves, await game.moves(moves));
   const draw = timesOf(usualDraws, await game.draws(draws));
   const afterLong = longBytes === 0 ? [] : await game.moves(LONG_MOVES, prng.bytes(longBytes));
@@ -146,6 +148,8 @@ class TimedGame {
   readonly #pauseMs: number;
   readonly #readers: readonly ReturnType<GroupProcess['group']['ordered']>[];
   #tactic = HONEST;
+  /** One without lies: a move is faster if its sender leads, and players that take turns can keep step with the leaders. */
+  #players = 1;
   /** The number of moves and draws so far. */
   #steps = 0;
 
@@ -157,7 +161,8 @@ class TimedGame {
     this.#readers = members.map(({ group }) => group.ordered());
   }
 
-  beginLies(tactic: Tactic): void {
+  beginLies(tactic: Tactic, players: number): void {
+    this.#players = players;
     this.#tactic = tactic;
     this.#liars.begin(tactic);
   }
@@ -165,9 +170,7 @@ class TimedGame {
   /** Returns the time of each move. A liar broadcasts `long` before the first. */
   moves(count: number, long?: Uint8Array): Promise<number[]> {
     const move = async (text: string): Promise<readonly unknown[]> => {
-      // A move is faster if its sender leads. Players that take turns can keep step with the leaders for all the usual moves.
-      const turn = this.#tactic === HONEST ? 0 : this.#steps;
-      await at(this.#members, turn % this.#members.length).group.broadcast(text);
+      await at(this.#members, this.#steps % this.#players).group.broadcast(text);
       return Promise.all(
         this.#readers.map(async (reader) => {
           for (;;) {
@@ -206,7 +209,7 @@ class TimedGame {
       await this.#liars.steer();
       this.#liars.beforeMove();
       if (long !== undefined && times.length === 0) await this.#sendLong(long);
-      await world.pass(this.#tactic.leadMs);
+      await world.pass(Math.max(0, this.#tactic.leadMs));
       const startMs = world.nowMs;
       try {
         const results = await world.wait(step(name), PATIENCE_MS);
