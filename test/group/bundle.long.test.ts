@@ -60,6 +60,13 @@ test('pruning keeps the cause of every error, and the hints that a group passes 
   ).toContain('("ERR_DATA_DIR", "it is full", { hint: "", cause })');
 });
 
+test('pruning shortens the status of a node, and no other', () => {
+  const part = (field) =>
+    `var Part = class { #${field}; status() { return { ...this.#${field}.status(), more }; } }; part.status();`;
+  expect(pruned(part('source'))).toContain('status() { return this.#source.status(); }');
+  expect(pruned(part('other'))).toContain(part('other'));
+});
+
 test('pruning removes only methods that nothing names, and refuses names that are put together', () => {
   const part = 'var Part = class { one() { this.two(); } two() {} three() {} four() {} };';
   expect(pruned(`${part} part.one(); part[is ? "three" : "one"]();`)).toContain('two() {} three() {}  }');

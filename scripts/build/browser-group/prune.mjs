@@ -28,6 +28,8 @@ const OF_CLUSTERS = {
   FaultLog: ['recall'],
   EventReporter: ['machine'],
 };
+/** To the status of its epoch a node adds uptime, state machines and changes of members, of which a group reads nothing. */
+const EPOCH_STATUS = 'this.#source.status()';
 /** The language calls these. */
 const IMPLICIT = ['constructor', 'next', 'return', 'throw', 'then', 'toJSON', 'toString', 'valueOf'];
 
@@ -76,6 +78,8 @@ function withoutDiagnostics(text) {
     if (isHint && (FOR_OPERATORS.test(source()) || hasOwnHint(code))) return [[node, 'hint: ""']];
     const isLogLine = node.type === 'ChainExpression' && /^[\w.#]*logger\?\./.test(source());
     if (isLogLine) return [[node, '(void 0)']];
+    if (node.type === 'MethodDefinition' && node.key.name === 'status' && source().includes(EPOCH_STATUS))
+      return [[node, `status() { return ${EPOCH_STATUS}; }`]];
     const inner = node.callee?.name === 'QuorumcastError' ? node.arguments[0].value : code;
     return childrenOf(node).flatMap((child) => find(child, inner));
   };
