@@ -68,6 +68,30 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     expect(cycle()).toEqual([]);
   });
 
+  test('they stay skipped when the other leaders have become as late', () => {
+    const { ids, cycle } = withSlowLiars();
+    for (let count = 0; count < 3; count += 1) expect(cycle(ids)).toEqual(liars);
+  });
+
+  test('small delays do not add up between proposals that are in time', () => {
+    const { cycle } = roundsOf(n, f);
+    for (let count = 0; count < 8; count += 1) {
+      cycle([1], { waitMs: 0.9 * BROADCAST_MS, omits: true });
+      expect(cycle()).toEqual([]);
+    }
+  });
+
+  test.each([
+    ['every other proposal', 1, n - 1],
+    ['many proposals for messages of its own', 60, 1],
+  ])('a late leader is not cleared by being in time with %s', (_, times, sender) => {
+    const { cycle } = roundsOf(n, f);
+    cycle([1]);
+    for (let count = 0; count < times; count += 1) cycle([1], { senders: [sender] });
+    cycle([1]);
+    expect(cycle()).toEqual([1]);
+  });
+
   test('one outage makes no leader slow, also if every member has a message', () => {
     const { ids, cycle } = roundsOf(n, f);
     cycle([1], { senders: ids, waitMs: 60_000 });

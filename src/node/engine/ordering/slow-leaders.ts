@@ -5,7 +5,7 @@
  * Lateness is counted in *broadcasts*: multiples of the time that this member's marks take to be delivered.
  *
  * Invariants:
- * - At most f leaders are slow, and none while all are about equally late.
+ * - At most f leaders are slow, and none becomes slow while all are about equally late.
  * - The messages of f senders cannot clear a leader that is late for those of f+1 others.
  * - This member skips at most 2f rounds after a decision, so progress still rests on the deadline alone.
  * - It skips at most 2f rounds after the last one with an unordered message, so an idle group falls silent.
@@ -27,13 +27,16 @@ const ROUND_LATENESS_MAX = 1;
 const SPREAD_LATENESS_MAX = 0.25;
 /** This many times the lateness that f+1 leaders have reached is tolerated on top of that. One of them is correct. */
 const USUAL_FACTOR = 2;
-/** Lateness fades with time and not with rounds, which liars can use up. */
+/** All lateness also fades with time. It does not with the number of rounds, which liars can use up. */
 const HALF_LIFE_MS = 600_000;
 
 export class SlowLeaders {
   readonly #committee: Committee;
   readonly #self: NodeId;
-  /** By leader and sender: the sum of the times by which proposals were late for that sender's messages. */
+  /**
+   * By leader and sender: the sum of the times by which proposals were late for that sender's messages. A proposal that is in time
+   * for one halves it, so that the small delays of a correct leader do not add up.
+   */
   #lateness: number[][];
   /** By leader: the same sum for all senders, in which each round counts once. */
   #totals: number[];
@@ -119,13 +122,13 @@ export class SlowLeaders {
         instance <= (cut?.[sender] ?? 0)
           ? Math.min(inRound - PROPOSAL_BROADCASTS, waited - FETCH_BROADCASTS)
           : Math.min(inRound, waited) - OMISSION_BROADCASTS;
-      if (late <= 0) continue;
-      bySender[sender] = at(bySender, sender) + Math.min(late, ROUND_LATENESS_MAX);
+      const sum = at(bySender, sender);
+      bySender[sender] = late > 0 ? sum + Math.min(late, ROUND_LATENESS_MAX) : sum / 2;
       latest = Math.max(latest, late);
     }
-    if (latest === 0) return;
-    this.#totals[leader] = at(this.#totals, leader) + Math.min(latest, ROUND_LATENESS_MAX);
-    this.#rank();
+    const total = at(this.#totals, leader) + Math.min(latest, ROUND_LATENESS_MAX);
+    this.#totals[leader] = Math.min(total, sumOf(bySender));
+    if (latest > 0) this.#rank();
   }
 
   /**
@@ -140,10 +143,11 @@ export class SlowLeaders {
       const sums = ids.map((id) => Math.min(at(this.#totals, id), sumOf(at(sorted, id).slice(ignored))));
       const tolerated = ignored === 0 ? ROUND_LATENESS_MAX : SPREAD_LATENESS_MAX;
       const sumMax = tolerated + USUAL_FACTOR * at(descending(sums), f);
-      for (const id of ids)
-        if (at(sums, id) > sumMax && at(this.#totals, id) > ROUND_LATENESS_MAX) slow.add(id);
+      for (const id of ids) if (at(sums, id) > sumMax) slow.add(id);
     }
-    this.#slow = [...slow].slice(0, f);
+    // A skipped leader gets no later, while liars can go on making the others late. So it stays until its place is needed.
+    for (const id of this.#slow) slow.add(id);
+    this.#slow = [...slow].filter((id) => at(this.#totals, id) > ROUND_LATENESS_MAX).slice(0, f);
   }
 }
 
