@@ -1,3 +1,5 @@
+import { HONEST } from '../../../src/lab/campaigns/groups/tactics.ts';
+
 /** Bugs that show only at a group's limits or at its end. Each has the scenario that exposes it, and the violation. */
 export const GROUP_MUTANTS = [
   {
@@ -40,6 +42,19 @@ export const BROWSER_MUTANTS = [
   },
 ].map((mutant) => ({ ...mutant, file: 'bundled/group-shared.mjs' }));
 
+/** Liars make the only player doubted. After each of its moves they begin a round, before the move is delivered. */
+export const ACCUSING = {
+  seed: 38,
+  n: 7,
+  tactic: { ...HONEST, marks: 'accusing', votes: 'withheld', victims: 'all', senders: 'one', leadMs: -45 },
+  players: 1,
+  moves: 15,
+  draws: 0,
+  longBytes: 0,
+  pauseMs: 400,
+  isLobby: false,
+};
+
 /** Bugs that let a liar slow a group down. Each has the scenario that exposes it, and the violation. */
 export const TIMED_MUTANTS = [
   {
@@ -56,6 +71,14 @@ export const TIMED_MUTANTS = [
     find: 'this.#slow.includes(leader)',
     replace: 'false',
     scenario: { n: 7, tactic: 'lead', moves: 14, longBytes: 0 },
+    checker: /^the median move takes/,
+  },
+  {
+    name: 'a sender stays doubted on the word of liars',
+    file: 'node/engine/ordering/shared-doubts.js',
+    find: 'credit >= 0',
+    replace: 'true',
+    scenario: ACCUSING,
     checker: /^the median move takes/,
   },
   {

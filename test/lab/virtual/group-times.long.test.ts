@@ -1,9 +1,9 @@
 // A sample of `npm run lab -- groups --only times`.
 import { expect, onTestFinished, test } from 'vitest';
-import { TACTICS } from '../../../src/lab/campaigns/groups/tactics.ts';
+import { HONEST, TACTICS } from '../../../src/lab/campaigns/groups/tactics.ts';
 import { runTimed } from '../../../src/lab/campaigns/groups/timed-run.ts';
 import { FULL_SIZE, seeds, variants } from '../../kit/runs.ts';
-import { TIMED_MUTANTS } from './group-mutants.ts';
+import { ACCUSING, TIMED_MUTANTS } from './group-mutants.ts';
 import { loadPatched } from './patched.ts';
 
 const SHORT = { seed: 1, moves: 9, draws: 3, longBytes: 100_000, pauseMs: 150 };
@@ -26,6 +26,31 @@ test('so do liars that begin a round just before each move, and withhold its pay
   const scenario = { seed: 38, n: 7, tactic, moves: 15, draws: 0, longBytes: 0, pauseMs: 400 };
   expect((await runTimed(scenario)).violations).toEqual([]);
 });
+
+test('so do leading liars that make correct leaders late too', async () => {
+  const tactic = {
+    ...HONEST,
+    payloads: 'withheld',
+    responses: 'trickled',
+    statuses: 'ahead',
+    marks: 'late',
+    lateMs: 68,
+    victims: 'f',
+    rotation: 'each-move',
+    senders: 'all',
+    leadMs: 39,
+    steeringMax: 10,
+  };
+  const scenario = { seed: 1, n: 10, tactic, moves: 18, draws: 0, longBytes: 0, pauseMs: 60, isLobby: false };
+  expect((await runTimed(scenario)).violations).toEqual([]);
+});
+
+test.each(variants([7, 10]))(
+  'so do liars that accuse the only player, and react to its moves, among %i',
+  async (n) => {
+    expect((await runTimed({ ...ACCUSING, n })).violations).toEqual([]);
+  },
+);
 
 // CI runs the named tactics in the place of these.
 test.each(seeds(9))('so do mixtures: seed %i', { skip: !FULL_SIZE }, async (seed) => {

@@ -162,7 +162,9 @@ export class SlowLiars {
             if (this.#leads(liar)) honest.mark(this.#isSteering ? mark : { ...mark, expected: [] });
           } else if (marks === 'accusing') {
             if (!this.#leads(liar)) return;
-            const expected = mark.seen.map((instance, id) => (id === accused ? instance + AHEAD_INSTANCES : 0));
+            const expected = mark.seen.map((instance, id) =>
+              id === accused ? instance + AHEAD_INSTANCES : 0,
+            );
             honest.mark(hasAccused ? mark : { ...mark, expected });
             hasAccused = true;
           } else if (marks !== 'withheld') (marks === 'false' ? falsifying : honest).mark(mark);

@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
+import type { SharedDoubts } from './shared-doubts.ts';
 import type { SlowLeaders } from './slow-leaders.ts';
 
 export const TICK_MS = 50;
@@ -27,8 +28,6 @@ const DEADLINE_MS_MIN = 20;
  * for this fraction of the deadline.
  */
 const EXPECTED_SHARE = 0.2;
-/** With `sharesDoubts`: the same fraction for the members that do not lead the round. */
-const HEARSAY_SHARE = 0.5;
 
 /**
  * The round timeout: decides how long this member waits for the leader before it votes in the round anyway. Safety
@@ -62,11 +61,8 @@ export function doubled(ms: number, order: TotalOrder, roundsPerDoubling: number
 
 /** The rules in which the deadline of a group differs from that of a cluster. */
 export interface DeadlineOptions {
-  /**
-   * Whether this member also doubts a sender for which another leader's round has waited. Otherwise a faulty sender can hold up one
-   * round of each leader. In return, a faulty leader can make the messages of a correct sender take one message delay more.
-   */
-  readonly sharesDoubts?: boolean | undefined;
+  /** With it, this member also doubts a sender for which another leader's round has waited. */
+  readonly sharedDoubts?: SharedDoubts | undefined;
   /**
    * Whether the deadline first doubles after 2f+1 rounds without a decision, instead of f+1. Faulty members can lead 2f rounds in
    * a row: their own, and those of f suspended members.
@@ -84,7 +80,7 @@ export interface DeadlineOptions {
 export class RoundDeadline implements Patience {
   fastestMs = 0;
   readonly #f: number;
-  readonly #sharesDoubts: boolean;
+  readonly #sharedDoubts: SharedDoubts | undefined;
   /** How many rounds without a decision do not count towards doubling the deadline. */
   readonly #ignoredRounds: number;
   readonly #slowLeaders: SlowLeaders | undefined;
@@ -100,20 +96,17 @@ export class RoundDeadline implements Patience {
   readonly #tookMs: number[] = [];
   #deadlineMs = LEADER_MS;
   #wait: { readonly round: number; readonly sinceMs: number } | undefined;
-  /** The sender whose expected instance is missing in `round`, since when, and the fraction of the deadline that it gets. */
-  #lack:
-    | { readonly round: number; readonly member: NodeId; readonly sinceMs: number; readonly share: number }
-    | undefined;
+  #lack: { readonly round: number; readonly member: NodeId; readonly sinceMs: number } | undefined;
   /**
    * The round of this member's last delivered mark. Its delivery time is measured in `observe`, which
    * is given the current time.
    */
   #deliveredRound = 0;
 
-  constructor(f: number, { sharesDoubts = false, delaysDoubling = false, slowLeaders }: DeadlineOptions) {
+  constructor(f: number, { sharedDoubts, delaysDoubling = false, slowLeaders }: DeadlineOptions) {
     this.#slowLeaders = slowLeaders;
     this.#f = f;
-    this.#sharesDoubts = sharesDoubts;
+    this.#sharedDoubts = sharedDoubts;
     this.#ignoredRounds = delaysDoubling ? f : 0;
   }
 
@@ -128,6 +121,7 @@ export class RoundDeadline implements Patience {
     this.#nowMs = this.#tickedMs + Math.min(TICK_MS, nowMs - this.#clockAtTickMs);
     this.#timeDelivered();
     this.#watchExpected(order);
+    this.#sharedDoubts?.observe(order, this.#nowMs, this.#deadlineMs);
     this.#slowLeaders?.observe(order, this.#nowMs, this.#deadlineMs / DEADLINE_BROADCASTS);
   }
 
@@ -175,14 +169,12 @@ export class RoundDeadline implements Patience {
    */
   #watchExpected(order: TotalOrder): void {
     const lack = this.#lack;
-    if (lack !== undefined && this.#nowMs - lack.sinceMs > lack.share * this.#deadlineMs)
+    if (lack !== undefined && this.#nowMs - lack.sinceMs > EXPECTED_SHARE * this.#deadlineMs)
       order.doubt(lack.member);
     const { round } = order;
-    const own = order.lacking();
-    const member = own ?? (this.#sharesDoubts ? order.lacking(true) : undefined);
-    const share = own === undefined ? HEARSAY_SHARE : EXPECTED_SHARE;
+    const member = order.lacking();
     if (member === undefined) this.#lack = undefined;
     else if (lack?.round !== round || lack.member !== member)
-      this.#lack = { round, member, sinceMs: this.#nowMs, share };
+      this.#lack = { round, member, sinceMs: this.#nowMs };
   }
 }
