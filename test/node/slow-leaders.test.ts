@@ -73,12 +73,21 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     for (let count = 0; count < 3; count += 1) expect(cycle(ids)).toEqual(liars);
   });
 
-  test('small delays do not add up between proposals that are in time', () => {
+  test('rare delays do not add up', () => {
     const { cycle } = roundsOf(n, f);
     for (let count = 0; count < 8; count += 1) {
       cycle([1], { waitMs: 0.9 * BROADCAST_MS, omits: true });
-      expect(cycle()).toEqual([]);
+      for (let inTime = 0; inTime < 6; inTime += 1) expect(cycle()).toEqual([]);
     }
+  });
+
+  test('slight delays in every other round do', () => {
+    const { cycle } = roundsOf(n, f);
+    for (let count = 0; count < 8; count += 1) {
+      cycle([1], { waitMs: 0.7 * BROADCAST_MS, omits: true });
+      cycle();
+    }
+    expect(cycle()).toEqual([1]);
   });
 
   test.each([

@@ -20,6 +20,8 @@ const WAIT_SHARE = 0.5;
 const EXPIRY_MS = 600_000;
 /** A message that misses a round uses up the credit of this many that do not. */
 const MISS_COST = 2;
+/** So three misses in a row end a doubt, however many messages were in time before. */
+const CREDIT_MAX = 4;
 
 /** What is known against one sender. All but `accusers` begins anew with each accusation. */
 interface Suspect {
@@ -84,7 +86,8 @@ export class SharedDoubts {
       const instance = order.spoken(sender);
       if (instance <= suspect.counted || suspect.credit < 0) continue;
       suspect.counted = instance;
-      suspect.credit += instance > at(cut, sender) ? -MISS_COST : 1;
+      const change = instance > at(cut, sender) ? -MISS_COST : 1;
+      suspect.credit = Math.min(suspect.credit + change, CREDIT_MAX);
     }
   }
 

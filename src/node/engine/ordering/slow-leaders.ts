@@ -27,16 +27,18 @@ const ROUND_LATENESS_MAX = 1;
 const SPREAD_LATENESS_MAX = 0.25;
 /** This many times the lateness that f+1 leaders have reached is tolerated on top of that. One of them is correct. */
 const USUAL_FACTOR = 2;
+/**
+ * A round that is not late for a sender's message leaves this fraction of its leader's lateness for that sender, so that rare delays
+ * do not add up. If much less were left, liars could be slightly late in most of their rounds.
+ */
+const KEPT_IN_TIME = 0.9;
 /** All lateness also fades with time. It does not with the number of rounds, which liars can use up. */
 const HALF_LIFE_MS = 600_000;
 
 export class SlowLeaders {
   readonly #committee: Committee;
   readonly #self: NodeId;
-  /**
-   * By leader and sender: the sum of the times by which proposals were late for that sender's messages. A proposal that is in time
-   * for one halves it, so that the small delays of a correct leader do not add up.
-   */
+  /** By leader and sender: the sum of the times by which proposals were late for that sender's messages. */
   #lateness: number[][];
   /** By leader: the same sum for all senders, in which each round counts once. */
   #totals: number[];
@@ -123,7 +125,7 @@ export class SlowLeaders {
           ? Math.min(inRound - PROPOSAL_BROADCASTS, waited - FETCH_BROADCASTS)
           : Math.min(inRound, waited) - OMISSION_BROADCASTS;
       const sum = at(bySender, sender);
-      bySender[sender] = late > 0 ? sum + Math.min(late, ROUND_LATENESS_MAX) : sum / 2;
+      bySender[sender] = late > 0 ? sum + Math.min(late, ROUND_LATENESS_MAX) : sum * KEPT_IN_TIME;
       latest = Math.max(latest, late);
     }
     const total = at(this.#totals, leader) + Math.min(latest, ROUND_LATENESS_MAX);
