@@ -40,7 +40,7 @@ export class Said {
   bases: Numbers = [];
   /**
    * For each sender, the instances of the last ECHO and READY, and then those of the ECHOs in its slots. They share an array, since
-   * a member goes through all its links in each round, and most of that time is spent waiting for memory.
+   * a member goes through all its links in each round.
    */
   readonly #instances: number[];
   /** By `slotOf`: the digests of the ECHOs to which no vote has referred yet. */
