@@ -106,7 +106,7 @@ export const RELEASES = [
   },
   {
     version: '0.8.0',
-    commit: '6d08d8d512f38a647f82d8f11b201ba6a7642ae4',
+    commit: 'd8d64eb5539e123fb590a363f45a1829350c08a4',
     lanes: [
       ['data', 'ask', 'cli', 'types'],
       ['mixed', 'project'],
