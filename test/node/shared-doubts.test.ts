@@ -73,6 +73,13 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     expect(doubted()).toEqual([]);
   });
 
+  test('so are all whose messages never come', () => {
+    const { ids, play, playUntil, pass, doubted } = memberOf(n, f);
+    playUntil(f);
+    play({ expected: ids.map((id) => (id < f ? 999 : 0)), after: () => pass(DEADLINE_MS) });
+    expect(doubted()).toEqual(ids.slice(0, f));
+  });
+
   test('the senders of a round share half a deadline', () => {
     const { accuse, doubted } = memberOf(n, f);
     accuse(2, [0, 1], 0.4 * DEADLINE_MS);

@@ -154,10 +154,12 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     ['joins f+1 others that skip a leader which was late once', {}, true],
     ['does not join f others', { others: f }, false],
     ['does not join them against a leader that was never late', { late: [] }, false],
+    ['does not join them against a leader that has long been in time again', { inTime: 15 }, false],
     ['does not join them while a message waits', { hasMessage: true }, false],
-  ])('a member %s', (_, { others = f + 1, late = [0], hasMessage = false }, isSkipped) => {
+  ])('a member %s', (_, { others = f + 1, late = [0], inTime = 0, hasMessage = false }, isSkipped) => {
     const { ids, order, leaders, seen, deliver, cycle, playUntil } = roundsOf(n, f);
     cycle(late);
+    for (let count = 0; count < inTime; count += 1) cycle();
     playUntil(0);
     if (hasMessage) deliver(1);
     for (const id of ids.slice(1, 1 + others)) deliver(id, { round: order.round, seen: seen() });
