@@ -323,7 +323,7 @@ export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })
   {
     name: 'order-blames-on-hearsay',
     file: ORDER,
-    find: '!onHearsay && leader !== this.#self',
+    find: '!this.#old.doubtsOnHearsay && leader !== this.#self',
     replace: 'false',
     wrong: 'members time an instance that only the leader claims to have heard of',
     killedBy: { plot: "nobody doubts a sender on a leader's word" },
