@@ -1,8 +1,7 @@
 export { QuorumcastError } from './base/quorumcast-error.ts';
-export { type AskOptions, type AskResult, ask, type Question } from './group/ask.ts';
+export { type AskOptions, type AskResult, ask, type Question } from './group/ask/ask.ts';
 export { deleteGroup, joinGroup } from './group/join.ts';
-export { createMemoryRelay } from './group/memory-relay.ts';
-export type { GroupTransport } from './group/transport.ts';
+export type { GroupTransport } from './group/member/transport.ts';
 export type {
   Gathered,
   Group,
@@ -10,6 +9,7 @@ export type {
   GroupStatus,
   JoinedGroup,
   PrivateMessage,
-} from './group/types.ts';
-export { type WebSocketTransport, webSocketTransport } from './group/web-socket.ts';
+} from './group/member/types.ts';
+export { createMemoryRelay } from './group/transports/memory-relay.ts';
+export { type WebSocketTransport, webSocketTransport } from './group/transports/web-socket.ts';
 export { type ClientKey, generateKey, type LocalKey, loadKey } from './keys/key.ts';

@@ -8,7 +8,7 @@ const LARGE = { members: 16, answersApart: 3 };
 const PATIENCE_MS = 600_000;
 
 const { n, seed, kbits, isFAbsent, calls } = JSON.parse(process.argv[2]);
-const { ask } = await importBuilt(ROOT, 'group/ask.js');
+const { ask } = await importBuilt(ROOT, 'group/ask/ask.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
 const { throttle } = await importBuilt(ROOT, 'lab/campaigns/groups/lines.js');
 const world = new GroupWorld(n, seed);

@@ -2,7 +2,7 @@
 // and the opening of all boxes.
 import { Committee } from '../../dist/base/committee/committee.js';
 import { portableSha256 as sha256 } from '../../dist/base/crypto/digest.js';
-import { compute } from '../../dist/group/key-exchange.js';
+import { compute } from '../../dist/group/books/key-exchange.js';
 import { webExchange } from '../../dist/group/platforms/x25519.js';
 import { keysNeeded, publicKeysOf, seal, unseal } from '../../dist/protocol/ask/sealing.js';
 import { spread } from '../kit/numbers.mjs';

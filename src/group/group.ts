@@ -8,15 +8,15 @@ import type { DeliveriesOptions, Delivery } from '../node/calls/node.ts';
 import { checkBroadcast, messageBytes } from '../node/calls/publisher.ts';
 import { withSignal } from '../node/calls/wait.ts';
 import { CLOSE_MS } from '../node/node.ts';
-import { ASK, type AskOptions } from './ask.ts';
-import { AGREE_HINTS, forGroups, type Hints, READER_HINTS, READY_HINTS } from './errors.ts';
+import { ASK, type AskOptions } from './ask/ask.ts';
+import { AGREE_HINTS, forGroups, type Hints, READER_HINTS, READY_HINTS } from './member/errors.ts';
+import { isReserved } from './member/private-messages.ts';
+import type { JoinedGroup, PrivateMessage } from './member/types.ts';
 import { type OpenedReader, openReader } from './open-reader.ts';
 import type { GroupParts } from './parts.ts';
-import { isReserved } from './private-messages.ts';
+import type { ReaderKind } from './policy/unread-runs.ts';
 import { type ReaderContext, SelectedReader } from './selected-reader.ts';
 import { statusOf } from './status.ts';
-import type { JoinedGroup, PrivateMessage } from './types.ts';
-import type { ReaderKind } from './unread-runs.ts';
 
 type SendOptions = NonNullable<Parameters<JoinedGroup['broadcast']>[1]>;
 

@@ -1,9 +1,9 @@
-import { planOf } from './definition.ts';
-import { forGroups } from './errors.ts';
+import { planOf } from './member/definition.ts';
+import { forGroups } from './member/errors.ts';
+import type { Group, GroupOptions, JoinedGroup } from './member/types.ts';
 import { PLATFORM } from './platforms/node.ts';
 import { placeOf, startGroup } from './start.ts';
 import { noteClosing, startInTurn } from './start-in-turn.ts';
-import type { Group, GroupOptions, JoinedGroup } from './types.ts';
 
 /**
  * Starts one member of a group, in Node or in a browser. It resolves once the member's storage is open, without waiting for

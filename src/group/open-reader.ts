@@ -6,7 +6,7 @@ import { type DeliveryReader, gapError } from '../node/calls/deliveries.ts';
 import type { DeliveriesOptions, DeliveryGap } from '../node/calls/node.ts';
 import type { OrderedStore } from '../node/engine/ordering/ordered-store.ts';
 import type { Node } from '../node/node.ts';
-import { isDropped, type ReaderKind, type UnreadRuns } from './unread-runs.ts';
+import { isDropped, type ReaderKind, type UnreadRuns } from './policy/unread-runs.ts';
 
 /** A node's reader, and the way past what it cannot read. */
 export interface OpenedReader {

@@ -1,15 +1,15 @@
 import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Node } from '../node/node.ts';
-import type { Asks } from './asks.ts';
-import type { GroupPlan } from './definition.ts';
+import type { Asks } from './ask/asks.ts';
 import type { LinkedMembers, PacketLinks } from './links/links.ts';
-import type { MessageKeys } from './message-keys.ts';
-import type { GroupPolicy, PolicyParts } from './policy.ts';
-import type { PrivateMessages } from './private-messages.ts';
-import type { Rounds } from './rounds.ts';
-import type { GroupTransport } from './transport.ts';
-import type { JoinedGroup } from './types.ts';
-import type { GroupReporter } from './warnings.ts';
+import type { GroupPlan } from './member/definition.ts';
+import type { MessageKeys } from './member/message-keys.ts';
+import type { PrivateMessages } from './member/private-messages.ts';
+import type { GroupTransport } from './member/transport.ts';
+import type { JoinedGroup } from './member/types.ts';
+import type { GroupReporter } from './member/warnings.ts';
+import type { GroupPolicy, PolicyParts } from './policy/policy.ts';
+import type { Rounds } from './rounds/rounds.ts';
 
 /** The running parts of one member. */
 export interface GroupParts extends PolicyParts {

@@ -4,8 +4,8 @@ import { slowReasons } from '../node/calls/health.ts';
 import type { NodeStatus, PeerView } from '../node/calls/node.ts';
 import type { Node } from '../node/node.ts';
 import type { LinkedMembers } from './links/links.ts';
+import type { GroupStatus } from './member/types.ts';
 import type { GroupParts } from './parts.ts';
-import type { GroupStatus } from './types.ts';
 
 /** A message, the order or an agreement is reported once it has waited this long. */
 const WAITING_MS = 1_000;

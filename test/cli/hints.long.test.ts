@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { EpochKeys } from '../../src/cluster/epochs/epoch-keys.ts';
-import { forGroups } from '../../src/group/errors.ts';
+import { forGroups } from '../../src/group/member/errors.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { generateIdentity, writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { cannotWrite } from '../../src/host/platform/durable-file.ts';

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import * as z from 'zod';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { readAnswer, writeAnswer } from '../../src/group/answers.ts';
+import { readAnswer, writeAnswer } from '../../src/group/ask/answers.ts';
 
 const fail = () => {
   throw new Error('the refinement failed');

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { planOf } from '../../src/group/definition.ts';
+import { planOf } from '../../src/group/member/definition.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
 import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { expect } from 'vitest';
 import { concatBytes } from '../../src/base/bytes.ts';
-import { ASK_MARKER } from '../../src/group/ask-runner.ts';
+import { ASK_MARKER } from '../../src/group/ask/ask-runner.ts';
 import { ask } from '../../src/group.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { encodeAsk } from '../../src/protocol/ask/codec.ts';

@@ -5,7 +5,7 @@ import { portableCipher } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { decodeHandshake, encodeHandshake, PACKET_KIND, statementOf } from '../../src/group/links/packet.ts';
 import { SignatureQueue } from '../../src/group/links/signature-queue.ts';
-import { PrivateMessages } from '../../src/group/private-messages.ts';
+import { PrivateMessages } from '../../src/group/member/private-messages.ts';
 import { generateKey } from '../../src/group.ts';
 
 function member(self, digest = new Uint8Array(32)) {

@@ -1,7 +1,7 @@
 // Native X25519 may be missing or refuse keys, and must give the results of the portable code all the same.
 import { expect, test } from 'vitest';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
-import { compute, portableExchange } from '../../src/group/key-exchange.ts';
+import { compute, portableExchange } from '../../src/group/books/key-exchange.ts';
 import { nodeExchange } from '../../src/group/platforms/node-ciphers.ts';
 import { webExchange } from '../../src/group/platforms/x25519.ts';
 

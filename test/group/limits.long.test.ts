@@ -245,7 +245,7 @@ describe('agreements', () => {
     const patches = [
       ['protocol/member/agreements/agreements.js', 'SETTLED_TOPICS_MAX = 4_096', 'SETTLED_TOPICS_MAX = 4'],
       ['protocol/member/agreements/forms.js', 'AGREEMENT_PHASES_MAX = 32', 'AGREEMENT_PHASES_MAX = 1'],
-      ['group/used-names.js', 'NAMES_PER_FILE = 1_024', 'NAMES_PER_FILE = 1'],
+      ['group/policy/used-names.js', 'NAMES_PER_FILE = 1_024', 'NAMES_PER_FILE = 1'],
     ].map(([file, find, replace]) => ({ file, find, replace }));
     SmallWorld = (
       await loadPatched('lab/campaigns/groups/world.js', patches, (remove) => removals.push(remove))

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
 import { portableCipher, TAG_BYTES } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
-import { MessageKeys } from '../../src/group/message-keys.ts';
-import { PrivateMessages } from '../../src/group/private-messages.ts';
+import { MessageKeys } from '../../src/group/member/message-keys.ts';
+import { PrivateMessages } from '../../src/group/member/private-messages.ts';
 
 const filled = (byte: number, length = 32) => new Uint8Array(length).fill(byte);
 const DIGEST = filled(9);

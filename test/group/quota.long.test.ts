@@ -1,6 +1,6 @@
 // What one member can do to the storage of the others, with and without the option `quotaBytes`, in virtual time.
 import { describe, expect, test } from 'vitest';
-import { roundBytes } from '../../src/group/quota.ts';
+import { roundBytes } from '../../src/group/policy/quota.ts';
 import { HOARDERS } from '../../src/lab/campaigns/groups/hoarders.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { markingBy } from '../../src/lab/virtual/false-marks.ts';

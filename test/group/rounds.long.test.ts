@@ -1,7 +1,7 @@
 // `gather`, `random` and `agree` on bytes in whole members, in virtual time. test/protocol/rounds/ tests the protocols alone.
 import { expect, test } from 'vitest';
 import { concatBytes, toHex } from '../../src/base/bytes.ts';
-import { ROUND_MARKER } from '../../src/group/round-runner.ts';
+import { ROUND_MARKER } from '../../src/group/rounds/round-runner.ts';
 import { turnHostile } from '../../src/lab/campaigns/groups/relay.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';

@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { portableSha256 as sha256 } from '../../src/base/crypto/digest.ts';
-import { MemberFiles } from '../../src/group/member-files.ts';
-import { UsedKeys } from '../../src/group/used-keys.ts';
+import { MemberFiles } from '../../src/group/member/member-files.ts';
+import { UsedKeys } from '../../src/group/policy/used-keys.ts';
 
 const digest = new Uint8Array(32).fill(7);
 

@@ -2,16 +2,16 @@
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
 import { portableCrypto } from '../../src/base/crypto/ed25519.ts';
-import { planOf } from '../../src/group/definition.ts';
 import { portableCipher } from '../../src/group/links/cipher.ts';
 import { Handshakes } from '../../src/group/links/handshakes.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { decodeHandshake, encodeIntroduction } from '../../src/group/links/packet.ts';
 import { Session } from '../../src/group/links/session.ts';
 import { Uplink } from '../../src/group/links/uplink.ts';
-import { MessageKeys } from '../../src/group/message-keys.ts';
+import { planOf } from '../../src/group/member/definition.ts';
+import { MessageKeys } from '../../src/group/member/message-keys.ts';
+import { PrivateMessages } from '../../src/group/member/private-messages.ts';
 import { fastestCipher } from '../../src/group/platforms/node-ciphers.ts';
-import { PrivateMessages } from '../../src/group/private-messages.ts';
 
 const filled = (byte: number, length = 32) => new Uint8Array(length).fill(byte);
 const TEXT = new TextEncoder().encode('between us');

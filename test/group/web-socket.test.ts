@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { webSocketTransport } from '../../src/group/web-socket.ts';
+import { webSocketTransport } from '../../src/group/transports/web-socket.ts';
 
 const PROBE = Buffer.from([1, 0]);
 const envelope = (name, ...packet) => Buffer.from([1, name.length, ...Buffer.from(name), ...packet]);

@@ -8,7 +8,7 @@
  */
 import { parse } from 'acorn';
 import { QuorumcastError } from '../../../dist/base/quorumcast-error.js';
-import { forGroups } from '../../../dist/group/errors.js';
+import { forGroups } from '../../../dist/group/member/errors.js';
 
 const SYNTAX = { ecmaVersion: 'latest', sourceType: 'module' };
 const ENGINE = /^dist\/(?:node|protocol|host)\//;

@@ -2,8 +2,8 @@
 
 import { reasonOf } from '../../base/reason.ts';
 import type { Cipher } from '../links/cipher.ts';
+import type { GroupTransport } from '../member/transport.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
-import type { GroupTransport } from '../transport.ts';
 import type { Invitation } from './invitation.ts';
 import { decodeMessage, type Message, openPacket, sealPacket } from './messages.ts';
 

@@ -1,7 +1,7 @@
 /** The two calls of `quorumcast/lobby`, on a given platform. */
 
 import { fromHex } from '../../base/bytes.ts';
-import { forGroups } from '../errors.ts';
+import { forGroups } from '../member/errors.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 import { unsignedList } from './host.ts';
 import { invitationOf, parseInvitation, SECRET_BYTES } from './invitation.ts';

@@ -5,10 +5,10 @@ import { faultyMax } from '../../base/committee/quorum.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { type ClientKey, keyNamed } from '../../keys/key.ts';
 import { bytesOfText } from '../../node/calls/text.ts';
-import { planOf } from '../definition.ts';
-import type { GroupTransport } from '../transport.ts';
-import type { GroupOptions } from '../types.ts';
-import { webSocketTransport } from '../web-socket.ts';
+import { planOf } from '../member/definition.ts';
+import type { GroupTransport } from '../member/transport.ts';
+import type { GroupOptions } from '../member/types.ts';
+import { webSocketTransport } from '../transports/web-socket.ts';
 import { DATA_BYTES_MAX, SEATS_MAX } from './messages.ts';
 import type { InvitationOptions, LobbyOptions, Roster } from './types.ts';
 

@@ -1,5 +1,5 @@
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { GroupClock } from '../clock.ts';
+import type { GroupClock } from '../member/clock.ts';
 import type { Invitation } from './invitation.ts';
 import type { Message, SeatList } from './messages.ts';
 import type { SeatStore } from './seat-store.ts';

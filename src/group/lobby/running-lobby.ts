@@ -8,12 +8,12 @@
 import { checkCall } from '../../base/call-options.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { GroupClock } from '../clock.ts';
-import { planOf } from '../definition.ts';
-import { forGroups } from '../errors.ts';
+import { GroupClock } from '../member/clock.ts';
+import { planOf } from '../member/definition.ts';
+import { forGroups } from '../member/errors.ts';
+import type { JoinedGroup } from '../member/types.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 import { placeOf, startGroup } from '../start.ts';
-import type { JoinedGroup } from '../types.ts';
 import { Channel, type Side } from './channel.ts';
 import { LobbyError } from './error.ts';
 import { Guest } from './guest.ts';

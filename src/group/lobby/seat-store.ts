@@ -8,7 +8,7 @@ import { portableSha256 } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { ClientKey } from '../../keys/key.ts';
-import { MemberFiles } from '../member-files.ts';
+import { MemberFiles } from '../member/member-files.ts';
 import type { GroupPlatform, HeldStorage, StoragePlace } from '../platforms/platform.ts';
 import { derive, type Invitation } from './invitation.ts';
 import { deleteKey, makeKey, openKey, type StoredKey } from './stored-key.ts';

@@ -2,8 +2,8 @@
 
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { ClientKey } from '../../keys/key.ts';
-import type { GroupTransport } from '../transport.ts';
-import type { GroupOptions, JoinedGroup } from '../types.ts';
+import type { GroupTransport } from '../member/transport.ts';
+import type { GroupOptions, JoinedGroup } from '../member/types.ts';
 
 interface StorageOptions {
   /**

@@ -1,4 +1,4 @@
-// src/group/decisions.ts, peer-reports.ts and serve-peers.ts
+// src/group/policy/decisions.ts, peer-reports.ts and serve-peers.ts
 import { expect, test } from 'vitest';
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';

@@ -1,14 +1,14 @@
-// src/group/private-messages.ts, errors.ts and platforms/browser-socket.ts
+// src/group/member/private-messages.ts, errors.ts and platforms/browser-socket.ts
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
-import { forGroups } from '../../../src/group/errors.ts';
 import { portableCipher } from '../../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../../src/group/links/noise.ts';
+import { forGroups } from '../../../src/group/member/errors.ts';
+import { PrivateMessages } from '../../../src/group/member/private-messages.ts';
 import { openSocket } from '../../../src/group/platforms/browser-socket.ts';
 import { StaleMemberError } from '../../../src/group/platforms/stale-member.ts';
-import { PrivateMessages } from '../../../src/group/private-messages.ts';
 import { DIGEST } from './kit.ts';
 
 const filled = (byte) => new Uint8Array(32).fill(byte);

@@ -1,8 +1,8 @@
-// src/group/member-files.ts, used-names.ts and message-keys.ts
+// src/group/member/member-files.ts, used-names.ts and message-keys.ts
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { MessageKeys } from '../../../src/group/message-keys.ts';
-import { UsedNames } from '../../../src/group/used-names.ts';
+import { MessageKeys } from '../../../src/group/member/message-keys.ts';
+import { UsedNames } from '../../../src/group/policy/used-names.ts';
 import { DIGEST, gate, memoryFiles, settle, sha256 } from './kit.ts';
 
 const CORRUPT = { code: 'ERR_STORAGE_CORRUPT' };

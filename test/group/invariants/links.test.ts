@@ -1,10 +1,10 @@
 // src/group/links/links.ts and peer-link.ts, between two members and without an engine.
 import { describe, expect, test } from 'vitest';
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
-import { planOf } from '../../../src/group/definition.ts';
 import { PacketLinks } from '../../../src/group/links/links.ts';
 import { HEAD, PACKET_KIND } from '../../../src/group/links/packet.ts';
 import { QUEUED_BYTES_MAX } from '../../../src/group/links/peer-link.ts';
+import { planOf } from '../../../src/group/member/definition.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 import { SYNC } from '../../../src/protocol/member/agreements/topic.ts';

@@ -1,8 +1,8 @@
-// src/group/quota.ts, as the node's policy asks it.
+// src/group/policy/quota.ts, as the node's policy asks it.
 import { describe, expect, test } from 'vitest';
 import { encodeMark } from '../../../src/base/codec/mark.ts';
-import { planOf } from '../../../src/group/definition.ts';
-import { roundBytes } from '../../../src/group/quota.ts';
+import { planOf } from '../../../src/group/member/definition.ts';
+import { roundBytes } from '../../../src/group/policy/quota.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 import { alone } from './kit.ts';
 

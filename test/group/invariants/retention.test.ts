@@ -1,4 +1,4 @@
-// What is stored before the log drops messages: src/group/policy.ts, unread-runs.ts, open-reader.ts and quota.ts.
+// What is stored before the log drops messages: src/group/policy/policy.ts, unread-runs.ts, open-reader.ts and quota.ts.
 import { expect, test } from 'vitest';
 import { alone, LONG } from './kit.ts';
 

@@ -1,4 +1,4 @@
-// src/group/order-follower.ts, round-runner.ts and rounds.ts
+// src/group/books/order-follower.ts, round-runner.ts and rounds.ts
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';

@@ -1,7 +1,7 @@
-// src/group/shards.ts, and the quota of messages that travel in shards.
+// src/group/policy/shards.ts, and the quota of messages that travel in shards.
 import { expect, test } from 'vitest';
 import { Committee } from '../../../src/base/committee/committee.ts';
-import { codingOf } from '../../../src/group/shards.ts';
+import { codingOf } from '../../../src/group/policy/shards.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((extra) => [3 * f + extra, f]));

@@ -1,9 +1,9 @@
-// How src/group/start.ts connects randomness, clock and storage to the parts of a member, and src/group/clock.ts.
+// How src/group/start.ts connects randomness, clock and storage to the parts of a member, and src/group/member/clock.ts.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
-import { GroupClock } from '../../../src/group/clock.ts';
 import { decodeHandshake } from '../../../src/group/links/packet.ts';
+import { GroupClock } from '../../../src/group/member/clock.ts';
 import { PLATFORM as BROWSER } from '../../../src/group/platforms/browser.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { startGroup } from '../../../src/group/start.ts';

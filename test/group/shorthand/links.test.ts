@@ -2,11 +2,11 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { decodeMessages } from '../../../src/base/codec/frame-cursor.ts';
-import { planOf } from '../../../src/group/definition.ts';
 import { PacketLinks } from '../../../src/group/links/links.ts';
 import { PACKET_KIND } from '../../../src/group/links/packet.ts';
 import { Session } from '../../../src/group/links/session.ts';
 import { CODE } from '../../../src/group/links/shorthand/records.ts';
+import { planOf } from '../../../src/group/member/definition.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 import { about, countingHasher, frameOf, markOf, shorthandFrame, statusOf, voteOn } from './kit.ts';

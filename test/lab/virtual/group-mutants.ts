@@ -12,7 +12,7 @@ export const GROUP_MUTANTS = [
   },
   {
     name: 'a closing member serves nobody',
-    file: 'group/serve-peers.js',
+    file: 'group/policy/serve-peers.js',
     find: 'waiting.length === 0 ||',
     replace: 'true ||',
     scenario: { liar: 'none', storage: 'memory', hasQuota: false },
@@ -111,7 +111,7 @@ export const ASK_MUTANTS = [
   },
   {
     name: 'the quota keeps no room for an open round',
-    file: 'group/policy.js',
+    file: 'group/policy/policy.js',
     find: 'checkNew(messages, this.reservedBytes)',
     replace: 'checkNew(messages)',
     scenario: { hardship: 'quota', fault: 'none' },

@@ -18,7 +18,7 @@ export const REPLAY_MUTANTS = [
   },
   {
     name: 'the key of a private message does not depend on its sender',
-    file: 'group/private-messages.js',
+    file: 'group/member/private-messages.js',
     find: 'Uint8Array.of(sender)',
     replace: 'Uint8Array.of(0)',
     isOfGroups: true,

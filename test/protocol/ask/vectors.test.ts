@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../../src/base/utf8.ts';
-import { AskNotes } from '../../../src/group/ask-notes.ts';
-import { ASK_MARKER } from '../../../src/group/ask-runner.ts';
+import { AskNotes } from '../../../src/group/ask/ask-notes.ts';
+import { ASK_MARKER } from '../../../src/group/ask/ask-runner.ts';
 import { decodeAsk } from '../../../src/protocol/ask/codec.ts';
 import { sha256 } from '../rounds/scene.ts';
 import { AskScene } from './scene.ts';

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { toHex } from '../../../src/base/bytes.ts';
 import { Committee } from '../../../src/base/committee/committee.ts';
+import { parseRounds, roundsText } from '../../../src/group/books/rounds-file.ts';
 import { exchangeKeyOf, sharedSecret } from '../../../src/group/links/noise.ts';
-import { parseRounds, roundsText } from '../../../src/group/rounds-file.ts';
 import { decodeRound, encodeRound } from '../../../src/protocol/rounds/codec.ts';
 import { RoundBook } from '../../../src/protocol/rounds/round-book.ts';
 

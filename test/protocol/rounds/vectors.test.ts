@@ -1,8 +1,8 @@
 // Fixed vectors of docs/reference/formats/rounds.md. Members of different releases must compute the same, so never change them.
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
-import { ROUND_MARKER } from '../../../src/group/round-runner.ts';
-import { parseRounds } from '../../../src/group/rounds-file.ts';
+import { parseRounds } from '../../../src/group/books/rounds-file.ts';
+import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
 import { decodeRound, encodeRound } from '../../../src/protocol/rounds/codec.ts';
 import { DIGEST, Scene, sha256 } from './scene.ts';
 

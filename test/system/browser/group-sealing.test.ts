@@ -4,7 +4,7 @@ import { build } from 'esbuild-wasm';
 import { expect, onTestFinished, test } from 'vitest';
 import { fromHex, toHex } from '../../../dist/base/bytes.js';
 import { Prng } from '../../../dist/base/prng.js';
-import { portableExchange } from '../../../dist/group/key-exchange.js';
+import { portableExchange } from '../../../dist/group/books/key-exchange.js';
 import { startRelay } from '../../../examples/relay/relay.mjs';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { ID, SEALED } from '../../protocol/ask/sealed-vector.ts';

@@ -3,8 +3,8 @@ import { fromHex, toHex } from '../../../dist/base/bytes.js';
 import { Committee } from '../../../dist/base/committee/committee.js';
 import { portableSha256 as sha256 } from '../../../dist/base/crypto/digest.js';
 import { decodeUtf8, encodeUtf8 } from '../../../dist/base/utf8.js';
-import { readAnswer } from '../../../dist/group/answers.js';
-import { compute } from '../../../dist/group/key-exchange.js';
+import { readAnswer } from '../../../dist/group/ask/answers.js';
+import { compute } from '../../../dist/group/books/key-exchange.js';
 import { webExchange } from '../../../dist/group/platforms/x25519.js';
 import { publicKeysOf, roundKeyOf, seal, unseal } from '../../../dist/protocol/ask/sealing.js';
 

@@ -5,8 +5,8 @@
 
 import { at } from '../../../base/assert.ts';
 import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { GroupPlan } from '../../../group/definition.ts';
-import type { JoinedGroup } from '../../../group/types.ts';
+import type { GroupPlan } from '../../../group/member/definition.ts';
+import type { JoinedGroup } from '../../../group/member/types.ts';
 import { HOARDERS, type Hoarder } from './hoarders.ts';
 import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 

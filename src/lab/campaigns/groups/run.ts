@@ -7,7 +7,7 @@ import { FrameCursor } from '../../../base/codec/frame-cursor.ts';
 import { encodeFrame } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { PayloadHasher } from '../../../base/crypto/digest.ts';
-import { planOf } from '../../../group/definition.ts';
+import { planOf } from '../../../group/member/definition.ts';
 import type { GroupInternals } from '../../../group/start.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import type { EpochHooks } from '../../../node/running-epoch.ts';

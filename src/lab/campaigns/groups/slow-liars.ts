@@ -8,7 +8,7 @@ import { markOf } from '../../../base/codec/mark.ts';
 import type { MemberMessage } from '../../../base/codec/message.ts';
 import { beginFrame, encodeFrame } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
-import type { GroupPlan } from '../../../group/definition.ts';
+import type { GroupPlan } from '../../../group/member/definition.ts';
 import type { GroupInternals } from '../../../group/start.ts';
 import type { OrderView } from '../../../node/calls/node.ts';
 import type { EpochHooks } from '../../../node/running-epoch.ts';

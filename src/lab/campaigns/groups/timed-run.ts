@@ -6,7 +6,7 @@
 
 import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
-import { planOf } from '../../../group/definition.ts';
+import { planOf } from '../../../group/member/definition.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { drawTactic, HONEST, TACTICS, type Tactic } from './tactics.ts';
 import { type GroupProcess, GroupWorld } from './world.ts';

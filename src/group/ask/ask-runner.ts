@@ -1,0 +1,253 @@
+/**
+ * Runs an `AskBook` in a member of a group: feeds it the order, computes its key exchanges, and broadcasts what is due.
+ *
+ * Invariants:
+ * - Nothing is sent or computed before the book knows the stored order and this member's stored messages.
+ * - This member enters a round only if its quota has room for all its messages in that round, and other messages leave that room.
+ */
+
+import { bytesEqualAt, concatBytes } from '../../base/bytes.ts';
+import { TOPIC_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { allowReserved, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { Condition } from '../../node/calls/wait.ts';
+import type { Channel } from '../../node/channels.ts';
+import { AskBook, type AsksSnapshot } from '../../protocol/ask/ask-book.ts';
+import type { AskOutcome, AskRound } from '../../protocol/ask/ask-round.ts';
+import { ANSWER_BYTES_MAX, type AskMessage, answerBytes, encodeAsk } from '../../protocol/ask/codec.ts';
+import { FIELD_BYTES } from '../../protocol/rounds/codec.ts';
+import { CatchUp } from '../books/catch-up.ts';
+import { compute } from '../books/key-exchange.ts';
+import { type FollowerOptions, OrderFollower } from '../books/order-follower.ts';
+import { broadcastOfRound, isTemporary, RETRY_MS, unorderedMessages } from '../books/own-messages.ts';
+import { parseRounds, roundsText } from '../books/rounds-file.ts';
+import type { GroupPlatform } from '../platforms/platform.ts';
+import type { AskNotes } from './ask-notes.ts';
+
+/** The reserved prefix, a format byte that nothing else uses, and a version. */
+export const ASK_MARKER: Uint8Array = Uint8Array.of(...RESERVED_PREFIX, 0x83, 1);
+export const ASKS_FILE = 'asks';
+export const ASK_CHANNEL = 'group-asks';
+
+export interface AskRunnerOptions extends FollowerOptions {
+  /** This member's secret key for private messages. */
+  readonly secret: Uint8Array;
+  readonly platform: Pick<GroupPlatform, 'exchange' | 'clock'>;
+  /** The content of the file `asks`, if there is one. */
+  readonly saved: string | undefined;
+  readonly notes: AskNotes;
+}
+
+/** What a runner reports. */
+export interface AskListener {
+  /** A round may have changed, or the runner has stopped. Called before the messages that are due are sent. */
+  onStep(): void;
+  /** Called as soon as a round has finished. By the next step, the rest of a burst may have evicted its outcome. */
+  onFinished(id: string, outcome: AskOutcome): void;
+  /** This member's answer in a round is stored. */
+  onAnswered(id: string): void;
+  /** A message of this round cannot be sent, and the call is withdrawn. */
+  onRefused(id: string, error: unknown): void;
+}
+
+/** The length of a message whose body has `bodyBytes`. */
+export function messageBytesOf(topic: string, bodyBytes: number): number {
+  return ASK_MARKER.length + 2 + utf8Bytes(topic) + bodyBytes;
+}
+
+export class AskRunner {
+  readonly book: AskBook;
+  readonly follower: OrderFollower;
+  readonly catchUp: CatchUp;
+  /** Notified at each step. */
+  readonly changed = new Condition();
+  /** Whether the book knows the stored order and this member's stored messages. */
+  isReady = false;
+  readonly #options: AskRunnerOptions;
+  readonly #listener: AskListener;
+  /** Carries keys ahead of their broadcast. */
+  readonly #channel: Channel;
+  /** The messages of an earlier process that may not be ordered. Undefined until they are read. */
+  #earlier: readonly Uint8Array[] | undefined;
+  #isStepDue = false;
+  #isComputing = false;
+  /** Nothing is sent after a refusal, until it has been handled. A later message must not overtake the refused one. */
+  #isPausing = false;
+  /** Whether the message that is being sent has room reserved for it. */
+  #isUsingReserve = false;
+
+  constructor(options: AskRunnerOptions, listener: AskListener) {
+    const { plan, node, secret, notes } = options;
+    const { committee, digest } = plan.cluster;
+    this.#options = options;
+    this.#listener = listener;
+    const saved =
+      options.saved === undefined ? undefined : parseRounds<AsksSnapshot & { index: number }>(options.saved);
+    this.book = new AskBook(
+      {
+        committee,
+        digest,
+        self: plan.self,
+        sha256: node.ports.platform.sha256,
+        secret,
+        hasQuota: plan.quotaBytes !== undefined,
+        savedTexts: (id) => notes.texts.get(id),
+        onFinished: (id, outcome) => this.#onFinished(id, outcome),
+      },
+      saved,
+    );
+    this.follower = new OrderFollower(options, {
+      marker: ASK_MARKER,
+      file: ASKS_FILE,
+      savedIndex: saved?.index,
+      take: (index, sender, _, body) => void (this.book.ordered(index, sender, body) && this.step()),
+      text: (index) => {
+        for (const id of notes.texts.keys()) if (this.book.isFinished(id)) notes.texts.delete(id);
+        return roundsText({ index, ...this.book.snapshot() });
+      },
+      onRestored: () => this.step(),
+      onStopped: () => this.#step(),
+    });
+    this.catchUp = new CatchUp(options, this.follower);
+    this.#channel = node.channels.open(ASK_CHANNEL, {
+      receive: (name, payload) => {
+        const sender = plan.cluster.memberNamed(name)?.id ?? plan.self;
+        if (isOfAsk(payload) && this.book.direct(sender, bodyOf(payload))) this.step();
+      },
+      linked: (name) => this.catchUp.linked(name),
+    });
+  }
+
+  /** Call it once the member can send, and before it gets packets. Resolves before the book has caught up with the log. */
+  async start(): Promise<void> {
+    const { order } = this.follower;
+    this.#earlier = (await unorderedMessages(this.#options, order.floorAt(order.length))).filter(isOfAsk);
+    void this.follower.follow();
+    this.step();
+  }
+
+  /** Reports changes, and sends what is due, after the present burst of messages. */
+  step(): void {
+    const { node } = this.#options;
+    if (this.#isStepDue) return;
+    this.#isStepDue = true;
+    node.ports.clock.soon(() => {
+      this.#isStepDue = false;
+      this.#step();
+    });
+  }
+
+  /** The lengths of the messages for which a new one must leave room in the quota. */
+  reservedBytes(): readonly number[] {
+    if (!this.isReady) return this.#reservedAtStart();
+    if (this.#isUsingReserve || this.book.rounds.size === 0) return [];
+    return [...this.book.rounds.values()].flatMap((round) =>
+      round.owedBytes().map((bytes) => messageBytesOf(round.topic, bytes)),
+    );
+  }
+
+  /** Until the book is restored, each stored deadline stands for a round with the longest answer, a vote and a key. */
+  #reservedAtStart(): readonly number[] {
+    const { plan, notes } = this.#options;
+    const bodies = [answerBytes(plan.cluster.committee, true, ANSWER_BYTES_MAX), 0, FIELD_BYTES];
+    const messages = bodies.map((bytes) => messageBytesOf('', TOPIC_BYTES_MAX + bytes));
+    return [...notes.deadlines].flatMap(() => messages);
+  }
+
+  get #isRunning(): boolean {
+    return this.isReady && this.follower.failure === undefined && this.#options.node.state !== 'closed';
+  }
+
+  #step(): void {
+    try {
+      if (!this.isReady && this.#earlier !== undefined && this.follower.isRestored)
+        this.#restore(this.#earlier);
+      this.#listener.onStep();
+      this.changed.notify();
+      if (!this.#isRunning) return;
+      for (const round of this.book.rounds.values())
+        for (let message = round.due(); message !== undefined && !this.#isPausing; message = round.due())
+          this.#send(round, message);
+      this.#compute();
+    } catch (error) {
+      this.#options.node.fail(error);
+    }
+  }
+
+  #restore(earlier: readonly Uint8Array[]): void {
+    const { deadlines } = this.#options.notes;
+    for (const payload of earlier) this.book.sentEarlier(bodyOf(payload));
+    for (const id of deadlines.keys()) if (this.book.isFinished(id)) deadlines.delete(id);
+    this.#earlier = [];
+    this.isReady = true;
+  }
+
+  #compute(): void {
+    const { node, platform } = this.#options;
+    const work = this.#isComputing ? undefined : this.book.work();
+    if (work === undefined) return;
+    this.#isComputing = true;
+    compute(work, platform).then(
+      () => {
+        this.#isComputing = false;
+        this.step();
+      },
+      (error: unknown) => node.fail(error),
+    );
+  }
+
+  #send(round: AskRound, message: AskMessage): void {
+    const { node } = this.#options;
+    const { publisher } = node.current;
+    const payload = allowReserved(concatBytes(ASK_MARKER, encodeAsk(round.topic, message)));
+    if (message.type === 'key') for (const peer of this.#channel.peers()) this.#channel.send(peer, payload);
+    const before = publisher.lastSeq;
+    this.#isUsingReserve = message.type !== 'enter';
+    const accepted = broadcastOfRound(this.#options, payload);
+    this.#isUsingReserve = false;
+    if (publisher.lastSeq === before) {
+      this.#isPausing = true;
+      accepted.catch((error: unknown) => this.#onRefused(round, error));
+      return;
+    }
+    round.sent(message);
+    // If it cannot be stored, the member stops.
+    accepted.then(
+      () => void ('text' in message && this.#listener.onAnswered(round.id)),
+      () => undefined,
+    );
+  }
+
+  #onRefused(round: AskRound, error: unknown): void {
+    const resume = (): void => {
+      this.#isPausing = false;
+      this.step();
+    };
+    if (isTemporary(error)) {
+      this.#options.node.ports.clock.after(RETRY_MS, resume);
+      return;
+    }
+    this.book.withdraw(round);
+    this.#listener.onRefused(round.id, error);
+    resume();
+  }
+
+  #onFinished(id: string, outcome: AskOutcome): void {
+    const { notes, files } = this.#options;
+    notes.deadlines.delete(id);
+    if (outcome.terms.sealed && files.isDurable && !notes.texts.has(id)) {
+      notes.texts.set(id, outcome.texts);
+      if (notes.isFull) this.follower.save(true);
+      notes.save();
+    }
+    this.#listener.onFinished(id, outcome);
+  }
+}
+
+export function isOfAsk(payload: Uint8Array): boolean {
+  return bytesEqualAt(ASK_MARKER, payload, 0);
+}
+
+function bodyOf(payload: Uint8Array): Uint8Array {
+  return payload.subarray(ASK_MARKER.length);
+}

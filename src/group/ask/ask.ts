@@ -1,0 +1,106 @@
+/** The public function `ask`, and its types. `asks.ts` does the work. */
+
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { Group } from '../member/types.ts';
+
+/** The part of Standard Schema 1 (standardschema.dev) that `ask` uses. Valibot, zod and ArkType implement it. */
+interface AnswerSchema<Input, Output> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => unknown;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+/** A question as one member sees it at one moment. It is for the page: the rules must depend only on the result of `ask`. */
+export interface Question<Input = unknown, Output = Input> {
+  readonly topic: string;
+  /** The asked members whose answers are not in the order yet. Empty once the round has closed. */
+  readonly awaited: readonly string[];
+  /**
+   * When this member's time is up, comparable with `Date.now()`; undefined until n−f members have asked. It is an estimate, since
+   * the round ends when the time of n−f members is up.
+   */
+  readonly dueAt: number | undefined;
+  /** This member's answer, also after a reload; undefined if it has given none. It counts only if it is in the result. */
+  readonly own: Output | undefined;
+  /**
+   * Gives this member's answer, of at most 1 KiB as JSON. Undefined if the member is not asked, has answered, or is too late.
+   * Resolves once the answer is stored or the round has closed. Only the first valid answer is sent.
+   * @throws QuorumcastError ERR_USAGE or ERR_PAYLOAD_TOO_LARGE for an invalid value, after which the member can still answer; ERR_CLOSED
+   */
+  readonly answer: ((value: Input) => Promise<void>) | undefined;
+}
+
+/** Options of `ask`. `from`, `sealed` and `schema` must be the same at every member. */
+export interface AskOptions<Input = unknown, Output = Input> {
+  /** The names of the members that may answer. Default: all. The other members must call too. */
+  readonly from?: readonly string[] | undefined;
+  /**
+   * Whether answers stay secret until all are fixed. Nobody can change or withhold one afterwards. An answer that came too late
+   * becomes readable too. The protocol has had no audit. Default false.
+   */
+  readonly sealed?: boolean | undefined;
+  /** How long this member waits for answers, once n−f members have asked. */
+  readonly timeoutMs: number;
+  /** A Standard Schema, which must be synchronous and pure. What it refuses is no answer. Default: any JSON value is accepted. */
+  readonly schema?: AnswerSchema<Input, Output> | undefined;
+  /** Called when the question appears, changes or closes. It is not called for a round that had closed before. */
+  readonly onChange?: ((question: Question<Input, Output>) => void) | undefined;
+  /** Ends the wait and the calls of `onChange`, but not the round. */
+  readonly signal?: Signal | undefined;
+}
+
+/** The result of `ask`, which is the same at every correct member. */
+export interface AskResult<Output = unknown> {
+  /** The valid answers by name, in the order of `group.members`. A member that gave none in time is missing. */
+  readonly answers: Map<string, Output>;
+  /** The place in the order at which the round closed. It compares with the `index` of `ordered()`. */
+  readonly index: number;
+}
+
+/** The key under which a group has its implementation of `ask`. Copies and proxies of the group keep it. */
+export const ASK: unique symbol = Symbol.for('quorumcast.ask');
+
+/**
+ * Puts a question to some or all members, and gives every correct member the same answers. Every member must call it, whether or
+ * not it is asked. A topic is 1 to 128 bytes of UTF-8, and is used once: a late or repeated call gets the same result, also after
+ * a reload. `group` is one of `joinGroup` or of a lobby.
+ * @throws QuorumcastError ERR_USAGE for invalid options, ERR_IDEMPOTENCY_CONFLICT if other members ask with another `from` or
+ * `sealed`, ERR_PAYLOAD_TOO_LARGE if the quota or `payloadBytes` has no room for the round, ERR_BACKLOG_FULL if 32 questions of this
+ * member are open, ERR_RETENTION if the result is no longer kept, ERR_GAP if this member has missed a part of the order,
+ * ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+ * @example
+ * A group of one, which answers at once.
+ * ```ts
+ * import { ask, createMemoryRelay, generateKey, joinGroup } from 'quorumcast/group';
+ *
+ * const key = generateKey();
+ * const members = { anna: key.publicKey };
+ * const group = await joinGroup({ name: 'poll', members, key, f: 0, transport: createMemoryRelay() });
+ * const { answers } = await ask(group, 'lunch', {
+ *   timeoutMs: 30_000,
+ *   onChange: (question) => void question.answer?.('soup'),
+ * });
+ * console.log(answers.get('anna'));
+ * await group.close();
+ * ```
+ */
+export function ask<Input = unknown, Output = Input>(
+  group: Group,
+  topic: string,
+  options: AskOptions<Input, Output>,
+): Promise<AskResult<Output>> {
+  type Asking = (topic: string, options: AskOptions<Input, Output>) => Promise<AskResult<Output>>;
+  const asking = (group as { readonly [ASK]?: Asking } | undefined)?.[ASK];
+  if (asking !== undefined) return asking(topic, options);
+  return Promise.reject(
+    new QuorumcastError(
+      'ERR_USAGE',
+      'the first argument of ask must be a group of `joinGroup` or of a lobby',
+      {
+        hint: 'both return a promise, which must be awaited. A wrapper must pass on the group itself, or copy it with `{ ...group }`',
+      },
+    ),
+  );
+}

@@ -1,0 +1,355 @@
+/**
+ * The calls of `ask` at one member: their options, their timers, and what they show to the application.
+ *
+ * Invariants:
+ * - A question is shown and entered only once this member has caught up, and never if its round had closed by then.
+ * - This member votes `late` only after its deadline, and after its own answer is ordered.
+ */
+
+import { checkCall } from '../../base/call-options.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { visible } from '../../base/visible.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from '../../node/calls/wait.ts';
+import type { Cancel } from '../../node/clock.ts';
+import { OPEN_ASKS_MAX } from '../../protocol/ask/ask-book.ts';
+import type { AskOutcome, AskRound } from '../../protocol/ask/ask-round.ts';
+import { answerBytes, isSameTerms, type Terms } from '../../protocol/ask/codec.ts';
+import {
+  checkFits,
+  checkRoundTopic,
+  type Deferred,
+  deferred,
+  forgottenResult,
+  tooManyRounds,
+} from '../books/round-calls.ts';
+import { readAnswer, writeAnswer } from './answers.ts';
+import type { AskOptions, AskResult } from './ask.ts';
+import { AskRunner, type AskRunnerOptions, messageBytesOf } from './ask-runner.ts';
+
+const OPTIONS = [
+  'from',
+  'sealed',
+  'timeoutMs',
+  'schema',
+  'onChange',
+  'signal',
+] satisfies (keyof AskOptions)[];
+/** The longest time that a timer can wait for: over 24 days. */
+const TIMEOUT_MS_MAX = 2 ** 31 - 1;
+/** After its deadline a member waits this long at most for delivered answers to be ordered. */
+const UNDER_WAY_MS = 2_000;
+/** A deadline is stored after this time, so that quick rounds cause no write. */
+const STORE_DEADLINE_MS = 250;
+
+/** One call that waits. */
+interface Call extends Pick<AskOptions, 'schema' | 'onChange' | 'signal'> {
+  /** Stands for the last question that `onChange` got; undefined if it got none. */
+  shown: string | undefined;
+}
+
+/** A round that the application has called. It outlives calls that were aborted. */
+interface Asked {
+  readonly round: AskRound;
+  readonly terms: Terms;
+  /** That of the first call. */
+  readonly timeoutMs: number;
+  readonly calls: Set<Call>;
+  readonly outcome: Deferred<AskOutcome>;
+  /** Resolves when this member's answer is stored, or can no longer count. */
+  readonly answered: Deferred<void>;
+  /** `waiting` for the opening, `running` until the deadline, `due` until the own answer is ordered, and `voting` until the close. */
+  timer: 'waiting' | 'running' | 'due' | 'voting' | 'closed';
+  /** The deadline, in milliseconds since 1970. Undefined while the timer is `waiting`. */
+  dueAt: number | undefined;
+  cancelTimer: Cancel | undefined;
+  /** When the call was made, its time was up or the round closed, whichever was last. `waits` counts from then. */
+  sinceMs: number;
+}
+
+export class Asks {
+  /** Whether the application has made a call since this start. */
+  isUsed = false;
+  readonly runner: AskRunner;
+  readonly #options: AskRunnerOptions;
+  readonly #asked = new Map<string, Asked>();
+  /** The outcomes of rounds in `#asked` that have finished since the last step. */
+  readonly #finished = new Map<string, AskOutcome>();
+
+  constructor(options: AskRunnerOptions) {
+    this.#options = options;
+    this.runner = new AskRunner(options, {
+      onStep: () => {
+        for (const asked of this.#asked.values()) this.#advance(asked);
+      },
+      onFinished: (id, outcome) => void (this.#asked.has(id) && this.#finished.set(id, outcome)),
+      onAnswered: (id) => this.#asked.get(id)?.answered.resolve(),
+      onRefused: (id, error) => {
+        const asked = this.#asked.get(id);
+        if (asked !== undefined) this.#fail(asked, error);
+      },
+    });
+  }
+
+  async ask(topic: string, options: AskOptions): Promise<AskResult> {
+    const terms = this.#termsOf(topic, options);
+    const { timeoutMs, schema, onChange, signal } = options;
+    const what = `ask "${topic}"`;
+    if (signal?.aborted === true) throw abortError(signal, what);
+    this.isUsed = this.runner.follower.isUsed = true;
+    const call = { schema, onChange, signal, shown: undefined };
+    const outcome = await withSignal(this.#takePart(topic, terms, timeoutMs, call), signal, what);
+    if (!isSameTerms(outcome.terms, terms)) throw this.#conflict(topic, terms, outcome.terms, 'the group');
+    const answers = outcome.texts.flatMap(([member, text]) => {
+      const read = readAnswer(text, schema);
+      return 'value' in read ? [[this.#nameOf(member), read.value] as const] : [];
+    });
+    return { answers: new Map(answers), index: outcome.index };
+  }
+
+  /** What the rounds have been waiting for since at least `ms`. Waiting for answers before the deadline is no fault. */
+  waits(ms: number): readonly { readonly names: readonly string[]; readonly reason: string }[] {
+    const { node, plan } = this.#options;
+    return [...this.#asked.values()].flatMap(({ round, timer, sinceMs }) => {
+      if (timer === 'running' || node.ports.clock.nowMs() - sinceMs < ms) return [];
+      const names = round.awaited().flatMap((member) => (member === plan.self ? [] : this.#nameOf(member)));
+      const step = round.isClosed
+        ? 'send their keys'
+        : round.terms === undefined
+          ? 'ask too'
+          : 'reach their time-out';
+      const what = names.length > 0 ? `some of ${names.join(', ')} to ${step}` : 'the order';
+      return [{ names, reason: `ask "${visible(round.topic)}" waits for ${what}` }];
+    });
+  }
+
+  /** Names the members whose terms differ from this member's, in the rounds that are not closed. */
+  conflicts(): readonly string[] {
+    return [...this.runner.book.rounds.values()].flatMap((round) => {
+      const others = round.ownTerms === undefined || round.isClosed ? [] : round.dissenters(round.ownTerms);
+      if (others.length === 0) return [];
+      return `ask "${visible(round.topic)}" has another \`from\` or \`sealed\` at ${this.#namesOf(others)}`;
+    });
+  }
+
+  /** Gives keys up to `timeoutMs` to be ordered, so that peers get their results after this member has closed. Resolves to the time spent. */
+  untilOrdered(timeoutMs: number): Promise<number> {
+    return this.runner.follower.untilOrdered(() => this.runner.book.isAhead, timeoutMs);
+  }
+
+  /** @throws QuorumcastError ERR_USAGE, ERR_PAYLOAD_TOO_LARGE */
+  #termsOf(topic: string, options: AskOptions): Terms {
+    const { cluster } = this.#options.plan;
+    const { committee } = cluster;
+    checkRoundTopic(topic);
+    checkCall('ask', options, OPTIONS);
+    const { from, sealed = false, timeoutMs, schema, onChange } = options;
+    if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MS_MAX))
+      throw usage(`\`timeoutMs\` must be a number from 0 to ${TIMEOUT_MS_MAX}`);
+    if (typeof sealed !== 'boolean') throw usage('`sealed` must be true or false');
+    if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function')
+      throw usage('`schema` must be a Standard Schema, such as one of Valibot, zod or ArkType');
+    if (onChange !== undefined && typeof onChange !== 'function')
+      throw usage('`onChange` must be a function');
+    if (from !== undefined && !Array.isArray(from)) throw usage('`from` must be an array of names');
+    for (const name of from ?? [])
+      if (cluster.memberNamed(name) === undefined)
+        throw usage(
+          `\`from\` has "${visible(String(name))}", but the members are ${this.#namesOf(committee.ids)}`,
+        );
+    checkFits(
+      this.#options.plan,
+      'this call of ask',
+      messageBytesOf(topic, answerBytes(committee, sealed, 1)),
+    );
+    return { from: committee.ids.filter((id) => from?.includes(this.#nameOf(id)) ?? true), sealed };
+  }
+
+  /** Goes on after the call's signal, since the other members may need this one's entry and vote. */
+  async #takePart(topic: string, terms: Terms, timeoutMs: number, call: Call): Promise<AskOutcome> {
+    const { book, follower, catchUp, changed } = this.runner;
+    const id = book.idOf(topic);
+    const isPast = (): boolean => book.isFinished(id) || book.rounds.get(id)?.isClosed === true;
+    const until = async (isDone: () => boolean): Promise<void> => {
+      while (!isDone() && follower.failure === undefined) await changed.wait();
+    };
+    await until(() => this.runner.isReady);
+    if (!isPast() && follower.failure === undefined) {
+      let isCurrent = false;
+      void catchUp.wait().then(() => {
+        isCurrent = true;
+        this.runner.step();
+      });
+      await until(() => isCurrent || isPast());
+    }
+    if (isPast()) catchUp.missed();
+    const outcome = book.outcome(id);
+    if (outcome === 'forgotten') throw forgottenResult(`ask "${topic}"`);
+    if (outcome !== undefined) return outcome;
+    if (follower.failure !== undefined) throw follower.failure;
+    const asked = this.#join(topic, terms, timeoutMs);
+    asked.calls.add(call);
+    this.runner.step();
+    return asked.outcome.promise;
+  }
+
+  /** @throws QuorumcastError ERR_BACKLOG_FULL, ERR_IDEMPOTENCY_CONFLICT */
+  #join(topic: string, terms: Terms, timeoutMs: number): Asked {
+    const round = this.runner.book.join(topic);
+    if (round === undefined) throw tooManyRounds(`${OPEN_ASKS_MAX} questions`);
+    const known = this.#asked.get(round.id);
+    const own = known?.terms ?? (round.isClosed ? terms : round.ownTerms) ?? terms;
+    if (!isSameTerms(own, terms)) throw this.#conflict(topic, terms, own, 'an earlier call of this member');
+    round.call(terms);
+    const asked: Asked = known ?? {
+      round,
+      terms,
+      timeoutMs,
+      calls: new Set(),
+      outcome: deferred(),
+      answered: deferred(),
+      timer: 'waiting',
+      dueAt: undefined,
+      cancelTimer: undefined,
+      sinceMs: this.#options.node.ports.clock.nowMs(),
+    };
+    this.#asked.set(round.id, asked);
+    return asked;
+  }
+
+  #advance(asked: Asked): void {
+    const { round, terms } = asked;
+    const outcome = this.#finished.get(round.id) ?? round.outcome();
+    const { failure } = this.runner.follower;
+    if (round.excludes(terms)) {
+      const others = round.dissenters(terms);
+      const theirs = round.terms ?? (round.state.entries[others[0] ?? -1]?.terms as Terms);
+      const alike = others.filter((member) => !round.dissenters(theirs).includes(member));
+      this.#fail(asked, this.#conflict(round.topic, terms, theirs, this.#namesOf(alike)));
+    } else if (outcome !== undefined) {
+      this.#end(asked);
+      asked.answered.resolve();
+      asked.outcome.resolve(outcome);
+    } else if (failure !== undefined) this.#fail(asked, failure);
+    else {
+      if (round.isClosed) this.#awaitKeys(asked);
+      else this.#advanceTimer(asked);
+      this.#show(asked, round.isClosed);
+    }
+  }
+
+  #awaitKeys(asked: Asked): void {
+    if (asked.timer === 'closed') return;
+    asked.cancelTimer?.();
+    asked.timer = 'closed';
+    asked.sinceMs = this.#options.node.ports.clock.nowMs();
+    asked.answered.resolve();
+  }
+
+  #advanceTimer(asked: Asked): void {
+    const { round, terms, timeoutMs } = asked;
+    const { node, notes } = this.#options;
+    const { clock } = node.ports;
+    if (asked.timer === 'waiting' && round.terms !== undefined) {
+      const stored = notes.deadlines.get(round.id);
+      // The minimum also limits the harm of a wall clock that was set back.
+      asked.dueAt = Math.min(stored ?? Number.POSITIVE_INFINITY, clock.wallMs() + timeoutMs);
+      asked.timer = 'running';
+      asked.cancelTimer = clock.after(Math.max(0, asked.dueAt - clock.wallMs()), () => {
+        asked.timer = 'due';
+        asked.sinceMs = clock.nowMs();
+        this.runner.step();
+      });
+      notes.deadlines.set(round.id, asked.dueAt);
+      if (asked.dueAt !== stored) clock.after(STORE_DEADLINE_MS, () => void (round.isClosed || notes.save()));
+    }
+    if (asked.timer !== 'due' || round.isAnswering) return;
+    asked.timer = 'voting';
+    // It waits once. Answers that are delivered later gain a liar no time.
+    void this.runner.catchUp.untilOrdered(round.unanswered(terms), UNDER_WAY_MS).then(() => {
+      round.voteLate();
+      this.runner.step();
+    });
+  }
+
+  #fail(asked: Asked, error: unknown): void {
+    this.#end(asked);
+    // The failure of the call is reported by `ask`. An answer fails only with the member itself.
+    if (error === this.runner.follower.failure) asked.answered.reject(error);
+    else asked.answered.resolve();
+    asked.outcome.reject(error);
+  }
+
+  #end(asked: Asked): void {
+    asked.cancelTimer?.();
+    this.#asked.delete(asked.round.id);
+    this.#finished.delete(asked.round.id);
+    this.#show(asked, true);
+  }
+
+  /** Calls each `onChange` whose question has changed. One that has not seen the question does not see its end. */
+  #show(asked: Asked, isOver: boolean): void {
+    const { node, plan } = this.#options;
+    const { round, terms, dueAt } = asked;
+    const awaited = isOver ? [] : round.unanswered(terms);
+    for (const call of [...asked.calls]) {
+      const { schema, onChange, signal } = call;
+      if (signal?.aborted === true) asked.calls.delete(call);
+      if (onChange === undefined || !asked.calls.has(call) || (isOver && call.shown === undefined)) continue;
+      const text = round.ownText;
+      const shown = `${awaited} ${dueAt} ${text === undefined} ${isOver}`;
+      if (shown === call.shown) continue;
+      call.shown = shown;
+      const own = text && readAnswer(text, schema);
+      const mayAnswer = !isOver && text === undefined && terms.from.includes(plan.self);
+      try {
+        onChange({
+          topic: round.topic,
+          awaited: awaited.map((member) => this.#nameOf(member)),
+          dueAt,
+          own: own !== undefined && 'value' in own ? own.value : undefined,
+          answer: mayAnswer ? (value) => ignoreUnhandledClose(this.#answer(asked, schema, value)) : undefined,
+        });
+      } catch (error) {
+        node.ports.platform.listenerThrew(`\`onChange\` of ask threw: ${reasonOf(error)}`, error);
+      }
+    }
+  }
+
+  async #answer(asked: Asked, schema: Call['schema'], value: unknown): Promise<void> {
+    const { plan } = this.#options;
+    const { round, terms } = asked;
+    const text = writeAnswer(value, schema);
+    const bodyBytes = answerBytes(plan.cluster.committee, terms.sealed, text.length);
+    checkFits(plan, 'this answer', messageBytesOf(round.topic, bodyBytes));
+    if (this.#asked.get(round.id) === asked && !round.isClosed) round.answer(text);
+    this.runner.step();
+    await asked.answered.promise;
+  }
+
+  /** `who` has asked with the terms `theirs`. */
+  #conflict(topic: string, own: Terms, theirs: Terms, who: string): QuorumcastError {
+    const shown = ({ from, sealed }: Terms): string =>
+      `{ from: [${this.#namesOf(from)}], sealed: ${sealed} }`;
+    return new QuorumcastError(
+      'ERR_IDEMPOTENCY_CONFLICT',
+      `ask "${topic}" has ${shown(own)} here, but ${who} asked with ${shown(theirs)}`,
+      {
+        hint: 'use a topic only once, and compute `from` and `sealed` only from results that all members share',
+      },
+    );
+  }
+
+  #nameOf(member: NodeId): string {
+    return this.#options.plan.cluster.member(member).name;
+  }
+
+  #namesOf(members: readonly NodeId[]): string {
+    return members.map((member) => this.#nameOf(member)).join(', ');
+  }
+}
+
+function usage(message: string): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', `invalid options of ask: ${message}`);
+}

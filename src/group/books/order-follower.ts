@@ -1,0 +1,213 @@
+/**
+ * Feeds a book the messages of the order that have its marker, and saves the book in a file.
+ *
+ * Invariants:
+ * - The book sees every such message, or else the follower fails for good. It must follow the order even if the application
+ *   makes no call, since a late caller needs the same result.
+ * - The log keeps every message after the saved book, so a restart arrives at the same state.
+ */
+
+import { bytesEqualAt } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { internalError, QuorumcastError } from '../../base/quorumcast-error.ts';
+import { bytesUnlessAnyBegins } from '../../node/calls/deliveries.ts';
+import type { DeliveryBatch } from '../../node/calls/node.ts';
+import { RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { Condition } from '../../node/calls/wait.ts';
+import { pause } from '../../node/clock.ts';
+import type { OrderLog } from '../../node/engine/ordering/order-log.ts';
+import type { Node } from '../../node/node.ts';
+import type { LinkedMembers } from '../links/links.ts';
+import type { GroupPlan } from '../member/definition.ts';
+import type { MemberFiles } from '../member/member-files.ts';
+
+/** The book is saved whenever the log has grown by this part of `retentionBytes`. */
+const SAVES_PER_RETENTION = 8;
+/** What a record of the log counts towards that. */
+const RECORD_BYTES = 512;
+const POLL_MS = 10;
+
+/** The parts of a member that a follower needs. */
+export interface FollowerOptions {
+  readonly plan: GroupPlan;
+  /** It must have begun in this turn of the event loop, so that it has not trimmed its log yet. */
+  readonly node: Node<LinkedMembers>;
+  readonly files: MemberFiles;
+}
+
+/** A state that follows from the order. */
+export interface FollowedBook {
+  /** The first bytes of its messages. */
+  readonly marker: Uint8Array;
+  /** The name of its file. */
+  readonly file: string;
+  /** The last index that the file covers. Without a file the book starts at the first message, and fails if the log lacks that. */
+  readonly savedIndex: number | undefined;
+  /** Handles its next message in the order. `body` is what follows the marker. */
+  take(index: number, sender: NodeId, seq: number, body: Uint8Array): void;
+  /** Returns the content of its file, which is written before any later file. */
+  text(index: number): string;
+  /** Called when `isRestored` has become true. */
+  onRestored(): void;
+  /** Called when `failure` has been set. */
+  onStopped(): void;
+}
+
+export class OrderFollower {
+  /** Why the book will see no more messages. */
+  failure: QuorumcastError | undefined;
+  /** Set it once the application uses the book. Until then a log in memory keeps no messages for it. */
+  isUsed = false;
+  readonly order: OrderLog;
+  readonly #options: FollowerOptions;
+  readonly #book: FollowedBook;
+  /** The last index that the book has seen. */
+  #index: number;
+  /** The last index that was ordered before this start. */
+  readonly #restoredIndex: number;
+  /** The index of the saved book. */
+  #savedIndex: number;
+  /** The log's count of records when its growth last caused a save. */
+  #savedRecords = 0;
+  /** The bytes of the messages since then. */
+  #unsavedBytes = 0;
+  #fileBytes = 0;
+  /** The deliveries up to this number count as saved, although some may be ordered after the saved book. */
+  #countedNumber: number;
+  #isSaving = false;
+  /** Notified when `#index` has grown. */
+  readonly #advanced = new Condition();
+
+  constructor(options: FollowerOptions, book: FollowedBook) {
+    const { node } = options;
+    this.#options = options;
+    this.#book = book;
+    this.#index = this.#savedIndex = book.savedIndex ?? 0;
+    this.#countedNumber = book.savedIndex === undefined ? -1 : node.store.deliveredCount;
+    this.order = node.readers.order?.store.log as OrderLog;
+    this.#restoredIndex = this.order.length;
+    node.pin(() => this.#pinned());
+  }
+
+  /** The last index that the book has seen. */
+  get index(): number {
+    return this.#index;
+  }
+
+  /** Whether the book has seen all that was ordered before this start. Until then it knows too little to send. */
+  get isRestored(): boolean {
+    return this.#index >= this.#restoredIndex;
+  }
+
+  /** Reads the order until the member closes. Never rejects. */
+  async follow(): Promise<void> {
+    const { ordered } = this.#options.node.readers;
+    try {
+      for await (const batch of ordered.openBatches({ from: ordered.cursorAt(this.#index) }))
+        this.#apply(batch);
+      this.failure = new QuorumcastError('ERR_CLOSED', 'the group closed before the result was known here', {
+        hint: 'the round goes on after the next start: ask again then',
+        definite: false,
+        retryable: true,
+      });
+    } catch (error) {
+      this.failure = asFailure(error);
+      this.save();
+    }
+    this.#book.onStopped();
+  }
+
+  /** Resolves once the book has seen this index. It never settles if the follower stops before. */
+  async reach(index: number): Promise<void> {
+    while (this.#index < index) await this.#advanced.wait();
+  }
+
+  /** Waits while `isAhead`. Gives up after `timeoutMs`, or once too few members are connected. Resolves to the time spent. */
+  async untilOrdered(isAhead: () => boolean, timeoutMs: number): Promise<number> {
+    const { node, plan } = this.#options;
+    const { clock } = node.ports;
+    const startMs = clock.nowMs();
+    const canOrder = (): boolean =>
+      this.failure === undefined &&
+      node.peers().filter(({ connected }) => !connected).length <= plan.cluster.committee.f;
+    while (isAhead() && canOrder() && clock.nowMs() - startMs < timeoutMs)
+      await Promise.race([pause(clock, POLL_MS), node.closed]);
+    return clock.nowMs() - startMs;
+  }
+
+  /** Returns whether it has begun to write. `hasChanged` says that the book differs from its file, even at the same index. */
+  save(hasChanged = this.#index !== this.#savedIndex): boolean {
+    const { node, files } = this.#options;
+    const index = this.#index;
+    if (!files.isDurable || this.#isSaving || !hasChanged || node.state === 'closed') return false;
+    const text = this.#book.text(index);
+    this.#fileBytes = text.length;
+    this.#isSaving = true;
+    void files.write(this.#book.file, text).then((isWritten) => {
+      if (isWritten) this.#savedIndex = index;
+      this.#isSaving = false;
+    });
+    return true;
+  }
+
+  #apply(batch: DeliveryBatch): void {
+    const { sender, firstSeq, count, cursor } = batch;
+    const { marker } = this.#book;
+    const wasRestored = this.isRestored;
+    if (cursor !== this.#options.node.readers.ordered.cursorAt(this.#index + count)) throw missed();
+    let seq = firstSeq;
+    const ordinaryBytes = bytesUnlessAnyBegins(batch, RESERVED_PREFIX[0]);
+    if (ordinaryBytes !== undefined) {
+      this.#index += count;
+      this.#unsavedBytes += ordinaryBytes;
+    }
+    for (const payload of ordinaryBytes === undefined ? batch.payloads : []) {
+      this.#index += 1;
+      this.#unsavedBytes += payload.length;
+      if (bytesEqualAt(marker, payload, 0))
+        this.#book.take(this.#index, sender, seq, payload.subarray(marker.length));
+      seq += 1;
+    }
+    if (this.isRestored !== wasRestored) this.#book.onRestored();
+    this.#advanced.notify();
+    this.#saveIfDue();
+  }
+
+  /** The lowest delivery number that the log must keep. */
+  #pinned(): number {
+    if (this.failure !== undefined && this.failure.code !== 'ERR_CLOSED') return Number.POSITIVE_INFINITY;
+    if (!this.#options.files.isDurable)
+      return this.isUsed ? this.order.floorAt(this.#index) : Number.POSITIVE_INFINITY;
+    // Votes make the log grow too, and they reach no reader.
+    this.#saveIfDue();
+    return this.order.floorAt(this.#savedIndex);
+  }
+
+  #saveIfDue(): void {
+    const { node, plan } = this.#options;
+    const grownBytes = this.#unsavedBytes + RECORD_BYTES * (node.store.stats.records - this.#savedRecords);
+    const holdsCounted = (index: number): boolean => this.order.floorAt(index) <= this.#countedNumber;
+    // Waiting for the size of the file too keeps a flood from causing more writes than its own.
+    if (grownBytes < Math.max(plan.retentionBytes / SAVES_PER_RETENTION, this.#fileBytes)) {
+      // The last save may have come before long messages were ordered, and a quiet group would keep them for good.
+      if (holdsCounted(this.#savedIndex) && !holdsCounted(this.#index)) this.save();
+    } else if (this.save()) {
+      this.#unsavedBytes = 0;
+      this.#savedRecords = node.store.stats.records;
+      this.#countedNumber = node.store.deliveredCount;
+    }
+  }
+}
+
+function asFailure(error: unknown): QuorumcastError {
+  if (!(error instanceof QuorumcastError)) return internalError(error);
+  return error.code === 'ERR_RETENTION' || error.code === 'ERR_BACKLOG_FULL' ? missed(error) : error;
+}
+
+function missed(cause?: unknown): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_GAP',
+    'this member has missed a part of the order, and cannot know what the others have gathered, agreed, drawn or answered since',
+    { hint: 'it counts among the f in these calls from now on: continue in a new group', cause },
+  );
+}

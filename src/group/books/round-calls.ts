@@ -1,0 +1,61 @@
+/** The checks and errors that the calls of all kinds of rounds share. */
+
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { checkTopic } from '../../protocol/member/agreements/agreements.ts';
+import type { GroupPlan } from '../member/definition.ts';
+
+/** A promise with the functions that settle it. */
+export interface Deferred<Value> {
+  readonly promise: Promise<Value>;
+  readonly resolve: (value: Value) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The promise may be rejected while nobody waits for it. */
+export function deferred<Value>(): Deferred<Value> {
+  let settle: Omit<Deferred<Value>, 'promise'> | undefined;
+  const promise = new Promise<Value>((resolve, reject) => {
+    settle = { resolve, reject };
+  });
+  assert(settle !== undefined, 'a promise must run its executor at once');
+  promise.catch(() => undefined);
+  return { ...settle, promise };
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+export function checkRoundTopic(topic: string): void {
+  if (typeof topic !== 'string') throw new QuorumcastError('ERR_USAGE', 'a topic must be a string');
+  try {
+    checkTopic(topic);
+  } catch (cause) {
+    throw new QuorumcastError('ERR_USAGE', reasonOf(cause), { cause });
+  }
+}
+
+/** Refuses `what` if its message is over the group's limit. @throws QuorumcastError ERR_PAYLOAD_TOO_LARGE */
+export function checkFits({ cluster, payloadBytes }: GroupPlan, what: string, messageBytes: number): void {
+  const excess = messageBytes - cluster.limits.payloadBytes;
+  if (excess <= 0) return;
+  throw new QuorumcastError(
+    'ERR_PAYLOAD_TOO_LARGE',
+    `${what} needs a \`payloadBytes\` of ${payloadBytes + excess}, and the group has ${payloadBytes}`,
+    { hint: 'begin a group with a higher `payloadBytes`' },
+  );
+}
+
+/** `what` is a number and a noun. */
+export function tooManyRounds(what: string): QuorumcastError {
+  return new QuorumcastError('ERR_BACKLOG_FULL', `${what} of this member are open already`, {
+    hint: 'wait for one to finish; `status()` says for whom each waits',
+    retryable: true,
+  });
+}
+
+/** `what` names the call and its topic. */
+export function forgottenResult(what: string): QuorumcastError {
+  return new QuorumcastError('ERR_RETENTION', `the result of ${what} is no longer kept`, {
+    hint: 'save results together with your state; a topic cannot be used twice',
+  });
+}

@@ -1,0 +1,164 @@
+import { concatBytes, fromHex, toHex } from '../../base/bytes.ts';
+import { checkCall } from '../../base/call-options.ts';
+import { Committee, type NodeId } from '../../base/committee/committee.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { portableSha256 } from '../../base/crypto/digest.ts';
+import { isWeakKey, KEY_BYTES } from '../../base/crypto/ed25519.ts';
+import { NAME_PATTERN } from '../../base/name.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import type { MemberInfo } from '../../node/calls/members.ts';
+import { bytesOfText } from '../../node/calls/text.ts';
+import type { LinkedMembers } from '../links/links.ts';
+import { PACKET_BYTES_MAX, PACKET_BYTES_MIN, SETTING_HASH_BYTES } from '../links/packet.ts';
+import { PRIVATE_OVERHEAD_BYTES } from './private-messages.ts';
+import type { GroupOptions } from './types.ts';
+
+const MIB = 1_048_576;
+const MEMBERS_MAX = 64;
+const NAME_BYTES_MAX = 256;
+/**
+ * The room for a quota, as a multiple of it. A faulty sender can have twice its quota delivered, and a message can take several
+ * rounds of the order.
+ */
+const ROOM_PER_QUOTA = 4;
+const DIGEST_TAG = encodeUtf8('quorumcast/group/1\0');
+
+/** What version 1 of a group fixes. The digest's tag stands for these values, so they must not follow a node's defaults. */
+const VERSION_1 = { epoch: 1, form: 'early', ordered: true, orderVersion: 7, changes: 'all' } as const;
+const VERSION_1_LIMITS = { window: 256, bytesPerSender: 16 * MIB, messagesPerInstance: 4_096, ordered: true };
+
+const OPTIONS = [
+  'name',
+  'members',
+  'key',
+  'transport',
+  'storage',
+  'f',
+  'payloadBytes',
+  'packetBytes',
+  'retentionBytes',
+  'quotaBytes',
+  'shards',
+  'validateValue',
+] satisfies (keyof GroupOptions)[];
+
+/** The options of a group, checked and completed. */
+export interface GroupPlan {
+  readonly cluster: LinkedMembers;
+  readonly self: NodeId;
+  readonly storage: string;
+  readonly payloadBytes: number;
+  readonly packetBytes: number;
+  /** What the storage holds before it drops messages: the option, and the room for all quotas. */
+  readonly retentionBytes: number;
+  readonly quotaBytes: number | undefined;
+  readonly shards: boolean;
+}
+
+/** Checks all options but the transport. @throws QuorumcastError ERR_USAGE, ERR_CONFIG, ERR_NOT_A_MEMBER */
+export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): GroupPlan {
+  checkCall(call, options, OPTIONS);
+  const { name, key, storage = 'memory', shards = false, validateValue } = options;
+  const nameBytes = typeof name === 'string' ? bytesOfText(name) : undefined;
+  if (nameBytes === undefined || nameBytes.length === 0 || nameBytes.length > NAME_BYTES_MAX)
+    throw invalid(`\`name\` must be a text of 1 to ${NAME_BYTES_MAX} bytes`);
+  if (typeof key?.publicKey !== 'string' || typeof key.sign !== 'function')
+    throw invalid('`key` must have `publicKey` and `sign`', 'make one with `generateKey` or `loadKey`');
+  const isMisspelt = (text: string): boolean =>
+    /^(memory|indexed-?db)$/i.test(text) && !/^(memory|indexeddb)$/.test(text);
+  if (typeof storage !== 'string' || storage === '' || isMisspelt(storage))
+    throw invalid("`storage` must be 'memory', 'indexeddb' or the path of a directory");
+  if (
+    validateValue !== undefined &&
+    (typeof validateValue !== 'function' || validateValue.constructor.name === 'AsyncFunction')
+  )
+    throw invalid('`validateValue` must be a function that is not async');
+  if (typeof shards !== 'boolean') throw invalid('`shards` must be true or false');
+  const members = membersOf(options.members);
+  const committee = committeeOf(members.length, options.f);
+  const self = committee.node(members.findIndex(({ publicKey }) => toHex(publicKey) === key.publicKey));
+  if (self === undefined)
+    throw new QuorumcastError('ERR_NOT_A_MEMBER', `\`members\` does not list this key, ${key.publicKey}`, {
+      hint: 'a member must keep its key: store `key.save()`, and read it with `loadKey` at the next start',
+    });
+  const payloadBytes = integerOf('payloadBytes', options.payloadBytes ?? MIB, 1_024, 16 * MIB);
+  const quotaBytes =
+    options.quotaBytes === undefined ? undefined : integerOf('quotaBytes', options.quotaBytes, MIB, 2 ** 32);
+  const list = members.map((member) => `${member.name} ${toHex(member.publicKey)}\n`).join('');
+  const hashes = [name, list, `${committee.f}`, `${payloadBytes}`].map((text) =>
+    portableSha256(encodeUtf8(text)),
+  );
+  const digest = portableSha256(DIGEST_TAG, ...hashes);
+  const all = members.map(({ name }, id): MemberInfo => ({ id: committee.member(id), name, addresses: [] }));
+  return {
+    cluster: {
+      ...VERSION_1,
+      name,
+      digest,
+      shortDigest: toHex(digest.subarray(0, 8)),
+      settings: concatBytes(...hashes.map((hash) => hash.subarray(0, SETTING_HASH_BYTES))),
+      committee,
+      members,
+      limits: { ...VERSION_1_LIMITS, payloadBytes: payloadBytes + PRIVATE_OVERHEAD_BYTES },
+      member: (id) => all[id] as MemberInfo,
+      memberNamed: (wanted) => all.find((member) => member.name === wanted),
+    },
+    self,
+    storage,
+    payloadBytes,
+    packetBytes: integerOf('packetBytes', options.packetBytes ?? 16_384, PACKET_BYTES_MIN, PACKET_BYTES_MAX),
+    retentionBytes:
+      integerOf('retentionBytes', options.retentionBytes ?? 64 * MIB, 8 * MIB, 2 ** 40) +
+      ROOM_PER_QUOTA * members.length * (quotaBytes ?? 0),
+    quotaBytes,
+    shards,
+  };
+}
+
+/** Returns the members, sorted by name. */
+function membersOf(given: GroupOptions['members']): readonly { name: string; publicKey: Uint8Array }[] {
+  const isObject = typeof given === 'object' && given !== null && !Array.isArray(given);
+  const names = isObject ? Object.keys(given).sort() : [];
+  if (names.length === 0 || names.length > MEMBERS_MAX)
+    throw invalid(`\`members\` must be an object with 1 to ${MEMBERS_MAX} names and their public keys`);
+  const owners = new Map<string, string>();
+  return names.map((name) => {
+    if (!NAME_PATTERN.test(name))
+      throw invalid(
+        `${JSON.stringify(name.slice(0, 40))} cannot be the name of a member`,
+        'use 1 to 32 lower-case letters, digits and hyphens, and begin with a letter or digit',
+      );
+    const hex = given[name];
+    const publicKey = typeof hex === 'string' ? fromHex(hex) : undefined;
+    if (publicKey?.length !== KEY_BYTES || isWeakKey(publicKey))
+      throw invalid(
+        `the key of ${name} is not an Ed25519 public key`,
+        'pass `key.publicKey`: 64 hexadecimal digits',
+      );
+    const owner = owners.get(toHex(publicKey));
+    if (owner !== undefined) throw invalid(`${owner} and ${name} have the same key`);
+    owners.set(toHex(publicKey), name);
+    return { name, publicKey };
+  });
+}
+
+function committeeOf(n: number, f: number | undefined): Committee {
+  if (n < 4 && f !== 0)
+    throw invalid(
+      `a group of ${n} withstands no faulty member: that takes four`,
+      'add members, or accept this with the option `f: 0`',
+    );
+  return new Committee(n, integerOf('f', f ?? faultyMax(n), 0, faultyMax(n)));
+}
+
+function integerOf(option: string, value: number, min: number, max: number): number {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid(
+    `\`${option}\` must be an integer from ${min} to ${max}, not ${typeof value === 'number' ? value : typeof value}`,
+  );
+}
+
+function invalid(message: string, hint = ''): QuorumcastError {
+  return new QuorumcastError('ERR_CONFIG', message, { hint });
+}

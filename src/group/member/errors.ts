@@ -1,0 +1,61 @@
+import { QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import { openFilesHint } from '../../host/platform/open-files-hint.ts';
+import { StaleMemberError } from '../platforms/stale-member.ts';
+
+/** Hints by the code of an error. */
+export type Hints = Partial<Record<QuorumcastErrorCode, string>>;
+
+const CANNOT_RETURN =
+  'this member has forgotten what it said, and would contradict itself: start it with the storage that it had, or begin a group ' +
+  "with a new name. A member with `storage: 'memory'` cannot start twice";
+const SEE_STATUS = '`status()` says for whom the group waits';
+
+/** A node's hints name commands and settings that a group does not have. */
+const HINTS: Hints = {
+  ERR_STATE_LOST: CANNOT_RETURN,
+  ERR_STATE_ROLLED_BACK: CANNOT_RETURN,
+  ERR_STORAGE_CORRUPT:
+    'this member cannot go on: the others continue without it, or begin a group with a new name',
+  ERR_STORAGE_FAILED:
+    'if the storage is full, free space and join again: all that was accepted is there. If it was deleted, this member cannot return',
+  ERR_DATA_DIR:
+    'the storage must be writable, have room for a few MiB more, and not come from a later version of quorumcast',
+  ERR_CLOSED: '',
+  ERR_DATA_DIR_LOCKED: 'this member is running in another process or tab: close that one first',
+  ERR_BACKLOG_FULL: SEE_STATUS,
+};
+
+/** The hints that suit only one kind of call. */
+export const READER_HINTS: Hints = {
+  ERR_RETENTION:
+    "save your state with a message's `cursor` and pass that as `from`, raise `retentionBytes`, or keep every message with `quotaBytes`; " +
+    "`from: 'start'` begins with the oldest message that is kept",
+};
+export const READY_HINTS: Hints = { ERR_TIMEOUT: SEE_STATUS };
+export const AGREE_HINTS: Hints = {
+  ERR_BACKLOG_FULL:
+    'a proposal stays open until n−f members have proposed on its topic, also if its call was aborted. `status()` lists the open ones',
+};
+
+/** Says "member" for "node", except in quoted text, which is the user's. */
+export function inGroupWords(text: string): string {
+  return text.replace(/"[^"]*"|\b(this|the) node\b/g, (found, article?: string) =>
+    article === undefined ? found : `${article} member`,
+  );
+}
+
+/** Returns the error in the words of a group. Other values are returned as they are. */
+export function forGroups<Thrown>(error: Thrown, hints: Hints = {}): Thrown | QuorumcastError {
+  if (!(error instanceof QuorumcastError)) return error;
+  const stale = [error, error.cause].find((one) => one instanceof StaleMemberError);
+  if (stale !== undefined) return stale;
+  const { definite, retryable, cause } = error;
+  // A node without storage has another code for messages that it has dropped.
+  const code = error.code === 'ERR_BACKLOG_FULL' && !retryable ? 'ERR_RETENTION' : error.code;
+  const message = inGroupWords(error.message);
+  const ownHint = code === error.code ? inGroupWords(error.hint) : '';
+  const hint = openFilesHint(cause) ?? hints[code] ?? HINTS[code] ?? ownHint;
+  return hint === error.hint && message === error.message && code === error.code
+    ? error
+    : new QuorumcastError(code, message, { hint, definite, retryable, cause });
+}

@@ -1,0 +1,71 @@
+import { toHex } from '../../base/bytes.ts';
+import type { Sha256 } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import type { Files } from '../../node/ports.ts';
+
+/**
+ * The small files beside a member's log. Each has the line "quorumcast NAME 1", one line of content, and SHA-256 over the
+ * group's digest and those two lines.
+ */
+export class MemberFiles {
+  readonly #files: Files | undefined;
+  readonly #digest: Uint8Array;
+  readonly #sha256: Sha256;
+  readonly #onError: (error: unknown) => void;
+  #writing: Promise<unknown> = Promise.resolve();
+
+  /** Without `files` nothing is stored. `onError` is called if a file cannot be written. */
+  constructor(
+    files: Files | undefined,
+    digest: Uint8Array,
+    sha256: Sha256,
+    onError: (error: unknown) => void,
+  ) {
+    this.#files = files;
+    this.#digest = digest;
+    this.#sha256 = sha256;
+    this.#onError = onError;
+  }
+
+  get isDurable(): boolean {
+    return this.#files !== undefined;
+  }
+
+  /** Returns the content; undefined if there is no such file. @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  async read(name: string): Promise<string | undefined> {
+    const text = await this.#files?.read(name);
+    const content = text?.split('\n')[1] ?? '';
+    if (text === undefined) return undefined;
+    if (text === this.#textOf(name, content)) return content;
+    throw new QuorumcastError(
+      'ERR_STORAGE_CORRUPT',
+      `the file "${name}" in this member's storage is damaged, or of a later version`,
+    );
+  }
+
+  /** Replaces a file, after all earlier writes. `content` is one line. Resolves to whether it is durable. */
+  write(name: string, content: string): Promise<boolean> {
+    const written = this.#writing
+      .then(() => this.#files?.write(name, this.#textOf(name, content)))
+      .then(
+        () => true,
+        (error: unknown) => {
+          this.#onError(error);
+          return false;
+        },
+      );
+    this.#writing = written;
+    return written;
+  }
+
+  /** Resolves when the writes so far have ended. */
+  async idle(): Promise<void> {
+    await this.#writing;
+  }
+
+  #textOf(name: string, content: string): string {
+    const body = `quorumcast ${name} 1\n${content}\n`;
+    return `${body}${toHex(this.#sha256(this.#digest, encodeUtf8(body)))}\n`;
+  }
+}

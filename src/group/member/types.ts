@@ -1,0 +1,224 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
+import type { Signal } from '../../base/signal.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import type { AgreeingNode } from '../../node/calls/agreement.ts';
+import type {
+  Broadcast,
+  CloseReport,
+  DeliveriesOptions,
+  Delivery,
+  Evidence,
+  NodeEvents,
+  NodeState,
+  OrderedDelivery,
+} from '../../node/calls/node.ts';
+import type { GroupTransport } from './transport.ts';
+
+/** Options of `joinGroup`. `name`, `members`, `f` and `payloadBytes` must be the same at every member. */
+export interface GroupOptions {
+  /** Any text of 1 to 256 bytes. Choose a new one for each run: with the same name and members it is the same group. */
+  readonly name: string;
+  /**
+   * The public key of each member, as in `key.publicKey`, by its name. The order does not matter. A name has up to 32
+   * lower-case letters, digits and hyphens. At most 64 members.
+   */
+  readonly members: Readonly<Record<string, string>>;
+  /** This member's key. It signs when a link is made, and its secret need not be readable. */
+  readonly key: ClientKey;
+  readonly transport: GroupTransport;
+  /**
+   * Where this member keeps its votes and messages: `'indexeddb'` in a browser, or a directory in Node, which several groups
+   * and members can share. With the default, `'memory'`, a member that stops cannot return to the group.
+   */
+  readonly storage?: string;
+  /** How many members may be faulty. Default: the most that n ≥ 3f+1 allows. Fewer than four members must say `f: 0`. */
+  readonly f?: number;
+  /** The longest message, from 1 KiB to 16 MiB. Default 1 MiB. */
+  readonly payloadBytes?: number;
+  /** The longest packet that this member gives to the transport, from 512 to 65,535. Default 16,384. */
+  readonly packetBytes?: number;
+  /** How many bytes of delivered messages this member keeps for readers and for peers that lag. At least 8 MiB, default 64 MiB. */
+  readonly retentionBytes?: number;
+  /**
+   * Among seven or more members, sends messages from 64 KiB on in erasure-coded shards: a sender then uploads under three
+   * copies, not one for each peer. Set it at every member: it takes effect once n−f members have connected with it. Members
+   * of version 0.6.0 cannot read shards. Default false.
+   */
+  readonly shards?: boolean;
+  /**
+   * How many bytes each member may add to everybody's storage over the group's life, from 1 MiB to 4 GiB. No message is dropped
+   * then, and a liar uses up only its own quota. A message costs its length and (n+1) · (512+8n) bytes, so 16 MiB last each of
+   * four members for 6,000 single moves. The warning `quota-near` comes at three quarters, and `status().quota` says what is left.
+   * Set the same value at every member, from the start. Version 0.6.0 lacks it.
+   */
+  readonly quotaBytes?: number;
+  /** Which values `agree` may decide. It must give the same result at every member. Default: all. */
+  readonly validateValue?: (proposed: { readonly topic: string; readonly value: Uint8Array }) => boolean;
+}
+
+interface SendOptions {
+  /** Repeated calls with the same key and message send it once, also across restarts. At most 256 characters. */
+  readonly idempotencyKey?: string;
+  /**
+   * When the call resolves: once the message is stored here (`accepted`, the default), once it is `delivered` here, and so
+   * eventually at every correct member, or once it is also `ordered`.
+   */
+  readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
+  readonly signal?: Signal;
+}
+
+/** A message that only its sender and this member can read. */
+export type PrivateMessage = Pick<
+  Delivery,
+  'senderName' | 'seq' | 'payload' | 'cursor' | 'text' | 'json' | 'ack'
+>;
+
+/** The result of `gather`, which is the same at every correct member. */
+export interface Gathered {
+  /** The place in the order at which the contributions were complete. It compares with the `index` of `ordered()`. */
+  readonly index: number;
+  /** Those of the first n−f members, in the order. Up to f of them are liars', with any bytes. */
+  readonly contributions: readonly Pick<Delivery, 'sender' | 'senderName' | 'payload' | 'text' | 'json'>[];
+}
+
+/** The state of a group at one member. */
+export interface GroupStatus {
+  /** `joining` until a quorum has been connected; then `ready` with all members, and `degraded` without some. */
+  readonly state: NodeState;
+  /** The members without which something cannot go on at present: a quorum, a message, the order or an agreement. */
+  readonly waitingFor: readonly string[];
+  /** What is missing or wrong, one sentence each. Empty if all is well. */
+  readonly reasons: readonly string[];
+  readonly peers: readonly {
+    readonly name: string;
+    /**
+     * `absent`: no answer, or it has closed. `other-settings`: it runs a group with another name, or other members or
+     * options. `state-lost`: it has lost its storage, or uses an old copy, and is refused.
+     */
+    readonly state: 'connected' | 'absent' | 'other-settings' | 'state-lost';
+    /** The round trip time of the link; undefined until it is measured. */
+    readonly rttMs: number | undefined;
+  }[];
+  /** This member's messages that wait for room in its send window. */
+  readonly pending: { readonly messages: number; readonly bytes: number };
+  /** Present with the option `quotaBytes`, which every lobby sets, until this member closes. */
+  readonly quota?: {
+    /** The quota of each member. */
+    readonly totalBytes: number;
+    /** What this member has left. The warning `quota-near` comes when that is a quarter. */
+    readonly leftBytes: number;
+    /**
+     * The members, this one included, that have room for at most four short messages, or whose next message is refused. Count
+     * each among the f in `ask`, `gather` and `random`.
+     */
+    readonly exhausted: readonly string[];
+  };
+}
+
+/** How a member has stopped. */
+interface GroupCloseReport extends CloseReport {
+  /**
+   * The members that were not known to have all deliveries, the order and the decisions of this member when it closed. Members
+   * that had closed before are not listed. Empty if it stopped with an error.
+   */
+  readonly leftBehind: readonly string[];
+}
+
+type GroupEvents = Pick<NodeEvents, 'state' | 'peer:connect' | 'peer:disconnect' | 'evidence' | 'warning'>;
+
+/**
+ * One member of a group. If it stops by itself, for example with ERR_STATE_LOST, its calls and readers fail with that error.
+ * Programs may implement this interface, in a wrapper or a test double, so `gather` and `random` are in `JoinedGroup`.
+ */
+export interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
+  /** The name of this member. */
+  readonly name: string;
+  /** The names of all members, sorted. The `sender` of a message is an index into this list. */
+  readonly members: readonly string[];
+  /** SHA-256 of the common settings, hexadecimal. Members are in the same group exactly if it is equal. */
+  readonly digest: string;
+  /** Resolves once a quorum is connected. Messages can be sent before that. */
+  whenReady(options?: { readonly signal?: Signal }): Promise<void>;
+  /**
+   * Sends a message to all members, this one included.
+   * @throws QuorumcastError ERR_PAYLOAD_TOO_LARGE, ERR_BACKLOG_FULL, ERR_IDEMPOTENCY_CONFLICT, ERR_USAGE, ERR_CLOSED,
+   * ERR_ABORTED, ERR_TIMEOUT
+   */
+  broadcast(payload: Uint8Array | string, options?: SendOptions): Promise<Omit<Broadcast, 'certified'>>;
+  /**
+   * Past and future broadcasts, in the order of each sender. Begins with the first, also after a restart, and ends when the
+   * group closes. Once `retentionBytes` has dropped the first, it fails unless `from` or `consumer` says where to begin.
+   */
+  deliveries(options?: DeliveriesOptions): AsyncIterableIterator<Delivery> & AsyncDisposable;
+  /**
+   * Like `deliveries`, in one order that is the same at every correct member. Private messages take a `seq` and an `index`
+   * too, so these numbers can skip.
+   */
+  ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;
+  /**
+   * Sends a message that only the member named `to` can read. It is as reliable as a broadcast, and all members see its
+   * sender, recipient and length. The call waits if this member has never been connected to the recipient.
+   * @throws QuorumcastError as `broadcast`
+   */
+  sendPrivate(
+    to: string,
+    payload: Uint8Array | string,
+    options?: SendOptions,
+  ): Promise<{ readonly seq: number }>;
+  /** Like `deliveries`, for the private messages to this member. The two share their names of consumers. */
+  privateMessages(options?: DeliveriesOptions): AsyncIterableIterator<PrivateMessage> & AsyncDisposable;
+  status(): GroupStatus;
+  /** The violations of the protocol that this member has seen since it started. The transport cannot cause any. */
+  evidence(): readonly Evidence[];
+  /** Listens to an event, as at a node. */
+  addEventListener<Kind extends keyof GroupEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<GroupEvents[Kind]>) => void,
+    options?: { readonly signal?: Signal; readonly once?: boolean },
+  ): void;
+  removeEventListener<Kind extends keyof GroupEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<GroupEvents[Kind]>) => void,
+  ): void;
+  /** The step before `close`: refuses new messages and proposals for good, and waits until all accepted messages are delivered here. */
+  drain(options?: { readonly signal?: Signal }): Promise<void>;
+  /**
+   * Stops this member, within `timeoutMs` (default 5,000). Calls and readers end at once. It then serves the connected peers until
+   * they have its deliveries, its order and its decisions, which takes no time if none lags. Idempotent.
+   */
+  close(options?: { readonly timeoutMs?: number }): Promise<CloseReport & Partial<GroupCloseReport>>;
+  /** Resolves when this member has stopped. It never rejects: `error` says why, unless `close` was called. */
+  readonly closed: Promise<CloseReport & Partial<GroupCloseReport>>;
+}
+
+/**
+ * A `Group` with rounds. Every group of `joinGroup` and of a lobby is one. `joinGroup` declares this type if its options name
+ * `quotaBytes` or `shards`; otherwise write `as JoinedGroup`. Later releases may add to it.
+ */
+export interface JoinedGroup extends Group {
+  /**
+   * Contributes up to 16 KiB to a topic, and resolves to the contributions of the first n−f members in the order. A slow member's
+   * may never be among them, and a liar sees the others' before it makes its own. A topic is 1 to 128 bytes of UTF-8, and is used
+   * once: a late or repeated call gets the same result, also after a restart, and only a member's first value counts.
+   * `signal` ends the wait, not the round.
+   * @throws QuorumcastError ERR_RETENTION if the result is no longer kept, ERR_GAP if this member has missed a part of the order,
+   * ERR_BACKLOG_FULL if 32 of its rounds are open, ERR_PAYLOAD_TOO_LARGE, ERR_USAGE, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+   */
+  gather(
+    topic: string,
+    value: Uint8Array | string,
+    options?: { readonly signal?: Signal },
+  ): Promise<Gathered>;
+  /**
+   * Resolves to 32 random bytes that are the same at every correct member, once n−f members have called with this topic. f liars
+   * can neither bias nor withhold them, but can know them once n−2f correct members have called: so call only when the topic and
+   * what depends on it are in the order. Topics and repeated calls work as in `gather`. The protocol has had no audit.
+   * @throws QuorumcastError as `gather`
+   */
+  random(topic: string, options?: { readonly signal?: Signal }): Promise<Uint8Array>;
+  /** See `Group.close`. The report also names the members that are left behind. */
+  close(options?: { readonly timeoutMs?: number }): Promise<GroupCloseReport>;
+  /** See `Group.closed`. */
+  readonly closed: Promise<GroupCloseReport>;
+}

@@ -1,0 +1,77 @@
+import type { DeliveryGap, NodeEvents } from '../../node/calls/node.ts';
+import { EventReporter } from '../../node/event-reporter.ts';
+import { inGroupWords } from './errors.ts';
+
+type Warning = NodeEvents['warning'];
+
+const THROTTLED = 'that member is faulty. The others are not affected';
+
+/** By the code of a warning: a hint in the place of a node's, which names commands and settings that a group does not have. */
+const HINTS: Readonly<Record<string, string>> = {
+  'quorum-lost':
+    'accepted messages are delivered once enough members are back; `status()` says why each is away',
+  'own-message-denied':
+    "that member is faulty, or another process uses a copy of this member's key and storage. This member stops once more than f report it",
+  'peer-floods': THROTTLED,
+  'peer-asks-too-much': THROTTLED,
+  'peer-behind-backlog':
+    'it skips them unless other members have them. With the option `quotaBytes` nothing is dropped',
+};
+
+/** Reports a node's events in a group's words. What a node reports by events that a group lacks becomes a warning. */
+export class GroupReporter extends EventReporter {
+  /** The messages of the warnings that hold until this member stops. */
+  readonly lasting: string[] = [];
+  /** The consumers whose positions were found lost at the start, when the program could not listen yet. */
+  readonly #lostPositions: string[] = [];
+
+  /** Gives the warnings that the start has caused. They come in a later task, so that the program can add its listeners first. */
+  reportStart(soon: (run: () => void) => void): void {
+    for (const consumer of this.#lostPositions.splice(0)) {
+      const warning = {
+        code: 'consumer-position-lost',
+        message: `the position of the consumer "${consumer}" is lost: it begins again with the oldest message that is kept`,
+        hint: 'the file order.qco was damaged or removed. The consumer may get messages that it had acknowledged',
+      };
+      soon(() => this.warn(warning));
+    }
+  }
+
+  override positionLost(consumer: string): void {
+    this.#lostPositions.push(consumer);
+  }
+
+  /** A reader without a name has no position to save, and fails with ERR_RETENTION when it misses a message. */
+  override slow(slow: NodeEvents['consumer:slow']): void {
+    super.slow(slow);
+    if (slow.consumer === undefined) return;
+    this.warn({
+      code: 'consumer-slow',
+      message: `the consumer "${slow.consumer}" is ${slow.lag} messages behind, and will lose some if it falls further behind`,
+      hint: 'acknowledge sooner, or raise `retentionBytes`',
+    });
+  }
+
+  override warn({ code, message, hint }: Warning, cause?: unknown): void {
+    if (code === 'data-dir-removed') this.lasting.push(message);
+    super.warn({ code, message: inGroupWords(message), hint: HINTS[code] ?? inGroupWords(hint) }, cause);
+  }
+
+  override skipped(gap: DeliveryGap): void {
+    super.skipped(gap);
+    this.warn({
+      code: 'messages-skipped',
+      message: `${gap.senderName}#${gap.from} to #${gap.to} are skipped: this member was away for longer than the others keep messages`,
+      hint: 'readers fail with ERR_GAP unless they have `onGap`. With the option `quotaBytes` nothing is dropped',
+    });
+  }
+
+  override lost(lost: NodeEvents['consumer:lost']): void {
+    super.lost(lost);
+    this.warn({
+      code: 'consumer-lost',
+      message: `${lost.lost} messages were dropped before the consumer "${lost.consumer}" had acknowledged them`,
+      hint: 'acknowledge sooner, or raise `retentionBytes`',
+    });
+  }
+}

@@ -1,0 +1,216 @@
+/** Runs a `RoundBook` in a member of a group: feeds it the order and the deliveries, and broadcasts what is due. */
+
+import { bytesEqual, bytesEqualAt, concatBytes } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { allowReserved, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { Condition } from '../../node/calls/wait.ts';
+import type { Channel } from '../../node/channels.ts';
+import type { RoundContext } from '../../protocol/rounds/round.ts';
+import { type DueMessage, RoundBook, type RoundResult } from '../../protocol/rounds/round-book.ts';
+import { isOfAsk } from '../ask/ask-runner.ts';
+import { type FollowerOptions, OrderFollower } from '../books/order-follower.ts';
+import { broadcastOfRound, isTemporary, RETRY_MS, undeliveredMessages } from '../books/own-messages.ts';
+import { parseRounds, ROUNDS_FILE, roundsText } from '../books/rounds-file.ts';
+import { sharedSecret } from '../links/noise.ts';
+import type { MessageKeys } from '../member/message-keys.ts';
+
+/** The reserved prefix, a format byte that nothing else uses, and a version. */
+export const ROUND_MARKER: Uint8Array = Uint8Array.of(...RESERVED_PREFIX, 0x82, 1);
+
+export interface RoundRunnerOptions extends FollowerOptions, Pick<RoundContext, 'accepts'> {
+  readonly keys: MessageKeys;
+  /** The content of the file `rounds`, if there is one. */
+  readonly saved: string | undefined;
+}
+
+export class RoundRunner {
+  readonly book: RoundBook;
+  /** Notified when a result may have become known, a send has failed, or the runner has stopped. */
+  readonly changed = new Condition();
+  /** Called if a message of this round cannot be sent. */
+  onRefused: (id: string, error: unknown) => void = () => undefined;
+  /** Called as soon as the order finishes a round. By the next step, the rest of a burst may have evicted its result. */
+  onFinished: (id: string, result: RoundResult) => void = () => undefined;
+  readonly #options: RoundRunnerOptions;
+  readonly #follower: OrderFollower;
+  /** Carries revealed points ahead of their broadcast. */
+  readonly #channel: Channel;
+  #isStepDue = false;
+  /** Nothing is sent during `RETRY_MS`. Revealed points cause a step, and would otherwise be repeated without a pause. */
+  #isPausing = false;
+  /** Only draws need the deliveries. While their reader is `behind`, it may still find a result, so nothing is sent. */
+  #deliveries: 'unread' | 'behind' | 'read' = 'unread';
+
+  constructor(options: RoundRunnerOptions) {
+    const { plan, node, keys, accepts } = options;
+    const { committee, digest } = plan.cluster;
+    const secrets = new Map<NodeId, { key: Uint8Array; secret: Uint8Array | undefined }>();
+    this.#options = options;
+    const context: RoundContext = {
+      committee,
+      digest,
+      self: plan.self,
+      sha256: node.ports.platform.sha256,
+      key: keys.own,
+      keyOf: (member) => keys.of(member),
+      exchange(member, key) {
+        const known = secrets.get(member);
+        const last =
+          known && bytesEqual(known.key, key) ? known : { key, secret: sharedSecret(keys.own, key) };
+        secrets.set(member, last);
+        return last.secret;
+      },
+      accepts,
+      hasQuota: plan.quotaBytes !== undefined,
+    };
+    const saved = options.saved === undefined ? undefined : parseRounds(options.saved);
+    this.book = new RoundBook(context, saved);
+    this.#channel = node.channels.open('group-rounds', {
+      receive: (name, body) => this.#takeEarly(plan.cluster.memberNamed(name)?.id ?? plan.self, 0, body),
+      linked() {},
+    });
+    this.#follower = new OrderFollower(options, {
+      marker: ROUND_MARKER,
+      file: ROUNDS_FILE,
+      savedIndex: saved?.index,
+      take: (index, sender, seq, body) => this.#takeOrdered(index, sender, seq, body),
+      text: (index) => roundsText({ index, ...this.book.snapshot() }),
+      onRestored: () => this.step(),
+      onStopped: () => this.changed.notify(),
+    });
+  }
+
+  /** Why no more results will become known. */
+  get failure(): QuorumcastError | undefined {
+    return this.#follower.failure;
+  }
+
+  /** Call it once the member can send. Resolves before the book has caught up with the log. */
+  async start(): Promise<void> {
+    await this.#markUndelivered();
+    void this.#follower.follow();
+    this.step();
+  }
+
+  /** Whether the book has seen all that was ordered before this start. Until then it knows too little to send. */
+  get isRestored(): boolean {
+    return this.#follower.isRestored;
+  }
+
+  /** Sends what is due, and reports results, after the present burst of messages. */
+  step(): void {
+    if (this.#isStepDue) return;
+    this.#isStepDue = true;
+    this.#options.node.ports.clock.soon(() => {
+      this.#isStepDue = false;
+      try {
+        this.#step();
+      } catch (error) {
+        this.#options.node.fail(error);
+      }
+    });
+  }
+
+  /**
+   * Waits until the order has the results that this member knows, so that its peers can get them after it has closed. Gives up
+   * after `timeoutMs`, or once too few members are connected. Resolves to the time spent.
+   */
+  untilOrdered(timeoutMs: number): Promise<number> {
+    return this.#follower.untilOrdered(() => this.book.isAhead, timeoutMs);
+  }
+
+  #step(): void {
+    const { node } = this.#options;
+    if (!this.isRestored || this.failure !== undefined || node.state === 'closed') return;
+    for (const { kind } of this.book.unresolved().values()) {
+      this.#follower.isUsed = true;
+      if (kind === 'random' && this.#deliveries === 'unread') void this.#followDeliveries();
+    }
+    if (this.#deliveries !== 'behind') this.#sendDue();
+    this.changed.notify();
+  }
+
+  #sendDue(): void {
+    if (this.#options.node.state === 'closed' || this.failure !== undefined || this.#isPausing) return;
+    for (const message of this.book.due()) this.#send(message);
+  }
+
+  #send({ id, bytes, isDirect }: DueMessage): void {
+    const { node, plan } = this.#options;
+    const payload = allowReserved(concatBytes(ROUND_MARKER, bytes));
+    if (isDirect) {
+      for (const peer of this.#channel.peers()) this.#channel.send(peer, payload);
+      this.#takeEarly(plan.self, 0, payload);
+    }
+    broadcastOfRound(this.#options, payload).catch((error: unknown) => {
+      if (isTemporary(error)) {
+        this.book.resend(id);
+        if (this.#isPausing) return;
+        this.#isPausing = true;
+        node.ports.clock.after(RETRY_MS, () => {
+          this.#isPausing = false;
+          this.step();
+        });
+        return;
+      }
+      this.book.withdraw(id);
+      this.onRefused(id, error);
+    });
+  }
+
+  /** An earlier process may have left messages of rounds that nobody will deliver. They must not hold up `drain` either. */
+  async #markUndelivered(): Promise<void> {
+    const { node } = this.#options;
+    const messages = await undeliveredMessages(this.#options);
+    const lastOrdinary = messages.findLastIndex((message) => !isOfRound(message) && !isOfAsk(message));
+    node.current.publisher.excludeFromDrain(messages.length - 1 - lastOrdinary);
+  }
+
+  #takeOrdered(index: number, sender: NodeId, seq: number, body: Uint8Array): void {
+    const id = this.book.ordered(index, sender, seq, body);
+    if (id === undefined) return;
+    const result = this.book.finished(id);
+    if (result !== undefined) this.onFinished(id, result);
+    this.step();
+  }
+
+  /** A draw takes deals and points from the deliveries, which saves two passes through the order. */
+  async #followDeliveries(): Promise<void> {
+    const { node } = this.#options;
+    const { deliveries, store } = node.readers;
+    const unordered = Math.max(store.firstNumber, this.#follower.order.floorAt(this.#follower.index));
+    const before = Math.min(unordered - 1, store.deliveredCount);
+    let backlog = store.deliveredCount - before;
+    this.#deliveries = backlog > 0 ? 'behind' : 'read';
+    try {
+      const from = deliveries.cursorAt(before);
+      for await (const { sender, firstSeq, payloads } of deliveries.openBatches({ from, onGap() {} })) {
+        for (const [at, payload] of payloads.entries()) this.#takeEarly(sender, firstSeq + at, payload);
+        backlog -= payloads.length;
+        if (backlog > 0 || this.#deliveries === 'read') continue;
+        this.#deliveries = 'read';
+        this.step();
+      }
+    } catch {
+      // The order has the same messages, and its reader reports the error.
+      const wasBehind = this.#deliveries === 'behind';
+      this.#deliveries = 'unread';
+      if (wasBehind) this.#sendDue();
+    }
+  }
+
+  #takeEarly(sender: NodeId, seq: number, payload: Uint8Array): void {
+    if (!isOfRound(payload)) return;
+    this.book.delivered(sender, seq, bodyOf(payload));
+    this.step();
+  }
+}
+
+function isOfRound(payload: Uint8Array): boolean {
+  return bytesEqualAt(ROUND_MARKER, payload, 0);
+}
+
+function bodyOf(payload: Uint8Array): Uint8Array {
+  return payload.subarray(ROUND_MARKER.length);
+}
