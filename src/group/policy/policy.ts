@@ -4,7 +4,9 @@ import { toHex } from '../../base/bytes.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { NodePolicy } from '../../node/calls/policy.ts';
+import type { NodePolicy, OrderingPolicy } from '../../node/calls/policy.ts';
+import { SharedDoubts } from '../../node/engine/ordering/shared-doubts.ts';
+import { SlowLeaders } from '../../node/engine/ordering/slow-leaders.ts';
 import type { Node } from '../../node/node.ts';
 import type { GroupPlan } from '../member/definition.ts';
 import type { MemberFiles } from '../member/member-files.ts';
@@ -54,7 +56,8 @@ export class GroupPolicy implements NodePolicy {
     ...OPEN_PROPOSALS,
     wasDecided: (topic: string): boolean => this.#parts?.topics.has(topic) ?? false,
   };
-  readonly hasQuota: boolean;
+  /** A group has its own wait for payloads: `PullSchedule`. */
+  readonly pullsAtOnce = true;
   /** The members that `close` has left behind. */
   leftBehind: readonly string[] = [];
   /** Returns the lengths of the messages that this member owes in its rounds. A new message must leave room for them. */
@@ -69,7 +72,17 @@ export class GroupPolicy implements NodePolicy {
 
   constructor(plan: GroupPlan) {
     this.#plan = plan;
-    this.hasQuota = plan.quotaBytes !== undefined;
+  }
+
+  ordering(): OrderingPolicy {
+    const { cluster, self, quotaBytes } = this.#plan;
+    return {
+      keepsGaps: true,
+      hasQuota: quotaBytes !== undefined,
+      delaysDoubling: true,
+      sharedDoubts: new SharedDoubts(cluster.committee.f, self),
+      slowLeaders: new SlowLeaders(cluster.committee, self),
+    };
   }
 
   /** Call it when the node has begun, and before it gets packets. @throws QuorumcastError ERR_STORAGE_CORRUPT */

@@ -1,12 +1,30 @@
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { AgreementsOptions } from '../../protocol/member/agreements/agreements.ts';
+import type { TotalOrder } from '../../protocol/order/total-order.ts';
+
+/** `OrdererOptions` explains each entry. */
+export interface OrderingPolicy {
+  readonly keepsGaps: boolean;
+  readonly hasQuota: boolean;
+  readonly delaysDoubling: boolean;
+  readonly sharedDoubts: {
+    readonly has: (sender: NodeId) => boolean;
+    observe(order: TotalOrder, nowMs: number, deadlineMs: number): void;
+  };
+  readonly slowLeaders: {
+    skips(order: TotalOrder): boolean;
+    observe(order: TotalOrder, nowMs: number, broadcastMs: number): void;
+  };
+}
 
 /** What a group adds to the rules of its node. A member of a cluster has no policy. */
 export interface NodePolicy {
   readonly agreements: Pick<AgreementsOptions, 'ownMax' | 'ownValuesMax' | 'wasDecided'>;
-  /** See `OrdererOptions.hasQuota`. */
-  readonly hasQuota: boolean;
+  /** Whether requests for payloads leave without waiting for their sender's frames, with which it could delay them. */
+  readonly pullsAtOnce: boolean;
+  /** The additional rules of the order. Each call gives them a new state. */
+  ordering(): OrderingPolicy;
   /** Whether the member may process a message that a sender sent in its own instance. It is asked last. */
   admits(sender: NodeId, instance: number, body: CodedMessage): boolean;
   /**

@@ -24,8 +24,6 @@ import { Driver, type DriverObserver, type DriverOptions, type Transport } from 
 import type { OrderedCluster } from './ordering/checkpoints.ts';
 import type { OrderLog } from './ordering/order-log.ts';
 import { Orderer, type OrdererOptions } from './ordering/orderer.ts';
-import { SharedDoubts } from './ordering/shared-doubts.ts';
-import { SlowLeaders } from './ordering/slow-leaders.ts';
 import { OwnStream } from './own-stream.ts';
 import { PeerLogs } from './peer-logs.ts';
 
@@ -172,11 +170,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
         keep: options.keep,
         record: options.record,
         isFrozen: options.isFrozen,
-        keepsGaps: policy !== undefined,
-        sharedDoubts: policy && new SharedDoubts(cluster.committee.f, self),
-        delaysDoubling: policy !== undefined,
-        slowLeaders: policy && new SlowLeaders(cluster.committee, self),
-        hasQuota: policy?.hasQuota,
+        ...policy?.ordering(),
         sha256,
         soon: clock.soon,
         clock,

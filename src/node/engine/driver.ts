@@ -228,10 +228,9 @@ export class Driver {
         this.requestLimiter.isOver(peer, nowMs) || this.#messageLimiter.isOver(peer, nowMs),
       pause: (peer, paused) => links.pause(peer, paused),
     });
-    // A group has its own wait for payloads, which a sender cannot prolong with a flood.
-    const isGroup = options.policy !== undefined;
+    const pullsAtOnce = options.policy?.pullsAtOnce === true;
     this.#pulls = new DeferredPulls(
-      (sender) => !isGroup && (links.isReceiving(sender) || this.#inbound.isLong(sender)),
+      (sender) => !pullsAtOnce && (links.isReceiving(sender) || this.#inbound.isLong(sender)),
       (to, message) => this.#outgoing.add(to, message),
     );
     if (started.length > 0) this.#call(() => started);
@@ -876,7 +875,7 @@ export interface DriverOptions {
   readonly readiesCanWait?: boolean;
   /** Bounds each sender's backlog. If absent, the member echoes any payload within the sender's window. */
   readonly backlogs?: BacklogLimiter | undefined;
-  readonly policy?: Pick<NodePolicy, 'admits'> | undefined;
+  readonly policy?: Pick<NodePolicy, 'admits' | 'pullsAtOnce'> | undefined;
   /**
    * Called after turns have become durable and their effects are released. The member's state may have
    * changed.

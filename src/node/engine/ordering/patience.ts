@@ -1,7 +1,6 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
-import type { SharedDoubts } from './shared-doubts.ts';
-import type { SlowLeaders } from './slow-leaders.ts';
+import type { OrderingPolicy } from '../../calls/policy.ts';
 
 export const TICK_MS = 50;
 /**
@@ -62,14 +61,14 @@ export function doubled(ms: number, order: TotalOrder, roundsPerDoubling: number
 /** The rules in which the deadline of a group differs from that of a cluster. */
 export interface DeadlineOptions {
   /** With it, this member also doubts a sender for which another leader's round has waited. */
-  readonly sharedDoubts?: SharedDoubts | undefined;
+  readonly sharedDoubts?: OrderingPolicy['sharedDoubts'] | undefined;
   /**
    * Whether the deadline first doubles after 2f+1 rounds without a decision, instead of f+1. Faulty members can lead 2f rounds in
    * a row: their own, and those of f suspended members.
    */
   readonly delaysDoubling?: boolean | undefined;
   /** With it, this member does not wait for leaders that have been much slower than the others. */
-  readonly slowLeaders?: SlowLeaders | undefined;
+  readonly slowLeaders?: OrderingPolicy['slowLeaders'] | undefined;
 }
 
 /**
@@ -80,10 +79,10 @@ export interface DeadlineOptions {
 export class RoundDeadline implements Patience {
   fastestMs = 0;
   readonly #f: number;
-  readonly #sharedDoubts: SharedDoubts | undefined;
+  readonly #sharedDoubts: OrderingPolicy['sharedDoubts'] | undefined;
   /** How many rounds without a decision do not count towards doubling the deadline. */
   readonly #ignoredRounds: number;
-  readonly #slowLeaders: SlowLeaders | undefined;
+  readonly #slowLeaders: OrderingPolicy['slowLeaders'] | undefined;
   /**
    * A private clock that advances by at most 50 ms per tick, so that a member that was stalled itself does
    * not blame the leader.
