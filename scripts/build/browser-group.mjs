@@ -1,6 +1,6 @@
 /**
  * Writes `dist/bundled/group.mjs`, which is `quorumcast/group` outside Node. It has the same engine and the same log, with the
- * files of `scripts/build/browser-group/` in the place of Node's modules and of the parts that groups do not use. Packages
+ * files of `scripts/build/browser-group/` in the place of Node's modules and of the files that call them. Packages
  * stay outside the bundle. `lobby.mjs` is `quorumcast/lobby`; what the two share is in `group-shared.mjs`, so a page gets it once.
  */
 import { createHash } from 'node:crypto';
@@ -10,43 +10,18 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const output = join(root, 'dist/bundled/group.mjs');
-const [BUFFER, CRC32, IDLE, NODE, PRUNE, UNUSED] = ['buffer', 'crc32', 'idle', 'node', 'prune', 'unused'].map(
+const [BUFFER, CRC32, NODE] = ['buffer', 'crc32', 'node'].map(
   (name) => `scripts/build/browser-group/${name}.mjs`,
 );
 
 /** The replaced files of `dist/`. `docs/design/architecture.md` lists them too. */
 export const REPLACED = {
-  'base/memory-hint.js': UNUSED,
   'group/platforms/node-socket.js': 'dist/group/platforms/browser-socket.js',
   'group/platforms/node.js': 'dist/group/platforms/browser.js',
   'host/platform/clock.js': NODE,
-  'host/platform/open-files-hint.js': UNUSED,
   'host/platform/sha256.js': NODE,
   'host/storage/crc32.js': CRC32,
   'host/storage/disk.js': NODE,
-  'host/storage/legacy/unnamed-order.js': UNUSED,
-  'node/broadcast-pause.js': IDLE,
-  'node/calls/delivery-problems.js': IDLE,
-  'node/calls/link-advice.js': UNUSED,
-  'node/calls/record.js': UNUSED,
-  'node/calls/stall-watch.js': IDLE,
-  'node/cosignings.js': IDLE,
-  'node/engine/deferred-pulls.js': IDLE,
-  'node/engine/memory-bound.js': UNUSED,
-  'node/engine/ordering/explain.js': IDLE,
-  'node/engine/ordering/legacy/fixed-patience.js': UNUSED,
-  'node/engine/ordering/order-ending.js': IDLE,
-  'node/engine/ordering/ordered-deliveries.js': UNUSED,
-  'node/engine/ordering/suspensions.js': IDLE,
-  'node/inventory.js': IDLE,
-  'node/machines.js': IDLE,
-  'node/record/cosigning.js': UNUSED,
-  'node/record/recorder.js': UNUSED,
-  'protocol/agreement/mmr/binary-agreement.js': UNUSED,
-  'protocol/member/ending.js': IDLE,
-  'protocol/member/proof.js': UNUSED,
-  'protocol/stream/final-allowance.js': UNUSED,
-  'protocol/stream/held-answers.js': IDLE,
 };
 
 /** @param {{ path: string, resolveDir: string, importer: string }} wanted */
@@ -56,8 +31,6 @@ function resolved({ path, resolveDir, importer }) {
     return { path, external: true, sideEffects: false };
   if (path.startsWith('node:')) return { path: join(root, path === 'node:buffer' ? BUFFER : NODE) };
   if (/^[\w@#][^:]*$/.test(path)) return { path, external: true };
-  // A stand-in may pass on a part of the file that it replaces.
-  if (importer === join(root, IDLE)) return undefined;
   const standIn = REPLACED[relative(join(root, 'dist'), resolve(resolveDir, path)).replaceAll(sep, '/')];
   return standIn && { path: join(root, standIn) };
 }
@@ -73,7 +46,7 @@ function bannerOf(inputs) {
 export async function buildBrowserGroup() {
   const [banner = ''] = existsSync(output) ? readFileSync(output, 'utf8').split('\n', 1) : [];
   if (banner === bannerOf(banner.split(' ').slice(2))) return;
-  const { build } = await import('esbuild-wasm');
+  const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: ['./dist/group.js', './dist/lobby.js'],
@@ -94,17 +67,12 @@ export async function buildBrowserGroup() {
   mkdirSync(dirname(output), { recursive: true });
   // The file with the banner is the last: it says that all is there.
   const files = outputFiles.toSorted((a, b) => Number(a.path === output) - Number(b.path === output));
-  const { prune } = await import('./browser-group/prune.mjs');
-  for (const [at, text] of prune(files.map((file) => file.text)).entries()) {
-    const { path } = files[at];
+  for (const { path, text } of files) {
     if (/from "node:/.test(text))
       throw new Error('the bundle of groups for browsers imports a module of Node');
     // Replaced at once: tests run beside each other.
     const fresh = join(dirname(output), `.group.${process.pid}`);
-    writeFileSync(
-      fresh,
-      path === output ? `${bannerOf([PRUNE, ...Object.keys(metafile.inputs)])}\n${text}` : text,
-    );
+    writeFileSync(fresh, path === output ? `${bannerOf(Object.keys(metafile.inputs))}\n${text}` : text);
     renameSync(fresh, path);
   }
 }

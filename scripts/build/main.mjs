@@ -5,13 +5,17 @@
  *
  * npm runs it as `prepare` too: after `npm ci`, before `npm pack`, and where the package is installed from its git
  * repository, which has no `dist/`.
+ *
+ * It checks types only with `--check`, which doubles the compiler's time. `npm test` and the scripts that pack pass that option.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
+const { check } = parseArgs({ options: { check: { type: 'boolean' } } }).values;
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -31,7 +35,7 @@ function compilerFolder() {
 
 /** @param {string} typescript */
 function compile(typescript) {
-  const args = [join(typescript, 'bin', 'tsc'), '-b', 'tsconfig.build.json'];
+  const args = [join(typescript, 'bin', 'tsc'), '-b', 'tsconfig.build.json', ...(check ? [] : ['--noCheck'])];
   const compiled = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
   if (!existsSync(dist)) return compiled.status ?? 1;
   for (const path of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {

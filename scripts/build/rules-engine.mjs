@@ -67,7 +67,7 @@ async function buildWorker() {
     existsSync(join(root, input)) && statSync(join(root, input)).mtimeMs <= statSync(file).mtimeMs;
   const banner = firstLineOf(file);
   if (banner.startsWith(INPUTS) && banner.slice(INPUTS.length).split(' ').every(isOlder)) return;
-  const { build } = await import('esbuild-wasm');
+  const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: ['dist/host/rules/worker.js'],

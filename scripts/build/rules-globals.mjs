@@ -22,7 +22,7 @@ const SCRIPTS = [
 
 /** @param {(typeof SCRIPTS)[number]} script */
 async function bundled({ file, names, needs }) {
-  const { build } = await import('esbuild-wasm');
+  const { build } = await import('esbuild');
   const { licenseNotice } = await import('../../dist/host/bundler/licenses.js');
   const { moduleAt } = await import('../../dist/host/bundler/modules.js');
   const contents = `import { ${names} } from './scripts/build/rules-globals/${file}.mjs';

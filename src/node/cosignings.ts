@@ -3,13 +3,14 @@ import type { NodeId } from '../base/committee/committee.ts';
 import type { Sign } from '../base/crypto/digest.ts';
 import type { Channels } from './channels.ts';
 import type { EpochDefinition } from './engine/assemble.ts';
-import {
-  type Certified,
+import type {
+  Certified,
   Cosigning,
-  type CosigningChannel,
-  type CosigningEpoch,
-  type CosigningOptions,
+  CosigningChannel,
+  CosigningEpoch,
+  CosigningOptions,
 } from './record/cosigning.ts';
+import type { RecordSupport } from './record/support.ts';
 
 /** The cosigning options that are the same for all Merkle logs of a node. */
 type Shared = Pick<CosigningOptions, 'crypto' | 'wallMs' | 'onFault' | 'onContradiction'>;
@@ -25,14 +26,16 @@ export type CosigningHook = (channel: CosigningChannel, origin: string) => Cosig
  */
 export class Cosignings {
   readonly #channels: Channels;
+  readonly #support: RecordSupport | undefined;
   readonly #shared: Shared;
   /** The open cosignings, by channel topic. */
   readonly #open = new Map<string, Cosigning>();
   #epoch: CosigningEpoch | undefined;
   #hook: CosigningHook | undefined;
 
-  constructor(channels: Channels, shared: Shared) {
+  constructor(channels: Channels, support: RecordSupport | undefined, shared: Shared) {
     this.#channels = channels;
+    this.#support = support;
     this.#shared = shared;
   }
 
@@ -43,6 +46,8 @@ export class Cosignings {
     certified?: Certified,
   ): Cosigning {
     assert(this.#epoch !== undefined, 'checkpoints can be cosigned only after an epoch has begun');
+    assert(this.#support !== undefined, 'a node needs `recordSupport` to cosign checkpoints');
+    const { Cosigning } = this.#support;
     const connect: CosigningOptions['connect'] = (listener) => {
       const channel = this.#channels.open(topic, listener);
       const { send } = this.#hook?.(channel, options.origin) ?? channel;

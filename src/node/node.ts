@@ -11,6 +11,7 @@
  * Limits: `MemoryLimits` bounds what peers and callers can make the node hold. A node runs on one thread.
  */
 
+import { assert } from '../base/assert.ts';
 import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
 import type { NodeId } from '../base/committee/committee.ts';
 import { internalError, QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
@@ -69,7 +70,8 @@ import type { Store } from './log/store.ts';
 import { Machines } from './machines.ts';
 import type { Ports, StorageNotices } from './ports.ts';
 import { Readers } from './readers.ts';
-import { Recorder } from './record/recorder.ts';
+import type { Recorder } from './record/recorder.ts';
+import type { RecordSupport } from './record/support.ts';
 import { type EpochStart, RunningEpoch } from './running-epoch.ts';
 
 /** How long `close` may take by default. */
@@ -83,6 +85,8 @@ export interface NodeSetup<Definition extends EpochDefinition> extends Checks {
   readonly limits: MemoryLimits & { readonly backlogMessages: number };
   readonly logger?: Logger | undefined;
   readonly policy?: NodePolicy;
+  /** Required for a record and for state machines. */
+  readonly recordSupport?: RecordSupport;
   /** Emits the node's events and log lines. Default: a new reporter without listeners. */
   readonly reporter?: EventReporter;
   /** Called when the node stops by itself. */
@@ -153,7 +157,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       const consumers = this.#readers?.order?.store.consumers();
       return consumers && this.machines.holdings(consumers.keys());
     });
-    this.cosignings = new Cosignings(this.channels, {
+    this.cosignings = new Cosignings(this.channels, setup.recordSupport, {
       crypto: ports.platform.crypto,
       wallMs: () => ports.clock.wallMs(),
       onFault: (peer, code) => this.current.accuse(peer, code),
@@ -340,8 +344,9 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
 
   *#openRecord(start: EpochStart<Definition>, { order }: Readers): Coroutine<Recorder | undefined> {
     if (start.cluster.record === undefined || order === undefined) return undefined;
-    const { ports, limits } = this.#setup;
-    return yield* Recorder.open(
+    const { ports, limits, recordSupport } = this.#setup;
+    assert(recordSupport !== undefined, 'a node needs `recordSupport` to keep a record');
+    return yield* recordSupport.Recorder.open(
       {
         folder: ports.storage.openFolder('record'),
         sha256: ports.platform.sha256,

@@ -11,7 +11,7 @@ import { folderForTest, run, write } from '../kit/workshop.ts';
 /** What the build needs of the development dependencies: the others take long to install. */
 const TO_BUILD = [
   ...['typescript', '@types/node', '@types/cli-progress'],
-  ...['vite', 'preact', 'preact-render-to-string', '@jitl/quickjs-wasmfile-release-sync'],
+  ...['esbuild', 'vite', 'preact', 'preact-render-to-string', '@jitl/quickjs-wasmfile-release-sync'],
   ...['core-js-pure', 'whatwg-url', '@exodus/bytes', 'buffer'],
 ];
 

@@ -14,6 +14,7 @@ import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import { abortError } from '../../node/calls/wait.ts';
 import { Node } from '../../node/node.ts';
 import type { NodePlatform, Ports } from '../../node/ports.ts';
+import { RECORD_SUPPORT } from '../../node/record/support.ts';
 import { follows } from '../../proof/definition.ts';
 import { FolderArchive } from '../backup/folder-archive.ts';
 import { startFromBackup } from '../backup/from-backup.ts';
@@ -250,6 +251,7 @@ function buildNode(
   visits?.serve?.(onVisit);
   const node: ClusterNode = new Node({
     ports,
+    recordSupport: RECORD_SUPPORT,
     limits: limitsOf(options.limits),
     validate,
     validateValue,

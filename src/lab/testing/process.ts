@@ -9,6 +9,7 @@ import type { EngineObserver } from '../../node/engine/assemble.ts';
 import type { EventReporter } from '../../node/event-reporter.ts';
 import { Node } from '../../node/node.ts';
 import type { NodePlatform, Ports } from '../../node/ports.ts';
+import { RECORD_SUPPORT } from '../../node/record/support.ts';
 import { textHashWith } from '../../node/record/text-hash.ts';
 import type { EpochHooks } from '../../node/running-epoch.ts';
 import type { AgreementParticipant, Agreements } from '../../protocol/member/agreements/agreements.ts';
@@ -62,7 +63,15 @@ export function startProcess(self: NodeId, surroundings: Surroundings): Node {
     backlogBytes: 0,
     backlogMessages: 0,
   };
-  const node = new Node({ ports, limits, reporter, validate, validateValue, onFatal: failed });
+  const node = new Node({
+    ports,
+    limits,
+    recordSupport: RECORD_SUPPORT,
+    reporter,
+    validate,
+    validateValue,
+    onFatal: failed,
+  });
   const begun = node.begin({
     cluster,
     self,

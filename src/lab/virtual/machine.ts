@@ -16,6 +16,7 @@ import type { EngineObserver, EpochDefinition } from '../../node/engine/assemble
 import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
 import { Node } from '../../node/node.ts';
 import type { Ports } from '../../node/ports.ts';
+import { RECORD_SUPPORT } from '../../node/record/support.ts';
 import type { RunningEpoch } from '../../node/running-epoch.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
 import type { Member, Participant } from '../../protocol/member/member.ts';
@@ -132,6 +133,7 @@ export class Process {
     const node = new Node({
       ports: this.#ports(chance),
       limits: NODE_LIMITS_DEFAULT,
+      recordSupport: RECORD_SUPPORT,
       onFatal: (error) => this.#fail(error),
     });
     await node.begin({
