@@ -1,4 +1,4 @@
-// `npm run bench -- NAME`. docs/reference/performance.md explains the figures.
+// `npm run bench -- NAME`. docs/reference/performance.md and scaling.md explain the figures.
 import { runSubcommand } from '../scripts/subcommands.mjs';
 
 const BENCHMARKS = {

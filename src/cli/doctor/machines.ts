@@ -51,7 +51,7 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
     return warn(
       'machine',
       `${message}\nit lacks the protections of revision ${THIRD_REVISION.number} against faulty members and repeated migrations`,
-      'the members adopt that revision with a new version of the rules: docs/upgrading.md, "Revisions"',
+      'the members adopt that revision with a new version of the rules: docs/upgrading-clusters.md, "Revisions"',
       name,
     );
   return ok('machine', message, name);

@@ -20,7 +20,7 @@ const DOCUMENTS = [
   ...['groups', 'lobby', 'ask', 'rounds', 'online', 'relay', 'transports'].map(
     (name) => `docs/guides/${name}.md`,
   ),
-  ...['errors', 'group-limits', 'group-warnings'].map((name) => `docs/reference/${name}.md`),
+  ...['errors', 'group-limits'].map((name) => `docs/reference/${name}.md`),
 ];
 const RELATIVE_LINK = /(?<!\w)!?\[([^[\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)/g;
 const RELATIVE_IMPORT = /\b(?:from |import |import\()['"](\.\.?\/[^'"\n]+)['"]/g;

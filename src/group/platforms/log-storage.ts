@@ -67,7 +67,7 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
   };
 }
 
-/** `docs/reference/group-warnings.md` lists what becomes of each notice. */
+/** `docs/reference/group-limits.md` lists the warnings that come from notices. */
 function passNotice(notice: StoreNotice, { dropped, slow, lost, warn }: StorageNotices): void {
   switch (notice.kind) {
     case 'dropped':

@@ -235,7 +235,7 @@ test("the guide's command and nginx serve wss:, limit each client's address, and
   skip: !isInstalled('nginx'),
 }, async () => {
   const [, flags, server] = /## Behind nginx.*?quorumcast (relay .*?)\n.*?```nginx\n(.*?)```/s.exec(
-    read('docs/guides/relay.md'),
+    read('docs/guides/online.md'),
   );
   const command = begin([...flags.split(' '), '--port', '0', '--limit', 'connectionsPerAddress=1', '--json']);
   onTestFinished(() => void command.child.kill('SIGKILL'));

@@ -11,8 +11,8 @@ import { ROOT } from '../../kit/tree.ts';
 import { useBrowser } from './harness.ts';
 
 const open = useBrowser();
-const guide = readFileSync(join(ROOT, 'docs/guides/react.md'), 'utf8');
-const [, HOOK] = /^# React$.*?^```jsx\n(.*?)^```/ms.exec(guide);
+const guide = readFileSync(join(ROOT, 'docs/guides/clients.md'), 'utf8');
+const [, HOOK] = /^### React$.*?^```jsx\n(.*?)^```/ms.exec(guide);
 
 const PAGE = `${HOOK}
   import { StrictMode } from 'react';
