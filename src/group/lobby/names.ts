@@ -114,10 +114,13 @@ export function readingsOf(name: string): readonly string[] {
   return [name, name.toLowerCase(), name.normalize('NFKD').toLowerCase()].map(outlineOf);
 }
 
-/** The readings of a name, and those without further look-alikes. Removing accents can uncover some, so they are replaced twice. */
+/**
+ * The readings of a name, and those without further look-alikes. Removing accents can uncover some, so they are replaced twice,
+ * but never after a change of case: `σ` resembles `o`, and `Σ` does not.
+ */
 function widerReadingsOf(name: string): readonly string[] {
-  const readings = [...readingsOf(name), ...readingsOf(withoutFurtherLookalikes(name))];
-  return [...readings, ...readings.map((text) => outlineOf(withoutFurtherLookalikes(text)))];
+  const plain = withoutFurtherLookalikes(name);
+  return [name, plain, withoutFurtherLookalikes(plain.normalize('NFKD'))].flatMap(readingsOf);
 }
 
 /** Returns the name of another seat that reads like `name`, if there is one. A seat may always keep the name that it has. */
@@ -147,7 +150,7 @@ export function isPortableName(name: string): boolean {
 export function checkedName(typed: string): string {
   const text = typeof typed === 'string' ? typed.normalize('NFC') : '';
   const name = text
-    .replace(/[\u00ad\u200b\u200e\u200f\u202a-\u202c\u2066-\u2069]/g, '')
+    .replace(/[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202c\u2066-\u2069]/g, '')
     .replace(/\s+/g, ' ')
     .trim();
   if (isPortableName(name)) return name;

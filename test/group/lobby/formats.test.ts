@@ -204,7 +204,7 @@ test('a name is any short text that can be seen', () => {
   ])
     expect(checkedName(name)).toBe(name);
   expect(checkedName(' Zoe\u0308 \t B\u200e')).toBe('Zoë B');
-  for (const pasted of ['\u202aAnna\u202c', '\u2068Anna\u2069', 'An\u00adna'])
+  for (const pasted of ['\u202aAnna\u202c', '\u2068Anna\u2069', 'An\u00adna', '\u061cAnna'])
     expect(checkedName(pasted)).toBe('Anna');
   for (const name of [
     '',
@@ -256,7 +256,17 @@ test('names that read alike are found', () => {
     'Ben Ben\ufffc',
     'كريم کریم',
   ];
-  const distinct = ['Anna Anne', 'Ben Ben2', '李明 李朋', 'राम रमा', 'Нина Nina'];
+  const distinct = [
+    'Anna Anne',
+    'Ben Ben2',
+    '李明 李朋',
+    'राम रमा',
+    'Нина Nina',
+    'Σ. Ο.',
+    'Σ. O.',
+    'ΓΙΑ RIA',
+    'Гена Rena',
+  ];
   expect([...alike, ...distinct].filter((pair) => isAlike(pair.split(' ')))).toEqual(alike);
 });
 
