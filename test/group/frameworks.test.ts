@@ -89,6 +89,25 @@ describe('a lobby that is joined again without waiting', () => {
     expect((await again.ordered().next()).value.text()).toBe('hello');
   });
 
+  test.each([
+    { name: 'Ben', isHost: false },
+    { name: 'Anna', isHost: true },
+    { name: 'Annie', isHost: true },
+    { name: undefined, isHost: true },
+    { name: 'Ben', profile: 'host', isHost: true },
+  ])('in memory tells a guest from the host who has closed: %o', async ({ name, profile, isHost }) => {
+    const place = { storage: 'memory', profile };
+    const options = { ...place, invitation: await createInvitation(place), transport: createMemoryRelay };
+    const host = await joinLobby({ ...options, name: 'Anna' });
+    await host.setName('Annie');
+    await host.close();
+    const next = await joinLobby({ ...options, name });
+    await next.close();
+    const returned = await joinLobby({ ...options, name: 'Anna' });
+    await returned.close();
+    expect([next.isHost, returned.isHost]).toEqual([isHost, true]);
+  });
+
   test('in memory is not the host again once its group has run', async () => {
     const enter = await hostIn('memory');
     const first = await enter();

@@ -40,7 +40,9 @@ export async function openLobby(
   const invitation = parseInvitation(options.invitation);
   const name = options.name === undefined ? undefined : checkedName(options.name);
   const place = seatPlace(invitation, options.storage, options.profile ?? '');
-  const store = await openSeatStore(platform, place).catch(rethrow);
+  // A profile identifies a person, whatever name they give.
+  const identifyingName = options.profile ? undefined : name;
+  const store = await openSeatStore(platform, place, undefined, identifyingName).catch(rethrow);
   return new RunningLobby(options, invitation, store, platform, onClosing).open(name);
 }
 

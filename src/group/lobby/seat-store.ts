@@ -3,7 +3,7 @@
  * same protection from a page that resumes with old memory.
  */
 
-import { toHex } from '../../base/bytes.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
 import { portableSha256 } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
@@ -11,6 +11,7 @@ import type { ClientKey } from '../../keys/key.ts';
 import { MemberFiles } from '../member/member-files.ts';
 import type { GroupPlatform, HeldStorage, StoragePlace } from '../platforms/platform.ts';
 import { derive, type Invitation } from './invitation.ts';
+import { decodeMessage, type SeatList } from './messages.ts';
 import { deleteKey, makeKey, openKey, type StoredKey } from './stored-key.ts';
 
 const FILE = 'seat';
@@ -40,6 +41,17 @@ export interface SeatStore {
 /** With `storage: 'memory'`, the records of hosts that are not in their lobby: before `joinLobby`, and after `close`. */
 const unclaimed = new Map<string, SeatRecord>();
 
+/** Takes the record of a host in memory, unless the caller gives a name that is neither on the host's seat nor one that it came with. */
+function claim(place: StoragePlace, name: string | undefined): SeatRecord | undefined {
+  const record = unclaimed.get(place.id);
+  if (record === undefined) return undefined;
+  const [seat] = (decodeMessage(fromHex(record.list ?? '') as Uint8Array) as SeatList).seats;
+  const isNewName = name !== undefined && !record.names.includes(name);
+  if (isNewName && seat !== undefined && seat.name !== name) return undefined;
+  unclaimed.delete(place.id);
+  return isNewName ? { ...record, names: [name, ...record.names] } : record;
+}
+
 export function seatPlace({ id }: Invitation, storage: string, profile: string): StoragePlace {
   return { storage, id: `lobby-${toHex(derive('storage', id, encodeUtf8(profile)).subarray(0, 16))}` };
 }
@@ -55,12 +67,14 @@ export async function storeHost(
 
 /**
  * Locks and reads a person's record. If there is none, it stores `first`, or else one with a new key.
+ * In memory, where several people may share a place, `name` tells the host from its guests.
  * @throws QuorumcastError ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT, ERR_STORAGE_FAILED
  */
 export async function openSeatStore(
   platform: GroupPlatform,
   place: StoragePlace,
   first?: SeatRecord,
+  name?: string,
 ): Promise<SeatStore> {
   const isDurable = place.storage !== 'memory';
   const held = isDurable ? await platform.openStorage(place, 0) : undefined;
@@ -76,10 +90,7 @@ export async function openSeatStore(
   try {
     const text = await files.read(FILE);
     let record = text === undefined ? first : (JSON.parse(text) as SeatRecord);
-    if (!isDurable) {
-      record = unclaimed.get(place.id);
-      unclaimed.delete(place.id);
-    }
+    if (!isDurable) record = claim(place, name);
     const isHostInMemory = !isDurable && record !== undefined;
     record ??= { key: await makeKey(place.storage, platform.random), names: [] };
     const key = await openKey(record.key);
