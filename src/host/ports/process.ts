@@ -45,7 +45,11 @@ export const PROCESS_PLATFORM: Omit<NodePlatform, 'textHash' | 'crypto' | 'loadR
     }),
   // Lift the listener limit. Node warns about more than ten listeners, and up to version 22 also on an AbortSignal.
   allowListeners: (target) => {
-    if (target instanceof EventTarget) setMaxListeners(0, target);
+    try {
+      setMaxListeners(0, target as EventTarget);
+    } catch {
+      // Node refuses targets that are not its own, such as those of jsdom. They have no limit.
+    }
   },
   tolerateClosed,
 };
