@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { ask } from '../../../dist/group.js';
+import { ask, seededRandom } from '../../../dist/group.js';
 import { createInvitation, joinLobby } from '../../../dist/lobby.js';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
@@ -138,7 +138,7 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   await tab.see('#news', 'new invitation');
 });
 
-test("the README's auction, in the lobby of the guide, survives a reload and a second link", async () => {
+test("the README's auction, in the lobby of the guide, draws a tie, and survives a reload and a second link", async () => {
   const [code] = blocksOf('README.md');
   const [, lobby] = /```js\n(.*?await lobby.group;)/s.exec(read('docs/guides/lobby.md'));
   const { tab, url, relay } = await openPage({
@@ -156,17 +156,20 @@ test("the README's auction, in the lobby of the guide, survives a reload and a s
   await tab.click('#nameButton');
   const guests = await seatGuests(tab, relay);
   await tab.click('#startButton');
+  let winnerOfTie = '';
   for (const [lot, own] of [
     ['a lamp', 9],
-    ['a bicycle', 1],
+    ['a bicycle', 2],
   ]) {
-    const bidding = guests.map(async (lobby, at) =>
-      ask(await lobby.group, lot, {
+    const bidding = guests.map(async (lobby) => {
+      const group = await lobby.group;
+      const { answers } = await ask(group, lot, {
         sealed: true,
         timeoutMs: 60_000,
-        onChange: ({ answer }) => answer?.(at),
-      }),
-    );
+        onChange: ({ answer }) => answer?.(2),
+      });
+      winnerOfTie = lobby.nameOf(seededRandom(await group.random(lot)).shuffled(answers.keys())[0]);
+    });
     await tab.see('#bidButton', lot);
     await tab.fill('#bidInput', `${own}`);
     await tab.click('#bidButton');
@@ -174,6 +177,6 @@ test("the README's auction, in the lobby of the guide, survives a reload and a s
     await tab.reload();
   }
   await tab.see('#sales', 'a bicycle');
-  expect(await tab.text('#sales')).toBe('Anna buys a lamp for 9\nDan buys a bicycle for 2\n');
+  expect(await tab.text('#sales')).toBe(`Anna buys a lamp for 9\n${winnerOfTie} buys a bicycle for 2\n`);
   await expectSecondLinkToOpen(tab, url, relay);
 });
