@@ -16,11 +16,13 @@ export {
   QuorumcastError,
   WebSocketTransport,
   ask,
+  assertSame,
   createMemoryRelay,
   deleteGroup,
   generateKey,
   joinGroup,
   loadKey,
+  seededRandom,
   webSocketTransport,
 };
 
@@ -62,7 +64,7 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// group/ask
+// group/ask/ask
 interface AnswerSchema<Input, Output> {
     readonly '~standard': {
         readonly validate: (value: unknown) => unknown;
@@ -106,10 +108,7 @@ declare function joinGroup<Result extends JoinedGroup = JoinedGroup>(options: Gr
 declare function joinGroup<_Result extends JoinedGroup = JoinedGroup>(options: GroupOptions): Promise<Group>;
 declare function deleteGroup(options: Omit<GroupOptions, 'transport'>): Promise<void>;
 
-// group/memory-relay
-declare function createMemoryRelay(): GroupTransport;
-
-// group/transport
+// group/member/transport
 interface GroupTransport {
     send(to: string, packet: Uint8Array): void;
     listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
@@ -119,7 +118,7 @@ interface GroupTransport {
     };
 }
 
-// group/types
+// group/member/types
 interface GroupOptions {
     readonly name: string;
     readonly members: Readonly<Record<string, string>>;
@@ -212,7 +211,21 @@ interface JoinedGroup extends Group {
     readonly closed: Promise<GroupCloseReport>;
 }
 
-// group/web-socket
+// group/rounds/assert-same
+declare function assertSame(group: Group, topic: string, state: unknown, options?: {
+    readonly signal?: Signal;
+}): Promise<void>;
+
+// group/rounds/seeded-random
+declare function seededRandom(bytes: Uint8Array): {
+    readonly integer: (min: number, max: number) => number;
+    readonly shuffled: <Item>(items: Iterable<Item>) => Item[];
+};
+
+// group/transports/memory-relay
+declare function createMemoryRelay(): GroupTransport;
+
+// group/transports/web-socket
 type RelayUrl = string | {
     readonly href: string;
 };

@@ -120,7 +120,7 @@ interface Lobby extends AsyncDisposable {
     close(): Promise<void>;
 }
 
-// group/transport
+// group/member/transport
 interface GroupTransport {
     send(to: string, packet: Uint8Array): void;
     listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
@@ -130,7 +130,7 @@ interface GroupTransport {
     };
 }
 
-// group/types
+// group/member/types
 interface GroupOptions {
     readonly name: string;
     readonly members: Readonly<Record<string, string>>;

@@ -10,6 +10,8 @@ export type {
   JoinedGroup,
   PrivateMessage,
 } from './group/member/types.ts';
+export { assertSame } from './group/rounds/assert-same.ts';
+export { seededRandom } from './group/rounds/seeded-random.ts';
 export { createMemoryRelay } from './group/transports/memory-relay.ts';
 export { type WebSocketTransport, webSocketTransport } from './group/transports/web-socket.ts';
 export { type ClientKey, generateKey, type LocalKey, loadKey } from './keys/key.ts';

@@ -1,5 +1,6 @@
 // One group with members in Chromium, Firefox, WebKit and Node.
 import { expect, test } from 'vitest';
+import { computeVectors, VECTORS } from '../../group/rule-vectors.mjs';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { collect } from '../../kit/groups.ts';
 import { groupSite } from './group-site.ts';
@@ -67,3 +68,11 @@ test('members in all engines survive reloads and the Back button, and never spea
   for (const tab of tabs) expect(await tab.evaluate(`read(group.ordered(), ${sent.length})`)).toEqual(sent);
   expect(inNode[0].evidence()).toEqual([]);
 });
+
+test.each(ENGINES.filter((engine) => !missingEngines().includes(engine)))(
+  'integers, shuffles and the hashes of states have their fixed vectors in %s',
+  async (engine) => {
+    const tab = await openIn(engine, (await groupSite(4)).url);
+    expect(await tab.evaluate(`(${computeVectors})(library)`)).toEqual(VECTORS);
+  },
+);

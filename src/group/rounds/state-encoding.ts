@@ -1,0 +1,126 @@
+/** The bytes that `assertSame` hashes. They are a format: see `docs/reference/formats/rounds.md`. */
+
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isBytes } from '../../base/realm.ts';
+import { visible } from '../../base/visible.ts';
+
+const TAG = {
+  undefined: 0,
+  null: 1,
+  false: 2,
+  true: 3,
+  NaN: 4,
+  number: 5,
+  bigint: 6,
+  string: 7,
+  Uint8Array: 8,
+  Array: 9,
+  Object: 10,
+  Map: 11,
+  Set: 12,
+  Date: 13,
+  TypedArray: 14,
+} as const;
+
+/** A value that holds other values. In objects and maps, keys and values alternate. */
+interface Container {
+  readonly tag: number;
+  readonly items: readonly unknown[];
+}
+
+/** A container that is being written. */
+interface Level extends Container {
+  readonly value: unknown;
+  next: number;
+}
+
+/**
+ * Gives equal bytes exactly for equal plain data. A liar's JSON can be part of a state, and engines differ in the size of their
+ * stacks, so this does not recurse.
+ * @throws QuorumcastError ERR_USAGE for anything else, but for no result of `JSON.parse`
+ */
+export function encodeState(state: unknown): Uint8Array {
+  const writer = new ByteWriter();
+  const levels: Level[] = [];
+  const ancestors = new Set<unknown>();
+
+  function begin(value: unknown): void {
+    if (writeLeaf(writer, value)) return;
+    if (ancestors.has(value)) throw notData(levels, 'is part of a cycle');
+    const container = containerOf(value as object);
+    if (container === undefined) throw notData(levels, `is ${describe(value)}`);
+    writer.u8(container.tag).u32(container.items.length);
+    levels.push({ tag: container.tag, items: container.items, value, next: 0 });
+    ancestors.add(value);
+  }
+
+  begin(state);
+  for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
+    level.next += 1;
+    if (level.next <= level.items.length) begin(level.items[level.next - 1]);
+    else ancestors.delete(levels.pop()?.value);
+  }
+  return writer.take();
+}
+
+/** Writes a value that holds no others. Returns false if it is none. */
+function writeLeaf(writer: ByteWriter, value: unknown): boolean {
+  if (value === undefined) writer.u8(TAG.undefined);
+  else if (value === null) writer.u8(TAG.null);
+  else if (typeof value === 'boolean') writer.u8(value ? TAG.true : TAG.false);
+  // Engines differ in the bits of NaN.
+  else if (Number.isNaN(value)) writer.u8(TAG.NaN);
+  else if (typeof value === 'number') writeNumber(writer.u8(TAG.number), value);
+  else if (typeof value === 'bigint') writeText(writer.u8(TAG.bigint), value.toString(16));
+  else if (typeof value === 'string') writeText(writer.u8(TAG.string), value);
+  else if (isBytes(value)) writer.u8(TAG.Uint8Array).u32(value.length).raw(value);
+  else return false;
+  return true;
+}
+
+const FLOAT = new DataView(new ArrayBuffer(8));
+
+function writeNumber(writer: ByteWriter, value: number): void {
+  FLOAT.setFloat64(0, value === 0 ? 0 : value);
+  writer.u32(FLOAT.getUint32(0)).u32(FLOAT.getUint32(4));
+}
+
+/** UTF-8 would confuse lone surrogates. */
+function writeText(writer: ByteWriter, text: string): void {
+  writer.u32(text.length);
+  for (let at = 0; at < text.length; at += 1) writer.u16(text.charCodeAt(at));
+}
+
+/** Uses no `instanceof`, which fails for values of another realm. */
+function containerOf(value: object): Container | undefined {
+  if (Array.isArray(value)) return { tag: TAG.Array, items: value };
+  const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  if (kind === 'Map') return { tag: TAG.Map, items: [...(value as Map<unknown, unknown>)].flat() };
+  if (kind === 'Set') return { tag: TAG.Set, items: [...(value as Set<unknown>)] };
+  if (kind === 'Date') return { tag: TAG.Date, items: [Number(value)] };
+  if (ArrayBuffer.isView(value) && kind !== 'DataView')
+    return { tag: TAG.TypedArray, items: [kind, ...(value as Int32Array)] };
+  // An instance of a class can have private fields, in which a difference would go unnoticed.
+  if (kind !== 'Object' || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null)
+    return undefined;
+  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return { tag: TAG.Object, items: entries.flat() };
+}
+
+function describe(value: unknown): string {
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  return `an instance of ${Object.getPrototypeOf(value)?.constructor?.name || 'a class'}`;
+}
+
+function notData(levels: readonly Level[], problem: string): QuorumcastError {
+  const steps = levels.map(({ tag, items, next }) => {
+    if (tag === TAG.Object) return `.${items[next - 2]}`;
+    return tag === TAG.Map ? `[entry ${Math.floor((next - 1) / 2)}]` : `[${next - 1}]`;
+  });
+  return new QuorumcastError(
+    'ERR_USAGE',
+    `the state must be plain data, but "state${visible(steps.join(''))}" ${problem}`,
+    { hint: 'pass only primitive values, plain objects, arrays, typed arrays, Maps, Sets and Dates' },
+  );
+}
