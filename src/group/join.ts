@@ -19,7 +19,7 @@ import { noteClosing, startInTurn } from './start-in-turn.ts';
  *
  * const key = generateKey();
  * const members = { anna: key.publicKey };
- * const group = await joinGroup({ name: 'notes', members, key, f: 0, transport: createMemoryRelay() });
+ * const group = await joinGroup({ name: 'notes', members, key, unanimous: true, transport: createMemoryRelay() });
  * await group.broadcast('hello');
  * for await (const message of group.ordered()) {
  *   console.log(message.senderName, JSON.stringify(message.text()));
@@ -29,16 +29,21 @@ import { noteClosing, startInTurn } from './start-in-turn.ts';
  * ```
  */
 export function joinGroup<_Result extends JoinedGroup = JoinedGroup>(
-  options: GroupOptions & { readonly quotaBytes?: never; readonly shards?: never },
+  options: GroupOptions & {
+    readonly quotaBytes?: never;
+    readonly shards?: never;
+    readonly unanimous?: never;
+  },
 ): Promise<Group>;
 // The signature above comes first so that options of the type `any` give a `Group`.
 // The compiler erases type parameters when it compares overloads, so `typeof joinGroup` accepts a double that returns a `Group`.
 // It infers the parameters of such a double only if all overloads have the same type parameters.
-/** As the first signature. With `quotaBytes` or `shards` the result has the type `JoinedGroup`, which adds `gather` and `random`. */
+/** As the first signature. With `quotaBytes`, `shards` or `unanimous` the result has the type `JoinedGroup`, which adds `gather` and `random`. */
 export function joinGroup<Result extends JoinedGroup = JoinedGroup>(
-  options: GroupOptions & ({ readonly quotaBytes: number } | { readonly shards: boolean }),
+  options: GroupOptions &
+    ({ readonly quotaBytes: number } | { readonly shards: boolean } | { readonly unanimous: boolean }),
 ): Promise<Result>;
-/** As the first signature, for options of which the compiler cannot tell whether they have `quotaBytes` or `shards`. */
+/** As the first signature, for options of which the compiler cannot tell whether they have `quotaBytes`, `shards` or `unanimous`. */
 export function joinGroup<_Result extends JoinedGroup = JoinedGroup>(options: GroupOptions): Promise<Group>;
 export function joinGroup(options: GroupOptions): Promise<JoinedGroup> {
   const id = [options?.storage, options?.name, options?.key?.publicKey].map(String).join(' ');

@@ -1,9 +1,11 @@
 import type { NodeId } from '../base/committee/committee.ts';
+import { thresholdsOf } from '../base/committee/thresholds.ts';
 import { visible } from '../base/visible.ts';
 import { slowReasons } from '../node/calls/health.ts';
 import type { NodeStatus, PeerView } from '../node/calls/node.ts';
 import type { Node } from '../node/node.ts';
 import type { LinkedMembers } from './links/links.ts';
+import type { GroupPlan } from './member/definition.ts';
 import type { GroupStatus } from './member/types.ts';
 import type { GroupParts } from './parts.ts';
 
@@ -18,15 +20,17 @@ interface Wait {
 
 /** `recipients` are the members whose keys private messages wait for. */
 export function statusOf(parts: GroupParts, recipients: Iterable<string>): GroupStatus {
-  const { node, links, rounds, asks, transport } = parts;
+  const { plan, node, links, rounds, asks, transport } = parts;
+  const mode = modeOf(plan);
   const status = node.status();
   const { state, margin, pending } = status;
   const peers = node.peers();
   const views = peers.map((peer) => ({ name: peer.name, state: stateOf(peer), rttMs: peer.rttMs }));
-  if (state === 'closed') return { state, waitingFor: [], reasons: ['closed'], peers: views, pending };
+  if (state === 'closed')
+    return { state, waitingFor: [], reasons: ['closed'], peers: views, pending, ...mode };
   const absent = peers.filter(({ connected }) => !connected).map(({ name }) => name);
   // The order and agreements need n−f members, which at some sizes is one more than a broadcast needs.
-  const lacking = absent.length - status.cluster.f;
+  const lacking = absent.length - thresholdsOf(plan.cluster.committee).absent;
   const purpose = margin < 0 ? '' : ' to order and agree';
   const waits: Wait[] = [
     ...(lacking > 0
@@ -62,8 +66,14 @@ export function statusOf(parts: GroupParts, recipients: Iterable<string>): Group
     ],
     peers: views,
     pending,
+    ...mode,
     ...quotaOf(parts),
   };
+}
+
+function modeOf({ cluster, unanimous }: GroupPlan): Pick<GroupStatus, 'tolerates' | 'unanimous'> {
+  const { absent, liars } = thresholdsOf(cluster.committee);
+  return { tolerates: { absent, liars }, ...(unanimous && { unanimous }) };
 }
 
 function quotaOf({ plan: { cluster, self, quotaBytes }, quota }: GroupParts): Pick<GroupStatus, 'quota'> {

@@ -12,6 +12,7 @@
 
 import { WIRE_VERSION_CHANNELS } from '../base/codec/frame.ts';
 import type { NodeId } from '../base/committee/committee.ts';
+import { thresholdsOf } from '../base/committee/thresholds.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import type { SignedCheckpoint } from '../proof/checkpoint.ts';
 import type { MemberEffect } from '../protocol/member/effect.ts';
@@ -213,7 +214,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     this.member = member;
     this.orderer = engine.orderer;
     this.#evidence = start.evidence ?? new FaultLog(cluster, ports.clock.wallMs);
-    this.health = new Health(cluster.committee.f, reporter);
+    this.health = new Health(thresholdsOf(cluster.committee).liars, reporter);
     const { driven } = ports.clock;
     this.publisher = new Publisher({
       self,

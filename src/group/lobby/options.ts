@@ -20,9 +20,12 @@ const OPTIONS = [
   'storage',
   'profile',
   'seatsMin',
+  'unanimousUpTo',
   'confirm',
   'group',
 ];
+/** With less, three people would get `f: 0`, which withstands no liar. */
+const UNANIMOUS_UP_TO_MIN = 3;
 const GROUP_OPTIONS = ['payloadBytes', 'packetBytes', 'retentionBytes', 'quotaBytes', 'validateValue'];
 
 /** @throws QuorumcastError ERR_USAGE, ERR_CONFIG */
@@ -40,6 +43,7 @@ export function checkLobbyOptions(options: LobbyOptions): void {
   checkCall('`group` of joinLobby', group, GROUP_OPTIONS);
   checkStorage(options);
   checkSeats('seatsMin', options.seatsMin);
+  checkSeats('unanimousUpTo', options.unanimousUpTo, UNANIMOUS_UP_TO_MIN);
   if ((relay === undefined) === (transport === undefined))
     throw invalid('give either `relay` or `transport`');
   if ('renew' in Object(relay))
@@ -73,7 +77,7 @@ export function transportFor({ relay, transport }: LobbyOptions, room: string): 
 /** Returns the options of the group that a final list defines. */
 export function groupOptionsOf(
   { storage, group }: Pick<LobbyOptions, 'storage' | 'group'>,
-  { seats, fingerprint }: Roster,
+  { seats, fingerprint, unanimous }: Roster,
   key: ClientKey,
 ): Omit<GroupOptions, 'transport'> {
   const members = Object.fromEntries(seats.map(({ member, publicKey }) => [member, publicKey]));
@@ -85,7 +89,7 @@ export function groupOptionsOf(
     members,
     key,
     storage,
-    f: faultyMax(seats.length),
+    ...(unanimous ? { unanimous } : { f: faultyMax(seats.length) }),
     shards: true,
     quotaBytes,
   };
@@ -100,9 +104,9 @@ function checkStorage(options: Pick<LobbyOptions, 'storage' | 'profile' | 'group
   planOf('joinLobby', groupOptionsOf(options, { seats, data: '', fingerprint: '' }, key));
 }
 
-function checkSeats(option: string, value: number | undefined): void {
-  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= SEATS_MAX)) return;
-  throw invalid(`\`${option}\` must be an integer from 1 to ${SEATS_MAX}`);
+function checkSeats(option: string, value: number | undefined, min = 1): void {
+  if (value === undefined || (Number.isInteger(value) && value >= min && value <= SEATS_MAX)) return;
+  throw invalid(`\`${option}\` must be an integer from ${min} to ${SEATS_MAX}`);
 }
 
 function invalid(message: string): QuorumcastError {

@@ -25,10 +25,16 @@ export function seatsOf(list: SeatList | undefined): readonly Seat[] {
   return seats;
 }
 
-export function rosterOf({ id }: Invitation, list: SeatList): Roster {
+export function rosterOf({ id }: Invitation, list: SeatList, unanimous = false): Roster {
+  const label = unanimous ? 'fingerprint-unanimous' : 'fingerprint';
   // With 160 bits a host cannot find two lists that have one fingerprint.
-  const fingerprint = toBase32(derive('fingerprint', id, encodeMessage(list)).subarray(0, 20));
-  return { seats: seatsOf(list).map((seat) => ({ ...seat })), data: list.data, fingerprint };
+  const fingerprint = toBase32(derive(label, id, encodeMessage(list)).subarray(0, 20));
+  return {
+    seats: seatsOf(list).map((seat) => ({ ...seat })),
+    data: list.data,
+    fingerprint,
+    ...(unanimous && { unanimous }),
+  };
 }
 
 /** Says what is wrong with a list that the host has signed; undefined if a correct host could have made it. */

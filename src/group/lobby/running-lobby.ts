@@ -24,7 +24,7 @@ import { checkedName, lookalikeOf, nameTaken } from './names.ts';
 import { checkData, groupOptionsOf, transportFor } from './options.ts';
 import { pauseMsAfter, type Role } from './role.ts';
 import { memberOf, rosterOf } from './roster.ts';
-import type { SeatStore } from './seat-store.ts';
+import { hasConfirmed, type SeatStore } from './seat-store.ts';
 import { lobbyStatusOf } from './status.ts';
 import type { Lobby, LobbyOptions, LobbyStatus, Roster } from './types.ts';
 
@@ -33,6 +33,7 @@ const LEAVE_WAIT_MS = 3_000;
 /** Packets are dropped while this many tasks wait. Their senders repeat them. */
 const TASKS_MAX = 256;
 const SEATS_MIN = 4;
+const UNANIMOUS_SEATS_MIN = 2;
 
 /** Called whenever a lobby begins to close or to leave, with a promise that settles once its storage is free. */
 export type ClosingListener = (closing: Promise<unknown>) => void;
@@ -203,7 +204,7 @@ export class RunningLobby {
     const { list, hasLeft } = this.#role;
     if (hasLeft || list?.phase === 'final') this.#onLeft?.();
     if (list?.phase !== 'final' || this.#roster !== undefined || this.#ending !== undefined) return;
-    this.#roster = rosterOf(this.#invitation, list);
+    this.#roster = rosterOf(this.#invitation, list, this.#isUnanimous(list.seats.length));
     if (this.#leaving !== undefined) return;
     if (this.#channel.side !== 'host') this.#listen('host');
     this.#report();
@@ -212,7 +213,7 @@ export class RunningLobby {
 
   async #join(roster: Roster): Promise<void> {
     const { confirm } = this.#options;
-    if (!this.#store.record.isConfirmed) {
+    if (!hasConfirmed(this.#store.record)) {
       this.#checkSize(roster.seats.length);
       // The question may take for ever, so it is asked outside the queue, and after `joinLobby` has returned.
       await new Promise<void>((resolve) => this.#clock.soon(resolve));
@@ -221,7 +222,8 @@ export class RunningLobby {
         throw new LobbyError('declined', 'you have declined to join this group');
     }
     await this.#run(async () => {
-      if (!this.#store.record.isConfirmed) await this.#store.save({ isConfirmed: true });
+      if (!hasConfirmed(this.#store.record))
+        await this.#store.save(roster.unanimous ? { isConfirmedUnanimous: true } : { isConfirmed: true });
       const options = groupOptionsOf(this.#options, roster, this.#store.key);
       const transport = transportFor(this.#options, this.#invitation.room);
       this.#group = await startGroup({ ...options, transport }, this.#platform, {
@@ -232,8 +234,17 @@ export class RunningLobby {
     });
   }
 
+  /** The mode that this person has confirmed overrides the option, so that an update of the program keeps a running group. */
+  #isUnanimous(seats: number): boolean {
+    const { record } = this.#store;
+    return hasConfirmed(record)
+      ? record.isConfirmedUnanimous === true
+      : seats <= (this.#options.unanimousUpTo ?? 0);
+  }
+
   #checkSize(count: number): void {
-    const { seatsMin = SEATS_MIN } = this.#options;
+    const { unanimousUpTo, seatsMin = unanimousUpTo === undefined ? SEATS_MIN : UNANIMOUS_SEATS_MIN } =
+      this.#options;
     if (count < seatsMin)
       throw new LobbyError('too-few', `this group needs ${seatsMin} people, and has ${count}`);
   }
@@ -300,7 +311,7 @@ export class RunningLobby {
     }
     await this.#end(undefined);
     try {
-      if (this.#roster !== undefined && this.#store.record.isConfirmed) {
+      if (this.#roster !== undefined && hasConfirmed(this.#store.record)) {
         const options = groupOptionsOf(this.#options, this.#roster, this.#store.key);
         await this.#platform.deleteStorage(placeOf(planOf('leave', options)));
       }

@@ -22,7 +22,14 @@ export interface SeatRecord {
   readonly names: readonly string[];
   /** The latest list with its signature, hexadecimal. The host stores a list before it signs it, with zeros in that place. */
   readonly list?: string;
+  /** Whether this person has agreed to join an ordinary group. */
   readonly isConfirmed?: boolean;
+  /** In the place of `isConfirmed`, for a unanimous group. */
+  readonly isConfirmedUnanimous?: boolean;
+}
+
+export function hasConfirmed(record: SeatRecord): boolean {
+  return record.isConfirmed === true || record.isConfirmedUnanimous === true;
 }
 
 export interface SeatStore {
@@ -106,7 +113,7 @@ export async function openSeatStore(
       },
       async release(): Promise<void> {
         // Once its group has started, a member in memory cannot return.
-        if (isHostInMemory && store.record.isConfirmed !== true) unclaimed.set(place.id, store.record);
+        if (isHostInMemory && !hasConfirmed(store.record)) unclaimed.set(place.id, store.record);
         await held?.release();
       },
       async erase(): Promise<void> {

@@ -30,6 +30,7 @@ export function lobbyStatusOf(facts: Facts): LobbyStatus {
     seatsMax: role.list?.seatsMax,
     data: role.list?.data ?? '',
     fingerprint: roster?.fingerprint,
+    ...(roster?.unanimous && { unanimous: true }),
     waitingFor,
     reason: reason || (error?.message ?? ''),
     error,

@@ -39,8 +39,17 @@ export interface LobbyOptions extends StorageOptions {
    * listen under its recipient's name.
    */
   readonly transport?: ((room: string) => GroupTransport) | undefined;
-  /** The fewest members with which this person starts or joins a group. Default 4: fewer withstand no liar. */
+  /**
+   * The fewest members with which this person starts or joins a group. Default 2 with `unanimousUpTo`. Otherwise 4, since fewer then
+   * withstand no liar, not even in `random`.
+   */
   readonly seatsMin?: number | undefined;
+  /**
+   * Makes the group unanimous, as in `GroupOptions`, if the final list has at most this many seats: 3 to 64. Such a group refuses
+   * `agree`, so use `gather`. A host can invent guests to get an ordinary group, so show the mode, or pass 64 among strangers.
+   * Once this person has confirmed, the mode is stored, and the option no longer changes it.
+   */
+  readonly unanimousUpTo?: number | undefined;
   /**
    * Decides whether to join the group of the final list, at the host too. It may ask the user. Once it has returned true, it is not
    * called again after a reload. Otherwise the lobby ends with `declined`. Default: join.
@@ -67,8 +76,10 @@ export interface Roster {
   readonly seats: readonly Seat[];
   /** The host's text. A lying host chooses it. */
   readonly data: string;
-  /** Eight groups of four characters. It is equal for two people only if they have the same invitation, seats and data. */
+  /** Eight groups of four characters. It is equal for two people only if they have the same invitation, seats, data and mode. */
   readonly fingerprint: string;
+  /** Present if the group is unanimous. */
+  readonly unanimous?: true;
 }
 
 /** What one person knows of a lobby. */
@@ -88,6 +99,8 @@ export interface LobbyStatus {
   readonly data: string;
   /** As in `Roster`; undefined until the list is final. */
   readonly fingerprint: string | undefined;
+  /** As in `Roster`; absent until the list is final. */
+  readonly unanimous?: true;
   /** Who does not answer, before the start. */
   readonly waitingFor: 'relay' | 'host' | undefined;
   /** What is missing or wrong, in one sentence. Empty if all is well. */

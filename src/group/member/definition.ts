@@ -2,6 +2,7 @@ import { concatBytes, fromHex, toHex } from '../../base/bytes.ts';
 import { checkCall } from '../../base/call-options.ts';
 import { Committee, type NodeId } from '../../base/committee/committee.ts';
 import { faultyMax } from '../../base/committee/quorum.ts';
+import { UnanimousCommittee } from '../../base/committee/thresholds.ts';
 import { portableSha256 } from '../../base/crypto/digest.ts';
 import { isWeakKey, KEY_BYTES } from '../../base/crypto/ed25519.ts';
 import { NAME_PATTERN } from '../../base/name.ts';
@@ -35,6 +36,7 @@ const OPTIONS = [
   'transport',
   'storage',
   'f',
+  'unanimous',
   'payloadBytes',
   'packetBytes',
   'retentionBytes',
@@ -54,12 +56,14 @@ export interface GroupPlan {
   readonly retentionBytes: number;
   readonly quotaBytes: number | undefined;
   readonly shards: boolean;
+  /** For the status and for hints. What the mode changes is in the committee's `Thresholds`. */
+  readonly unanimous: boolean;
 }
 
 /** Checks all options but the transport. @throws QuorumcastError ERR_USAGE, ERR_CONFIG, ERR_NOT_A_MEMBER */
 export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): GroupPlan {
   checkCall(call, options, OPTIONS);
-  const { name, key, storage = 'memory', shards = false, validateValue } = options;
+  const { name, key, storage = 'memory', shards = false, unanimous = false, validateValue } = options;
   const nameBytes = typeof name === 'string' ? bytesOfText(name) : undefined;
   if (nameBytes === undefined || nameBytes.length === 0 || nameBytes.length > NAME_BYTES_MAX)
     throw invalid(`\`name\` must be a text of 1 to ${NAME_BYTES_MAX} bytes`);
@@ -75,8 +79,9 @@ export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): 
   )
     throw invalid('`validateValue` must be a function that is not async');
   if (typeof shards !== 'boolean') throw invalid('`shards` must be true or false');
+  if (typeof unanimous !== 'boolean') throw invalid('`unanimous` must be true or false');
   const members = membersOf(options.members);
-  const committee = committeeOf(members.length, options.f);
+  const committee = committeeOf(members.length, options.f, unanimous);
   const self = committee.node(members.findIndex(({ publicKey }) => toHex(publicKey) === key.publicKey));
   if (self === undefined)
     throw new QuorumcastError('ERR_NOT_A_MEMBER', `\`members\` does not list this key, ${key.publicKey}`, {
@@ -86,7 +91,7 @@ export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): 
   const quotaBytes =
     options.quotaBytes === undefined ? undefined : integerOf('quotaBytes', options.quotaBytes, MIB, 2 ** 32);
   const list = members.map((member) => `${member.name} ${toHex(member.publicKey)}\n`).join('');
-  const hashes = [name, list, `${committee.f}`, `${payloadBytes}`].map((text) =>
+  const hashes = [name, list, unanimous ? 'unanimous' : `${committee.f}`, `${payloadBytes}`].map((text) =>
     portableSha256(encodeUtf8(text)),
   );
   const digest = portableSha256(DIGEST_TAG, ...hashes);
@@ -113,6 +118,7 @@ export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): 
       ROOM_PER_QUOTA * members.length * (quotaBytes ?? 0),
     quotaBytes,
     shards,
+    unanimous,
   };
 }
 
@@ -143,11 +149,19 @@ function membersOf(given: GroupOptions['members']): readonly { name: string; pub
   });
 }
 
-function committeeOf(n: number, f: number | undefined): Committee {
+function committeeOf(n: number, f: number | undefined, unanimous: boolean): Committee {
+  if (unanimous) {
+    if ((f ?? 0) === 0) return new UnanimousCommittee(n);
+    throw invalid(
+      'a unanimous group needs every member, so `f` can only be 0',
+      'leave out `f` or `unanimous`',
+    );
+  }
   if (n < 4 && f !== 0)
     throw invalid(
       `a group of ${n} withstands no faulty member: that takes four`,
-      'add members, or accept this with the option `f: 0`',
+      'add members, or pass `unanimous: true`, with which liars can stop the group but not cheat. ' +
+        'Plain `f: 0` withstands no liar, not even for dice: see docs/guides/unanimous.md',
     );
   return new Committee(n, integerOf('f', f ?? faultyMax(n), 0, faultyMax(n)));
 }

@@ -15,7 +15,7 @@ import type {
 } from '../../node/calls/node.ts';
 import type { GroupTransport } from './transport.ts';
 
-/** Options of `joinGroup`. `name`, `members`, `f` and `payloadBytes` must be the same at every member. */
+/** Options of `joinGroup`. `name`, `members`, `f`, `unanimous` and `payloadBytes` must be the same at every member. */
 export interface GroupOptions {
   /** Any text of 1 to 256 bytes. Choose a new one for each run: with the same name and members it is the same group. */
   readonly name: string;
@@ -32,8 +32,17 @@ export interface GroupOptions {
    * and members can share. With the default, `'memory'`, a member that stops cannot return to the group.
    */
   readonly storage?: string;
-  /** How many members may be faulty. Default: the most that n ≥ 3f+1 allows. Fewer than four members must say `f: 0`. */
+  /**
+   * How many members may be faulty. Default: the most that n ≥ 3f+1 allows. Fewer than four members must say `unanimous: true`, or
+   * else `f: 0`, which withstands no liar, not even in `random`.
+   */
   readonly f?: number;
+  /**
+   * Keeps this member safe however many of the others lie. In return every member is needed, so any one can stop the group or
+   * withhold a result. `agree` is refused, and `shards` has no effect. Where other descriptions count n−f members, read "all".
+   * `docs/guides/unanimous.md` helps to choose. The mode has had no audit. Default false.
+   */
+  readonly unanimous?: boolean;
   /** The longest message, from 1 KiB to 16 MiB. Default 1 MiB. */
   readonly payloadBytes?: number;
   /** The longest packet that this member gives to the transport, from 512 to 65,535. Default 16,384. */
@@ -62,7 +71,7 @@ interface SendOptions {
   readonly idempotencyKey?: string;
   /**
    * When the call resolves: once the message is stored here (`accepted`, the default), once it is `delivered` here, and so
-   * eventually at every correct member, or once it is also `ordered`.
+   * eventually at every correct member unless the group is unanimous, or once it is also `ordered`.
    */
   readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
   readonly signal?: Signal;
@@ -102,6 +111,13 @@ export interface GroupStatus {
   }[];
   /** This member's messages that wait for room in its send window. */
   readonly pending: { readonly messages: number; readonly bytes: number };
+  /**
+   * Without how many members the group goes on, and against how many liars it is safe: f and f, or 0 and n−1 if it is unanimous.
+   * Every group of `joinGroup` and of a lobby reports it.
+   */
+  readonly tolerates?: { readonly absent: number; readonly liars: number };
+  /** Present if the group is unanimous. */
+  readonly unanimous?: true;
   /** Present with the option `quotaBytes`, which every lobby sets, until this member closes. */
   readonly quota?: {
     /** The quota of each member. */
@@ -194,7 +210,7 @@ export interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
 
 /**
  * A `Group` with rounds. Every group of `joinGroup` and of a lobby is one. `joinGroup` declares this type if its options name
- * `quotaBytes` or `shards`; otherwise write `as JoinedGroup`. Later releases may add to it.
+ * `quotaBytes`, `shards` or `unanimous`; otherwise write `as JoinedGroup`. Later releases may add to it.
  */
 export interface JoinedGroup extends Group {
   /**

@@ -9,6 +9,7 @@
 
 import { encodeAgreementFrames } from '../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { forgottenError } from '../../node/calls/agreement-client.ts';
@@ -151,10 +152,10 @@ export class Decisions implements PeerListener {
   #isPartlyForgotten(topic: string): boolean {
     const forgottenBy = this.#forgottenBy.get(topic);
     if (forgottenBy === undefined) return false;
-    const { f } = this.#plan.cluster.committee;
+    const { liars } = thresholdsOf(this.#plan.cluster.committee);
     const full = new Set([...forgottenBy, ...this.#full]);
     if (this.#topics.size >= SETTLED_TOPICS_MAX) full.add(this.#plan.self);
-    if (full.size <= f) return false;
+    if (full.size <= liars) return false;
     const peers = new Set(forgottenBy);
     for (const subject of this.#agreements.named(topic)) {
       const { state } = this.#agreements.inspect(subject) ?? {};
@@ -162,7 +163,7 @@ export class Decisions implements PeerListener {
       if (state === undefined || state.kind === 'common-bit') continue;
       for (const one of state.view.decides) peers.add(typeof one === 'number' ? one : one.member);
     }
-    return peers.size > f;
+    return peers.size > liars;
   }
 
   /** The decided agreements that this member remembers, the newest first. */
@@ -231,7 +232,8 @@ export class Decisions implements PeerListener {
     if (agreements.agreement(topic)?.state !== 'open') return;
     const peers = (this.#forgottenBy.get(topic) ?? new Set()).add(peer);
     this.#forgottenBy.set(topic, peers);
-    if (peers.size > this.#plan.cluster.committee.f) agreements.fail(topic, forgottenError(topic));
+    if (peers.size > thresholdsOf(this.#plan.cluster.committee).liars)
+      agreements.fail(topic, forgottenError(topic));
   }
 }
 

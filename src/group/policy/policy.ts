@@ -3,6 +3,7 @@
 import { toHex } from '../../base/bytes.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { NodePolicy, OrderingPolicy } from '../../node/calls/policy.ts';
 import { SharedDoubts } from '../../node/engine/ordering/shared-doubts.ts';
@@ -80,7 +81,7 @@ export class GroupPolicy implements NodePolicy {
       keepsGaps: true,
       hasQuota: quotaBytes !== undefined,
       delaysDoubling: true,
-      sharedDoubts: new SharedDoubts(cluster.committee.f, self),
+      sharedDoubts: new SharedDoubts(thresholdsOf(cluster.committee).absent, self),
       slowLeaders: new SlowLeaders(cluster.committee, self),
     };
   }
@@ -171,7 +172,7 @@ export class GroupPolicy implements NodePolicy {
 
   /**
    * Says that the quota is near its end: this member's, or those of more than f members, without which no round finishes. Liars
-   * alone can cause neither.
+   * alone can cause neither, unless the group is unanimous.
    */
   get quotaNotice(): string | undefined {
     const { cluster, self, quotaBytes } = this.#plan;
@@ -180,7 +181,7 @@ export class GroupPolicy implements NodePolicy {
     const low = cluster.committee.ids.filter((id) => quota.leftBytes(id) <= (1 - WARNED_FROM) * quotaBytes);
     if (low.includes(self))
       return `this member has used ${Math.floor(100 - (100 * quota.leftBytes(self)) / quotaBytes)} % of its quota`;
-    if (low.length <= cluster.committee.f) return undefined;
+    if (low.length <= thresholdsOf(cluster.committee).absent) return undefined;
     return `at least ${100 * WARNED_FROM} % of the quota is used by ${low.map((id) => cluster.member(id).name).join(', ')}`;
   }
 

@@ -2,6 +2,7 @@
 
 import { bytesEqual, copyBytes } from '../../base/bytes.ts';
 import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { isBytes } from '../../base/realm.ts';
 import type { Signal } from '../../base/signal.ts';
@@ -100,6 +101,7 @@ export class Rounds {
     options: CallOptions = {},
   ): Promise<AnyAgreement> {
     const { node, plan } = this.#options;
+    if (!thresholdsOf(plan.cluster.committee).hasAgreements) return Promise.reject(noAgreements());
     if (plan.cluster.committee.n <= LOCAL_VALUE_MEMBERS_MAX)
       return node.agree(topic, value as string, options);
     if (typeof value === 'string' || isBytes(value)) return this.#agreeOnBytes(topic, value, options);
@@ -235,6 +237,12 @@ function checked(name: RoundName, options: CallOptions): RoundName {
   checkCall(name.kind, options, SIGNAL_ONLY);
   checkRoundTopic(name.topic);
   return name;
+}
+
+function noAgreements(): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', 'a unanimous group has no `agree`: use `gather`', {
+    hint: '`gather` gives every member the values of all members. Apply your own rule to them, such as "all said yes"',
+  });
 }
 
 function tooLong(): QuorumcastError {

@@ -1,4 +1,5 @@
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { slowReasons } from './health.ts';
 import { STALLED_MS } from './stall-watch.ts';
 import { type Inspectable, inspectMessage, limitedReasons, peerViews, streamViews } from './status.ts';
@@ -13,7 +14,8 @@ export function deliveryProblems(node: Inspectable | undefined): readonly string
 function beyondReasons(node: Inspectable | undefined): readonly string[] {
   if (node === undefined) return [];
   const { member, cluster, self } = node;
-  const { ids, quorums } = cluster.committee;
+  const { ids } = cluster.committee;
+  const { dropsToSkip, witnesses } = thresholdsOf(cluster.committee);
   const connected = node.links.peers().flatMap((peer) => (peer.connected ? peer.member.id : []));
   const names = (some: readonly NodeId[]): string => some.map((id) => cluster.member(id).name).join(', ');
   return member.streams().flatMap(({ sender, beyond, nextSeq, canSkipTo }) => {
@@ -21,8 +23,8 @@ function beyondReasons(node: Inspectable | undefined): readonly string[] {
     const without = member.withoutNext(sender);
     const others = ids.filter((id) => id !== self && !without.includes(id));
     const gone = `${names([sender])}#${nextSeq} and later messages are no longer kept by ${names(without)}`;
-    if (canSkipTo === undefined && without.length >= quorums.passOver)
-      return [`${gone}: skipping to where ${quorums.adopt} of them agree`];
+    if (canSkipTo === undefined && without.length >= dropsToSkip)
+      return [`${gone}: skipping to where ${witnesses} of them agree`];
     const waiting = `${gone}: waiting for ${names(others) || 'others'}, which may have them`;
     if (canSkipTo === undefined) return [waiting];
     const command = `continue without them: \`quorumcast skip "${names([sender])}#${canSkipTo}"\``;

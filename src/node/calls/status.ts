@@ -1,5 +1,7 @@
 import { toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import { rulesOf } from '../../protocol/broadcast/rules.ts';
 import {
   awaitedIn,
   durationText,
@@ -57,8 +59,7 @@ export interface Inspectable {
 /** Converts a cluster definition into the summary that the public API returns. */
 export function clusterInfo(cluster: Members): ClusterInfo {
   const { committee, form } = cluster;
-  const { quorums } = committee;
-  const early = form === 'early' && committee.f > 0;
+  const { echo, amplify, deliver } = rulesOf(committee, form);
   return {
     name: cluster.name,
     epoch: cluster.epoch,
@@ -68,11 +69,7 @@ export function clusterInfo(cluster: Members): ClusterInfo {
     ordered: cluster.ordered,
     form,
     payloadBytes: cluster.limits.payloadBytes,
-    quorum: {
-      echo: early ? quorums.echoEarly : quorums.echo,
-      amplify: quorums.amplify,
-      deliver: quorums.deliver,
-    },
+    quorum: { echo, amplify, deliver },
   };
 }
 
@@ -81,9 +78,9 @@ export function clusterInfo(cluster: Members): ClusterInfo {
  * connected member may still be faulty.
  */
 export function marginOf(node: Pick<Inspectable, 'cluster' | 'links'>): number {
-  const { echo, deliver } = node.cluster.committee.quorums;
+  const { classicEchoesToReady, readiesToDeliver } = thresholdsOf(node.cluster.committee);
   const up = 1 + node.links.peers().filter(({ connected }) => connected).length;
-  return up - Math.max(echo, deliver);
+  return up - Math.max(classicEchoesToReady, readiesToDeliver);
 }
 
 /** All other members as this node sees them. */
@@ -260,10 +257,10 @@ function pendingView(node: Inspectable, ref: InstanceRef, lowest: OpenInstance |
  * lowest.
  */
 function mostBehind({ cluster, member, self }: Inspectable): readonly NodeId[] {
-  const { ids, f } = cluster.committee;
+  const { ids } = cluster.committee;
   const peers = ids.filter((id) => id !== self);
   const baseOf = (id: NodeId): number => member.basesOf(id)[self] ?? 1;
-  const low = peers.map(baseOf).sort((a, b) => a - b)[f] ?? 1;
+  const low = peers.map(baseOf).sort((a, b) => a - b)[thresholdsOf(cluster.committee).absent] ?? 1;
   return peers.filter((id) => baseOf(id) <= low);
 }
 

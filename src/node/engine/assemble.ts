@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
 import type { Bit } from '../../base/bit.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { asDigest, type Sha256 } from '../../base/crypto/digest.ts';
 import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import type { RecordDefinition } from '../../proof/definition.ts';
@@ -144,6 +145,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   const { cluster, self, sha256, checks, clock, links, store, memory, order, observer, hooks } = options;
   const { committee, form, limits, epoch } = cluster;
   const { policy } = options;
+  const { hasAgreements, mayMissRounds } = thresholdsOf(committee);
   const send = (peer: NodeId, frames: Uint8Array): void => void links.send(peer, frames);
   const validator = new Validator(checks.validate, observer.misused);
   const values = new ValueCheck(checks.validateValue, observer.misused);
@@ -170,6 +172,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
         keep: options.keep,
         record: options.record,
         isFrozen: options.isFrozen,
+        lackedFrom: mayMissRounds ? undefined : (sender) => member.settled(sender),
         ...policy?.ordering(),
         sha256,
         soon: clock.soon,
@@ -231,7 +234,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       reading,
       peerLogs,
       links,
-      agreements: agreementRunner,
+      ...(hasAgreements && { agreements: agreementRunner }),
       order: orderer,
       backlogs: hooks.participant === undefined ? backlogs : undefined,
       policy,

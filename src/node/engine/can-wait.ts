@@ -1,4 +1,5 @@
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { type BroadcastForm, rulesOf } from '../../protocol/broadcast/rules.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
 
@@ -8,7 +9,7 @@ import type { MemberEffect } from '../../protocol/member/effect.ts';
  */
 export function deliversWithoutReady(committee: Committee, form: BroadcastForm): boolean {
   const { deliverEarly = committee.n } = rulesOf(committee, form);
-  return deliverEarly < committee.quorums.correct;
+  return deliverEarly < thresholdsOf(committee).present;
 }
 
 /**

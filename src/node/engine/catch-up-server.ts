@@ -40,6 +40,8 @@ const LINK_BYTES_BUSY = 4_194_304;
 export interface CatchUpServerOptions {
   readonly peer: NodeId;
   readonly self: NodeId;
+  /** Whether a delivery here proves that the peer has stored the payload. */
+  readonly peerHasPayloads?: boolean;
   readonly store: Pick<
     Store,
     'entry' | 'said' | 'firstInstance' | 'payload' | 'payloadBytes' | 'runningHash'
@@ -161,7 +163,7 @@ export class CatchUpServer {
       // Omit the ECHO once the payload is trimmed, because an ECHO promises that this member can supply the
       // payload.
       const more = full && instance >= first;
-      if (more && sender === this.#options.self)
+      if (more && sender === this.#options.self && this.#options.peerHasPayloads !== true)
         said.push(...(yield* this.#openingMessages(effect, instance, entry.digest)));
       if (generation !== this.#generation) return;
       const statement = sender === this.#options.self ? undefined : this.#options.statementOf?.(entry.digest);

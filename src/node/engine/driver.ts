@@ -19,6 +19,7 @@ import { FRAME_KIND, WIRE_VERSION, WIRE_VERSION_LENGTHS } from '../../base/codec
 import { FrameCursor, type MessageBounds } from '../../base/codec/frame-cursor.ts';
 import type { MemberMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { PayloadHasher } from '../../base/crypto/digest.ts';
 import type { Stored } from '../../protocol/member/coding.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
@@ -776,6 +777,7 @@ export class Driver {
           ? statementOf(digest, store.payloadBytes(digest), bounds.limits)
           : undefined,
       limiter: this.requestLimiter,
+      peerHasPayloads: !thresholdsOf(bounds.committee).mayLackPayloads,
       links: {
         queuedBytes: (to) => this.#outgoing.packedBytes(to) + links.queuedBytes(to),
         busyBytes: links.busyBytes,

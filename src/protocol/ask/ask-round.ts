@@ -13,6 +13,7 @@
 import { at } from '../../base/assert.ts';
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { type Thresholds, thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { Sha256 } from '../../base/crypto/digest.ts';
 import { type Entries, FIELD_BYTES } from '../rounds/codec.ts';
 import {
@@ -88,6 +89,7 @@ export class AskRound {
   readonly id: string;
   readonly state: AskState;
   readonly #context: AskContext;
+  readonly #thresholds: Thresholds;
   readonly #id: Uint8Array;
   #call: Call | undefined;
   /** Whether this member sends nothing until the next `call`. */
@@ -112,6 +114,7 @@ export class AskRound {
     state: AskState = { entries: {}, holders: [], answers: {}, late: [], index: 0, keys: {} },
   ) {
     this.#context = context;
+    this.#thresholds = thresholdsOf(context.committee);
     this.topic = topic;
     this.#id = id;
     this.id = toHex(id);
@@ -157,6 +160,11 @@ export class AskRound {
     return (this.#call?.text ?? this.#sent.answer) !== undefined && !this.#hasAnswered(this.#context.self);
   }
 
+  /** Whether this member takes no answer any more. After its vote the liars could close the round without the answer, and yet read it. */
+  get isTooLate(): boolean {
+    return !this.#thresholds.mayMissRounds && (this.#call?.isLate === true || this.#hasVoted);
+  }
+
   get #isSealed(): boolean {
     return this.terms?.sealed === true;
   }
@@ -193,7 +201,7 @@ export class AskRound {
   /** Whether these terms cannot be those of the round. More than f other entries leave too few members for them. */
   excludes(terms: Terms): boolean {
     if (this.terms !== undefined) return !isSameTerms(this.terms, terms);
-    return this.dissenters(terms).length > this.#context.committee.f;
+    return this.dissenters(terms).length >= this.#thresholds.dissentersToFail;
   }
 
   /** The asked members whose answers the order lacks. */
@@ -224,7 +232,8 @@ export class AskRound {
   /** Handles the next message of this round in the order. Never throws on what a peer can send. */
   ordered(index: number, from: NodeId, message: AskMessage): void {
     const { entries, holders, answers, late, keys } = this.state;
-    const { ids, quorums } = this.#context.committee;
+    const { ids } = this.#context.committee;
+    const { entriesToOpen, votesToClose } = this.#thresholds;
     if (this.isClosed) {
       if (message.type === 'key' && holders.includes(from)) keys[from] ??= message.key;
       return;
@@ -234,7 +243,7 @@ export class AskRound {
     if (message.type === 'enter' && own === undefined) {
       entries[from] = message;
       const alike = ids.filter((member) => this.#agrees(member, message.terms));
-      if (alike.length === quorums.correct) this.state.holders = alike;
+      if (alike.length === entriesToOpen) this.state.holders = alike;
     } else if (message.type === 'late') {
       if (isParty && !late.includes(from)) late.push(from);
     } else if (own?.from.includes(from) === true) {
@@ -242,7 +251,7 @@ export class AskRound {
         answers[from] ??= message as Answer;
     }
     const { terms } = this;
-    if (terms !== undefined && (late.length >= quorums.correct || this.unanswered(terms).length === 0))
+    if (terms !== undefined && (late.length >= votesToClose || this.unanswered(terms).length === 0))
       this.state.index = index;
   }
 
@@ -261,6 +270,7 @@ export class AskRound {
 
   /** Gives this member's answer, after `call`. Only the first counts. Keeps the reference to it. */
   answer(text: Uint8Array): void {
+    if (this.isTooLate) return;
     if (this.#call !== undefined && this.#ownAnswer === undefined) this.#call.text ??= text;
   }
 
@@ -371,6 +381,7 @@ export class AskRound {
 
   /** This member's own key, and those that holders have published in either way. A liar may be listed twice. */
   #knownKeys(): Entries<Uint8Array> {
+    if (!this.#thresholds.hasEarlyResults) return this.#orderedKeys();
     const own = this.isHolder ? [[this.#context.self, this.#ownKey] as const] : [];
     return [...own, ...this.#directKeys, ...this.#orderedKeys()];
   }

@@ -3,6 +3,7 @@
 import { concatBytes } from '../../base/bytes.ts';
 import { ByteReader } from '../../base/codec/byte-reader.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { encodeHead, FIELD_BYTES, readEntries, readTopic } from '../rounds/codec.ts';
 import { BLOCK_BYTES, isCanonicalKey, paddedBytes, type Sealed } from './sealing.ts';
 
@@ -50,8 +51,8 @@ export function answerBytes(committee: Committee, sealed: boolean, textBytes: nu
   return sealed ? FIELD_BYTES + boxBytes(committee) + paddedBytes(textBytes) : textBytes;
 }
 
-function boxBytes({ quorums }: Committee): number {
-  return FIELD_BYTES * (1 + quorums.correct);
+function boxBytes(committee: Committee): number {
+  return FIELD_BYTES * (1 + thresholdsOf(committee).entriesToOpen);
 }
 
 export function encodeAsk(topic: string, message: AskMessage): Uint8Array {

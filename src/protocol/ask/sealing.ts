@@ -11,6 +11,7 @@
 import { at } from '../../base/assert.ts';
 import { bytesEqual, concatBytes, copyBytes } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { Sha256 } from '../../base/crypto/digest.ts';
 import { shamirDeal, shamirRecover } from '../../base/crypto/shamir.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
@@ -64,9 +65,9 @@ export interface Sealed {
 
 type Polynomial = ReturnType<typeof shamirRecover>;
 
-/** How many keys open a box. That many holders are correct, and it is more than f. */
-export function keysNeeded({ n, f }: Committee): number {
-  return n - 2 * f;
+/** How many keys open a box. That many holders will publish theirs, and the liars have fewer. */
+export function keysNeeded(committee: Committee): number {
+  return thresholdsOf(committee).keysToUnseal;
 }
 
 export function paddedBytes(textBytes: number): number {

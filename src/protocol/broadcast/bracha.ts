@@ -19,6 +19,7 @@ import { assert } from '../../base/assert.ts';
 import { bytesEqual, retained } from '../../base/bytes.ts';
 import type { InstanceMessage, VoteKind } from '../../base/codec/message.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol.ts';
@@ -134,7 +135,7 @@ export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutpu
     const { committee, sender } = this.#options;
     const votes = [ECHO, READY, DONE] as const;
     if (votes.some((type) => this.#votes.of(type, sender) !== NO_VOTE)) return true;
-    return this.#candidates.anyHas(committee.f + 1);
+    return this.#candidates.anyHas(thresholdsOf(committee).witnesses);
   }
 
   /** Whether this member still needs a payload from another. */
@@ -428,11 +429,10 @@ export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutpu
   }
 
   #decisionDue(candidate: DigestTally): boolean {
-    const { deliver, adopt, deliverEarly } = this.#rules;
+    const { deliver, adopt, deliverEarly, countsSenderEcho } = this.#rules;
     if (candidate.readies >= deliver || candidate.dones >= adopt) return true;
-    return (
-      deliverEarly !== undefined && candidate.body !== undefined && candidate.echoesOfOthers >= deliverEarly
-    );
+    const counted = countsSenderEcho ? candidate.echoes : candidate.echoesOfOthers;
+    return deliverEarly !== undefined && candidate.body !== undefined && counted >= deliverEarly;
   }
 
   #sayEcho(candidate: DigestTally, effects: Out[]): void {

@@ -1,4 +1,5 @@
 import type { Committee } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 
 /**
  * The variant of reliable broadcast that a cluster runs. Mixing variants is unsafe, so it is part of the
@@ -39,25 +40,15 @@ export interface Rules {
  * do.
  */
 export function rulesOf(committee: Committee, form: BroadcastForm): Rules {
-  const { amplify, deliver, adopt, echo, echoEarly, deliverEarly } = committee.quorums;
-  if (form === 'early' && committee.f > 0) {
-    return {
-      countsSenderEcho: false,
-      echo: echoEarly,
-      deliverEarly,
-      amplify,
-      deliver,
-      adopt,
-      echoesOnVotes: false,
-    };
-  }
+  const thresholds = thresholdsOf(committee);
+  const isEarly = form === 'early';
   return {
-    countsSenderEcho: true,
-    echo,
-    deliverEarly: undefined,
-    amplify,
-    deliver,
-    adopt,
+    countsSenderEcho: !isEarly || thresholds.countsSenderEcho,
+    echo: isEarly ? thresholds.echoesToReady : thresholds.classicEchoesToReady,
+    deliverEarly: isEarly ? thresholds.echoesToDeliver : undefined,
+    amplify: thresholds.readiesToAmplify,
+    deliver: thresholds.readiesToDeliver,
+    adopt: thresholds.witnesses,
     echoesOnVotes: form === 'classic',
   };
 }

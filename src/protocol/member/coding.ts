@@ -4,6 +4,7 @@ import { markPayloadBytesMax } from '../../base/codec/mark.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
 import { ErasureCode } from '../../base/crypto/erasure/code.ts';
 import { proofHashes } from '../../base/crypto/merkle.ts';
@@ -41,7 +42,7 @@ export function senderBytesMax(
 export function streamCodingOf({ committee, limits, coding = {} }: MemberOptions): StreamCoding | undefined {
   const { n, quorums } = committee;
   const { product, membersMin = CODED_MEMBERS_MIN, bytesMin = CODED_BYTES_MIN, ...switches } = coding;
-  if (n < membersMin) return undefined;
+  if (n < membersMin || !thresholdsOf(committee).mayLackPayloads) return undefined;
   // Marks are never sharded, because members must read a mark before they vote for it.
   const whole = limits.ordered === true ? markPayloadBytesMax(n) : 0;
   const code = new ErasureCode(quorums.dataShards, n, product);

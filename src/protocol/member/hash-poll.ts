@@ -2,6 +2,7 @@ import { bytesEqual, copyBytes, toHex } from '../../base/bytes.ts';
 import { WIRE_VERSION_HASHES } from '../../base/codec/frame.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { MemberEffect } from './effect.ts';
 import type { PeerState } from './peer-state.ts';
 
@@ -77,9 +78,9 @@ export function peersAt(peers: readonly PeerState[], sender: NodeId, instance: n
  * The highest instance before which f+1 peers can report the stream's running hash; 0 if fewer than f+1 connected
  * peers support FETCH-HASH.
  */
-export function vouchableBase({ f }: Committee, peers: readonly PeerState[], sender: NodeId): number {
+export function vouchableBase(committee: Committee, peers: readonly PeerState[], sender: NodeId): number {
   const bases = peersAt(peers, sender, 1).map((peer) => peer.bases[sender] ?? 1);
-  return bases.sort((a, b) => b - a)[f] ?? 0;
+  return bases.sort((a, b) => b - a)[thresholdsOf(committee).witnesses - 1] ?? 0;
 }
 
 /** Requests the running hash before `instance`, and the digests of `count` instances from there on. */

@@ -1,6 +1,7 @@
 import type { SkipMessage } from '../../base/codec/message.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 
 /** Ticks that a stream must stall before peers are asked where it can continue: the next messages may be in transit. */
 export const BEYOND_TICKS = 40;
@@ -82,7 +83,7 @@ export class SkipAhead {
 
   /** Whether f+1 peers, and hence a correct one, have dropped the instance at `base`. */
   isBeyond(sender: NodeId, base: number): boolean {
-    return this.withoutIt(sender, base).length > this.#committee.f;
+    return this.withoutIt(sender, base).length >= thresholdsOf(this.#committee).witnesses;
   }
 
   /** Peers that dropped the instance at `base`. */
@@ -165,7 +166,7 @@ export class SkipAhead {
    * to succeed.
    */
   #droppedBelow({ horizons }: SenderReports): number {
-    return ascending(horizons.values()).at(-this.#committee.quorums.passOver) ?? 0;
+    return ascending(horizons.values()).at(-thresholdsOf(this.#committee).dropsToSkip) ?? 0;
   }
 
   /**

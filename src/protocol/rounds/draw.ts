@@ -12,6 +12,7 @@
 import { at } from '../../base/assert.ts';
 import { bytesEqual, concatBytes, copyBytes } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { type Thresholds, thresholdsOf } from '../../base/committee/thresholds.ts';
 import { shamirDeal, shamirRecover } from '../../base/crypto/shamir.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { type Deal, type Entries, FIELD_BYTES, type RoundMessage } from './codec.ts';
@@ -50,6 +51,7 @@ export interface DrawState {
 export class Draw implements Round {
   readonly state: DrawState;
   readonly #context: RoundContext;
+  readonly #thresholds: Thresholds;
   /** Binds every hash to the group and the topic. */
   readonly #id: Uint8Array;
   /** Each member's first deal and first revelation among the deliveries. */
@@ -68,18 +70,21 @@ export class Draw implements Round {
     state: DrawState = { deals: {}, confirmed: {}, chosen: [], revealed: {} },
   ) {
     this.#context = context;
+    this.#thresholds = thresholdsOf(context.committee);
     this.#id = id;
     this.state = state;
   }
 
   get isFinished(): boolean {
     const { chosen, revealed } = this.state;
-    const { coin } = this.#context.committee.quorums;
-    return this.#isChosen && chosen.every((dealer) => Object.keys(revealed[dealer] ?? {}).length >= coin);
+    const { pointsToOpen } = this.#thresholds;
+    return (
+      this.#isChosen && chosen.every((dealer) => Object.keys(revealed[dealer] ?? {}).length >= pointsToOpen)
+    );
   }
 
   get #isChosen(): boolean {
-    return this.state.chosen.length >= this.#context.committee.quorums.support;
+    return this.state.chosen.length >= this.#thresholds.dealers;
   }
 
   hasEntered(member: NodeId): boolean {
@@ -126,7 +131,7 @@ export class Draw implements Round {
   delivered(from: NodeId, seq: number, message: RoundMessage): void {
     if (message.type === 'deal' && !this.#earlyDeals.has(from))
       this.#earlyDeals.set(from, { ...message, seq });
-    if (message.type === 'reveal' && !this.#earlyPoints.has(from))
+    if (message.type === 'reveal' && this.#thresholds.hasEarlyResults && !this.#earlyPoints.has(from))
       this.#earlyPoints.set(from, message.points);
   }
 
@@ -147,9 +152,9 @@ export class Draw implements Round {
       this.#earlyPoints.set(holder, []);
     }
     const known = this.state.chosen.map((dealer) => ({ dealer, shares: this.#sharesOf(dealer) }));
-    if (known.some(({ shares }) => shares.length < committee.quorums.coin)) return undefined;
+    if (known.some(({ shares }) => shares.length < this.#thresholds.pointsToOpen)) return undefined;
     const parts = known.flatMap(({ dealer, shares }) => {
-      const { secret, all } = shamirRecover(committee.n, shares.slice(0, committee.quorums.coin));
+      const { secret, all } = shamirRecover(committee.n, shares.slice(0, this.#thresholds.pointsToOpen));
       // This includes the points that were used: they may be other encodings of the same numbers.
       const isWhole = committee.ids.every((holder) => this.#matches(dealer, holder, at(all, holder)));
       return [Uint8Array.of(dealer), isWhole ? secret : VOID];
@@ -159,10 +164,10 @@ export class Draw implements Round {
   }
 
   awaited(): readonly NodeId[] {
-    const { ids, quorums } = this.#context.committee;
+    const { ids } = this.#context.committee;
     const { chosen, confirmed, revealed } = this.state;
     const absent = ids.filter((member) => !this.hasEntered(member));
-    if (!this.#isChosen && ids.length - absent.length < quorums.correct) return absent;
+    if (!this.#isChosen && ids.length - absent.length < this.#thresholds.present) return absent;
     const [dealers, table] = this.#isChosen
       ? [chosen, revealed]
       : [ids.filter((member) => this.hasEntered(member)), confirmed];
@@ -174,7 +179,7 @@ export class Draw implements Round {
     const { deals, confirmed, chosen } = this.state;
     if (this.#isChosen || chosen.includes(dealer)) return;
     const holders = Object.values(confirmed[dealer] ?? {}).filter((seq) => seq === deals[dealer]?.seq);
-    if (holders.length >= this.#context.committee.quorums.correct) chosen.push(dealer);
+    if (holders.length >= this.#thresholds.present) chosen.push(dealer);
   }
 
   /** Sends the points that this member's deal lacked, to those whose own deals have told their keys. */
@@ -204,7 +209,7 @@ export class Draw implements Round {
       return deal && this.#open(dealer, deal) ? [[dealer, deal.seq] as const] : [];
     });
     // The correct members alone deal this many, and one message then covers them all.
-    if (held.length < committee.quorums.correct) return [];
+    if (held.length < this.#thresholds.present) return [];
     const deals = held.filter(
       ([dealer, seq]) => seq !== (confirmed.get(dealer) ?? this.state.confirmed[dealer]?.[self]),
     );
@@ -217,11 +222,11 @@ export class Draw implements Round {
    * must be confirmed too. Confirming each as it comes would cost up to f more messages.
    */
   #needsMoreConfirmations(): boolean {
-    const { committee, self } = this.#context;
+    const { self } = this.#context;
     const { confirmed } = this.state;
     if ([...this.#said.confirmed].some(([dealer, seq]) => confirmed[dealer]?.[self] !== seq)) return false;
     const holders = new Set(Object.values(confirmed).flatMap((row) => Object.keys(row)));
-    return holders.size >= committee.quorums.correct;
+    return holders.size >= this.#thresholds.present;
   }
 
   #reveal(): readonly RoundMessage[] {
@@ -266,7 +271,7 @@ export class Draw implements Round {
     let count = 0;
     const block = (): Uint8Array => sha256(TAGS.seed, this.#id, key.secret, Uint8Array.of(count++));
     const random = (bytes: number): Uint8Array => concatBytes(block(), block()).subarray(0, bytes);
-    return shamirDeal(committee.n, committee.quorums.coin, random);
+    return shamirDeal(committee.n, this.#thresholds.pointsToOpen, random);
   }
 
   #hash(dealer: NodeId, holder: NodeId, point: Uint8Array): Uint8Array {

@@ -4,6 +4,7 @@
 
 import { bytesEqual } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { choose } from '../subset/multi-valued.ts';
 import type { RoundMessage } from './codec.ts';
 import type { Outcome, Round, RoundContext } from './round.ts';
@@ -24,7 +25,7 @@ export class Gathering implements Round {
   }
 
   get isFinished(): boolean {
-    return this.state.values.length >= this.context.committee.quorums.correct;
+    return this.state.values.length >= thresholdsOf(this.context.committee).contributions;
   }
 
   entryOf(member: NodeId): Uint8Array | undefined {
@@ -85,7 +86,7 @@ export class OrderedAgreement extends Gathering {
   }
 
   override get isFinished(): boolean {
-    return this.#counted().length >= this.context.committee.quorums.correct;
+    return this.#counted().length >= thresholdsOf(this.context.committee).contributions;
   }
 
   override entry(value: Uint8Array): RoundMessage {
@@ -110,7 +111,7 @@ export class OrderedAgreement extends Gathering {
     const { committee, self, accepts } = this.context;
     const { values, accepted } = this.state;
     // Nothing can be decided with fewer, and one message then covers them all.
-    if (values.length < committee.quorums.correct) return [];
+    if (values.length < thresholdsOf(committee).contributions) return [];
     // The last acceptance may suffice. Accepting each later proposal as it comes would cost up to f more messages.
     if (this.#lastAccepted.some((proposer) => accepted[proposer]?.includes(self) !== true)) return [];
     const members: NodeId[] = [];
@@ -131,7 +132,7 @@ export class OrderedAgreement extends Gathering {
 
   override outcome(): Outcome | undefined {
     if (!this.isFinished) return undefined;
-    const first = this.#counted().slice(0, this.context.committee.quorums.correct);
+    const first = this.#counted().slice(0, thresholdsOf(this.context.committee).contributions);
     return choose(first.map(([proposer, payload]) => ({ proposer, payload }))).value;
   }
 
@@ -141,7 +142,7 @@ export class OrderedAgreement extends Gathering {
   }
 
   #counts(proposer: NodeId): boolean {
-    return (this.state.accepted[proposer]?.length ?? 0) >= this.context.committee.quorums.support;
+    return (this.state.accepted[proposer]?.length ?? 0) >= thresholdsOf(this.context.committee).witnesses;
   }
 
   #counted(): GatheringState['values'] {

@@ -13,6 +13,7 @@
 import { at } from '../../base/assert.ts';
 import { fromHex, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { decodeRound, encodeRound, kindOf, ROUND_KINDS, type RoundKind, type RoundMessage } from './codec.ts';
 import { Draw, type DrawState } from './draw.ts';
@@ -209,7 +210,7 @@ export class RoundBook {
       return messages.map((message) => ({
         id,
         bytes: encodeRound(topic, message),
-        isDirect: message.type === 'reveal',
+        isDirect: message.type === 'reveal' && thresholdsOf(this.#context.committee).hasEarlyResults,
       }));
     });
   }

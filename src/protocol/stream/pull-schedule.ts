@@ -22,6 +22,7 @@ import { bytesEqual, retained } from '../../base/bytes.ts';
 import { batchBytesMax } from '../../base/codec/batch.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { copyDigest, type Digest } from '../../base/crypto/digest.ts';
 import type { PayloadSources } from '../broadcast/pull.ts';
 import type { StreamOptions } from './instance.ts';
@@ -128,7 +129,7 @@ export class PullSchedule {
   due(instance: number, { digest, holders, needed }: PayloadSources, tick: number): readonly NodeId[] {
     const { committee, self, sender } = this.#options;
     const wait = this.#wait(instance, digest, tick);
-    const wanted = needed + committee.f - (this.#abandoned.has(instance) ? 0 : 1);
+    const wanted = needed + thresholdsOf(committee).liars - (this.#abandoned.has(instance) ? 0 : 1);
     const others = holders.filter((id) => id !== sender);
     // Members begin at different holders, which spreads the load.
     const inTurn = [...others.filter((id) => id > self), ...others.filter((id) => id < self)];
@@ -142,7 +143,9 @@ export class PullSchedule {
   /** The sources for an early request; undefined unless a correct one of these holders calls the payload short. */
   earlySources(instance: number, digest: Digest, holders: readonly NodeId[]): PayloadSources | undefined {
     const short = holders.filter((id) => this.isShort(instance, id, digest));
-    return short.length > this.#options.committee.f ? { digest, holders: short, needed: 1 } : undefined;
+    return short.length >= thresholdsOf(this.#options.committee).witnesses
+      ? { digest, holders: short, needed: 1 }
+      : undefined;
   }
 
   /** Keeps a payload that arrives before the decision, if it is the one that was requested from this member. */

@@ -2,6 +2,7 @@ import { toHex } from '../../../base/bytes.ts';
 import { FRAME_KIND } from '../../../base/codec/frame.ts';
 import { textFrame } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
+import { thresholdsOf } from '../../../base/committee/thresholds.ts';
 import type { Sha256 } from '../../../base/crypto/digest.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import type { OrderedCluster } from './checkpoints.ts';
@@ -59,7 +60,9 @@ export class PeerReports {
       if (value <= (claimed[member] ?? 0)) continue;
       claimed[member] = value;
       if (value > this.reached(index))
-        this.#reached[index] = [...claimed].sort((a, b) => b - a)[this.#options.cluster.committee.f] ?? 0;
+        this.#reached[index] =
+          [...claimed].sort((a, b) => b - a)[thresholdsOf(this.#options.cluster.committee).witnesses - 1] ??
+          0;
     }
   }
 
