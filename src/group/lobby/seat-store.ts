@@ -15,6 +15,8 @@ import { decodeMessage, type SeatList } from './messages.ts';
 import { deleteKey, makeKey, openKey, type StoredKey } from './stored-key.ts';
 
 const FILE = 'seat';
+/** Releases without unanimous groups refuse version 2. They would otherwise start an ordinary group from such a seat. */
+const VERSIONS = { ordinary: 1, unanimous: 2 };
 
 export interface SeatRecord {
   readonly key: StoredKey;
@@ -95,7 +97,7 @@ export async function openSeatStore(
     },
   );
   try {
-    const text = await files.read(FILE);
+    const text = await files.read(FILE, Object.values(VERSIONS));
     let record = text === undefined ? first : (JSON.parse(text) as SeatRecord);
     if (!isDurable) record = claim(place, name);
     const isHostInMemory = !isDurable && record !== undefined;
@@ -108,7 +110,8 @@ export async function openSeatStore(
       record,
       async save(change: Partial<SeatRecord>): Promise<void> {
         const next = { ...store.record, ...change };
-        if (!(await files.write(FILE, JSON.stringify(next)))) throw failure;
+        const version = next.isConfirmedUnanimous === true ? VERSIONS.unanimous : VERSIONS.ordinary;
+        if (!(await files.write(FILE, JSON.stringify(next), version))) throw failure;
         store.record = next;
       },
       async release(): Promise<void> {

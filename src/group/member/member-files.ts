@@ -5,7 +5,7 @@ import { encodeUtf8 } from '../../base/utf8.ts';
 import type { Files } from '../../node/ports.ts';
 
 /**
- * The small files beside a member's log. Each has the line "quorumcast NAME 1", one line of content, and SHA-256 over the
+ * The small files beside a member's log. Each has the line "quorumcast NAME VERSION", one line of content, and SHA-256 over the
  * group's digest and those two lines.
  */
 export class MemberFiles {
@@ -33,11 +33,11 @@ export class MemberFiles {
   }
 
   /** Returns the content; undefined if there is no such file. @throws QuorumcastError ERR_STORAGE_CORRUPT */
-  async read(name: string): Promise<string | undefined> {
+  async read(name: string, versions: readonly number[] = [1]): Promise<string | undefined> {
     const text = await this.#files?.read(name);
     const content = text?.split('\n')[1] ?? '';
     if (text === undefined) return undefined;
-    if (text === this.#textOf(name, content)) return content;
+    if (versions.some((version) => text === this.#textOf(name, content, version))) return content;
     throw new QuorumcastError(
       'ERR_STORAGE_CORRUPT',
       `the file "${name}" in this member's storage is damaged, or of a later version`,
@@ -45,9 +45,9 @@ export class MemberFiles {
   }
 
   /** Replaces a file, after all earlier writes. `content` is one line. Resolves to whether it is durable. */
-  write(name: string, content: string): Promise<boolean> {
+  write(name: string, content: string, version = 1): Promise<boolean> {
     const written = this.#writing
-      .then(() => this.#files?.write(name, this.#textOf(name, content)))
+      .then(() => this.#files?.write(name, this.#textOf(name, content, version)))
       .then(
         () => true,
         (error: unknown) => {
@@ -64,8 +64,8 @@ export class MemberFiles {
     await this.#writing;
   }
 
-  #textOf(name: string, content: string): string {
-    const body = `quorumcast ${name} 1\n${content}\n`;
+  #textOf(name: string, content: string, version: number): string {
+    const body = `quorumcast ${name} ${version}\n${content}\n`;
     return `${body}${toHex(this.#sha256(this.#digest, encodeUtf8(body)))}\n`;
   }
 }
