@@ -6,22 +6,22 @@ export const ENDING_MUTANTS: readonly Mutant[] = [
   {
     name: 'end-at-f',
     file: ORDER,
-    find: 'named[i + this.#committee.f]',
-    replace: 'named[i + this.#committee.f - 1]',
+    find: 'named[i + this.#thresholds.liars]',
+    replace: 'named[i + this.#thresholds.liars - 1]',
     wrong: 'f marks choose the successor, which may all be lies',
   },
   {
     name: 'end-at-f-plus-2',
     file: ORDER,
-    find: 'named[i + this.#committee.f]',
-    replace: 'named[i + this.#committee.f + 1]',
+    find: 'named[i + this.#thresholds.liars]',
+    replace: 'named[i + this.#thresholds.liars + 1]',
     wrong: 'liars can keep the epoch from ending',
   },
   {
     name: 'end-adds-rivals',
     file: ORDER,
-    find: 'this.#committee.f] === digest',
-    replace: 'this.#committee.f] !== undefined',
+    find: 'this.#thresholds.liars] === digest',
+    replace: 'this.#thresholds.liars] !== undefined',
     wrong: 'marks that name different digests count together',
   },
   {

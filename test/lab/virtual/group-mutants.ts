@@ -104,7 +104,7 @@ export const ASK_MUTANTS = [
   {
     name: 'one vote closes a round',
     file: 'protocol/ask/ask-round.js',
-    find: 'late.length >= quorums.correct',
+    find: 'late.length >= votesToClose',
     replace: 'late.length >= 1',
     scenario: { hardship: 'quota', fault: 'lies' },
     checker: /^time-out: /,

@@ -13,8 +13,8 @@ export const QUORUM_MUTANTS = [
   {
     name: 'f marks end the order',
     file: ORDER,
-    find: 'i + this.#committee.f',
-    replace: 'i + this.#committee.f - 1',
+    find: 'i + this.#thresholds.liars',
+    replace: 'i + this.#thresholds.liars - 1',
     liars: 1,
     change: { lies: ['other digest'] },
     checker: /^consent:/,

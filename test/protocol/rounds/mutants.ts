@@ -27,7 +27,7 @@ export const DRAW_MUTANTS = [
   {
     name: 'only f dealers are chosen',
     file,
-    find: 'this.state.chosen.length >= this.#context.committee.quorums.support',
+    find: 'this.state.chosen.length >= this.#thresholds.dealers',
     replace: 'this.state.chosen.length >= this.#context.committee.f',
     correctDealers: 0,
     liarsMin: 1,

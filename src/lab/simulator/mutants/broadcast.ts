@@ -81,15 +81,15 @@ const THRESHOLDS: readonly Mutant[] = [
   {
     name: 'early-with-plain-quorum',
     file: RULES,
-    find: 'echo: echoEarly,',
-    replace: 'echo,',
+    find: 'thresholds.echoesToReady',
+    replace: 'thresholds.classicEchoesToReady',
     wrong: 'early delivery beside the plain echo quorum',
   },
   {
     name: 'early-counts-sender',
     file: RULES,
-    find: 'countsSenderEcho: false,',
-    replace: 'countsSenderEcho: true,',
+    find: 'thresholds.countsSenderEcho',
+    replace: 'true',
     wrong: "the sender's own ECHO counts towards the early form's smaller quorum",
   },
 ];
