@@ -70,6 +70,12 @@ export interface Thresholds {
    * after this member's vote, and a store in memory keeps what a peer lacks.
    */
   readonly mayMissRounds: boolean;
+  /**
+   * Whether members mark a round only after its proposal, in order to support it. Otherwise the leader proposes only what it has
+   * delivered, its own mark decides, and a round takes one broadcast instead of two. Two members gain nothing by that, since each
+   * delivers a mark of the other as it arrives. Safety does not depend on it.
+   */
+  readonly awaitsProposals: boolean;
 }
 
 type Table = {
@@ -108,6 +114,7 @@ function tableOf({ n, f, quorums }: Committee): Table {
     hasEarlyResults: [true, false],
     mayLackPayloads: [true, false],
     mayMissRounds: [true, false],
+    awaitsProposals: [true, n <= 2],
   };
 }
 
