@@ -49,7 +49,7 @@ function checkName(what: string, name: string, known: readonly string[]): void {
 
 /** Gives a node the interface of a group. No method needs `this`, so all can be destructured. `close` calls `onClosing` first. */
 export function groupOf(parts: GroupParts, onClosing: () => void): JoinedGroup {
-  const { plan, node, keys, privateMessages, unread, failure, closed } = parts;
+  const { plan, node, keys, privateMessages, unread, repeats, failure, closed } = parts;
   const { cluster, payloadBytes } = plan;
   const members = Object.freeze(cluster.committee.ids.map((id) => cluster.member(id).name));
   /** The calls of `sendPrivate` that wait for a key, each with its recipient. */
@@ -191,9 +191,13 @@ export function groupOf(parts: GroupParts, onClosing: () => void): JoinedGroup {
     deliveries: (options) => new SelectedReader(open('deliveries', options), ordinary, reading),
     ordered: (options) => new SelectedReader(open('ordered', options), ordinary, reading),
     agree: ((...call: Parameters<JoinedGroup['agree']>) =>
-      settled(parts.rounds.agree(...call), AGREE_HINTS)) as JoinedGroup['agree'],
-    gather: (topic, value, options) => settled(parts.rounds.gather(topic, value, options)),
-    random: (topic, options) => settled(parts.rounds.random(topic, options)),
+      settled(
+        repeats.pass('agree', call[0], parts.rounds.agree(...call)),
+        AGREE_HINTS,
+      )) as JoinedGroup['agree'],
+    gather: (topic, value, options) =>
+      settled(repeats.pass('gather', topic, parts.rounds.gather(topic, value, options))),
+    random: (topic, options) => settled(repeats.pass('random', topic, parts.rounds.random(topic, options))),
     sendPrivate: (to, payload, options = {}) => settled(sendPrivate(to, payload, options)),
     privateMessages: (options) => new SelectedReader(open('privateMessages', options), openPrivate, reading),
     status() {
@@ -207,6 +211,7 @@ export function groupOf(parts: GroupParts, onClosing: () => void): JoinedGroup {
     addEventListener(kind, listener, options) {
       checkName('an event', kind, EVENTS);
       node.addEventListener(kind, listener, options);
+      parts.reporter.hasListener ||= kind === 'warning';
     },
     removeEventListener: (kind, listener) => node.removeEventListener(kind, listener),
     drain: (options) => settled(node.drain(options)),

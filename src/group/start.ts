@@ -18,9 +18,11 @@ import { Node } from '../node/node.ts';
 import type { LinkEvents, NodePlatform, StoragePort } from '../node/ports.ts';
 import { textHashWith } from '../node/record/text-hash.ts';
 import type { EpochHooks } from '../node/running-epoch.ts';
-import { AskNotes, NOTES_FILE } from './ask/ask-notes.ts';
+import { AskNotes } from './ask/ask-notes.ts';
 import { ASKS_FILE } from './ask/ask-runner.ts';
 import { Asks } from './ask/asks.ts';
+import type { Deadlines } from './ask/deadlines.ts';
+import { RepeatedTopics } from './books/repeated-topics.ts';
 import { ROUNDS_FILE } from './books/rounds-file.ts';
 import { groupOf } from './group.ts';
 import { type LinkedMembers, PacketLinks } from './links/links.ts';
@@ -82,12 +84,13 @@ export async function startGroup(
   let failure: QuorumcastError | undefined;
   let opened: Pick<GroupParts, 'keys' | 'links'> | undefined;
   let notes: AskNotes | undefined;
+  let deadlines: Deadlines | undefined;
   let reports: PeerReports | undefined;
   let stopListening: (() => void) | undefined;
   const onError = (error: unknown): void => node.fail(error);
   const memberFiles = new MemberFiles(storage.files, cluster.digest, platform.sha256, onError);
   const policy = new GroupPolicy(plan);
-  const reporter = new GroupReporter(undefined, nodePlatform(platform));
+  const reporter = new GroupReporter(nodePlatform(platform));
   const hasher = new PayloadHasher(platform.sha256, cluster.digest, undefined, held.durable !== undefined);
 
   const openLinks = async (_: LinkedMembers, events: LinkEvents): Promise<PacketLinks> => {
@@ -110,6 +113,7 @@ export async function startGroup(
           send: (to, packet) =>
             stopListening === undefined || held.isPaused ? undefined : transport.send(to, packet),
           onMessageKey: ({ id }, theirs) => keys.learn(id, theirs),
+          onHeard: ({ id }) => deadlines?.heard(id),
           onError,
         },
         given,
@@ -166,7 +170,7 @@ export async function startGroup(
   try {
     const saved = await memberFiles.read(ROUNDS_FILE);
     const savedAsks = await memberFiles.read(ASKS_FILE);
-    notes = new AskNotes(memberFiles, await memberFiles.read(NOTES_FILE).catch(() => undefined));
+    notes = await AskNotes.open(memberFiles);
     await node.begin({
       cluster,
       self,
@@ -186,7 +190,19 @@ export async function startGroup(
     const { links, keys } = opened;
     const rounds = new Rounds({ plan, node, keys, files: memberFiles, saved, validateValue });
     const { secret } = keys.own;
-    const asks = new Asks({ plan, node, files: memberFiles, secret, platform, saved: savedAsks, notes });
+    const repeats = new RepeatedTopics(reporter, clock.soon);
+    const asks = new Asks({
+      plan,
+      node,
+      files: memberFiles,
+      secret,
+      platform,
+      saved: savedAsks,
+      notes,
+      reporter,
+      repeats,
+    });
+    deadlines = asks.deadlines;
     policy.reservedBytes = () => asks.runner.reservedBytes();
     const privateMessages = new PrivateMessages({
       digest: cluster.digest,
@@ -220,6 +236,7 @@ export async function startGroup(
       privateMessages,
       rounds,
       asks,
+      repeats,
       policy,
       reporter,
       failure: () => failure,

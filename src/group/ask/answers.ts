@@ -4,12 +4,18 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { ANSWER_BYTES_MAX } from '../../protocol/ask/codec.ts';
+import type { Mistake } from '../member/warnings.ts';
 import type { AskOptions } from './ask.ts';
 
 /** A recursive schema could overflow the stack on a deeper value, and at some members only. */
 const DEPTH_MAX = 32;
 
+/** The kinds of objects that JSON writes with their content. */
+const JSON_KINDS = ['Object', 'Array', 'String', 'Number', 'Boolean'];
+
 type Schema = AskOptions['schema'];
+type Reading = { readonly value: unknown } | { readonly reason: string };
+export type OnMistake = (code: Mistake, text: string) => void;
 
 /** What `validate` of a Standard Schema returns. */
 interface Validated {
@@ -19,10 +25,16 @@ interface Validated {
 }
 
 /** The value of a text, or the reason why it is no answer. Never throws, since a liar chooses the text. */
-export function readAnswer(
-  text: Uint8Array,
-  schema: Schema,
-): { readonly value: unknown } | { readonly reason: string } {
+export function readAnswer(text: Uint8Array, schema: Schema, onMistake?: OnMistake): Reading {
+  const read = readOnce(text, schema);
+  // The second run also rewinds a pattern with the flag g that has matched the whole text.
+  const again = schema !== undefined && 'value' in read ? readOnce(text, schema) : undefined;
+  if (again !== undefined && 'reason' in again)
+    onMistake?.('schema-unstable', 'the schema accepts a value once, and refuses it the next time');
+  return read;
+}
+
+function readOnce(text: Uint8Array, schema: Schema): Reading {
   try {
     const parsed: unknown = JSON.parse(decodeUtf8(text), onlyWritable);
     if (isDeeper(parsed, DEPTH_MAX))
@@ -53,11 +65,21 @@ function onlyWritable(_: string, value: unknown): unknown {
 }
 
 /** The text of this member's own answer. @throws QuorumcastError ERR_USAGE, ERR_PAYLOAD_TOO_LARGE */
-export function writeAnswer(value: unknown, schema: Schema): Uint8Array {
+export function writeAnswer(value: unknown, schema: Schema, onMistake?: OnMistake): Uint8Array {
   let json: string | undefined;
   try {
-    // Without the check, NaN would be sent as null.
-    json = JSON.stringify(value, onlyWritable);
+    json = JSON.stringify(value, (key, inner: unknown) => {
+      const kind = Object.prototype.toString.call(inner).slice('[object '.length, -1);
+      if (typeof inner === 'object' && inner !== null && !JSON_KINDS.includes(kind)) {
+        const sent = Object.keys(inner).length === 0 ? '{}' : 'a plain object';
+        onMistake?.(
+          'answer-not-json',
+          `the answer has a value of the type ${kind}, which JSON turns into ${sent}`,
+        );
+      }
+      // Without the check, NaN would be sent as null.
+      return onlyWritable(key, inner);
+    });
   } catch (cause) {
     throw invalid(reasonOf(cause), cause);
   }
@@ -70,7 +92,7 @@ export function writeAnswer(value: unknown, schema: Schema): Uint8Array {
       `an answer must have at most ${ANSWER_BYTES_MAX} bytes as JSON, not ${text.length}`,
       { hint: 'broadcast larger data, and answer with its hash' },
     );
-  const read = readAnswer(text, schema);
+  const read = readAnswer(text, schema, onMistake);
   if ('reason' in read) throw invalid(read.reason);
   return text;
 }

@@ -1,44 +1,80 @@
 /**
  * The file `ask-notes`: what a member knows of its rounds, and could not learn again from the order, or only slowly. It is written
- * in each round, so it is kept small. Losing it loses no result.
+ * in each round, so it is kept small: its texts move into the files `ask-texts-0`, `ask-texts-1` and so on. Those are used again
+ * once the saved book has their texts. Losing any of these files loses no result.
  */
 
 import type { Entries } from '../../protocol/rounds/codec.ts';
 import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { MemberFiles } from '../member/member-files.ts';
+import type { StoredDeadline } from './deadline.ts';
 
-export const NOTES_FILE = 'ask-notes';
-/** From this length on, the texts should move into the saved book. */
+const NOTES_FILE = 'ask-notes';
+/** From this length on, the texts move into a file of their own. */
 const NOTES_BYTES_MAX = 65_536;
 
-interface SavedNotes {
-  readonly deadlines: readonly (readonly [string, number])[];
-  readonly texts: readonly (readonly [string, Entries<Uint8Array>])[];
+type Texts = Entries<Uint8Array>;
+
+interface SavedTexts {
+  readonly texts: readonly (readonly [string, Texts])[];
+}
+
+interface SavedNotes extends SavedTexts {
+  readonly deadlines: readonly (readonly [id: string, at: number, isFixed?: true])[];
+  readonly textFiles?: number;
 }
 
 export class AskNotes {
-  /** By id: when this member's time is up in a round that is not finished, in milliseconds since 1970. */
-  readonly deadlines: Map<string, number>;
-  /** By id: the unsealed answers of finished rounds whose outcomes the saved book lacks. */
-  readonly texts: Map<string, Entries<Uint8Array>>;
+  /** By id: when this member's time is up in a round that is not finished. */
+  readonly deadlines: Map<string, StoredDeadline>;
   readonly #files: MemberFiles;
-  /** The length of the last content. */
-  #bytes = 0;
+  /** By id: the unsealed answers of finished rounds whose outcomes the saved book lacks, as far as `ask-notes` has them. */
+  readonly #recent: Map<string, Texts>;
+  /** Those that the numbered files have. */
+  readonly #filed = new Map<string, Texts>();
+  /** How many numbered files are in use. */
+  #textFiles: number;
   /** The write that is under way, with those that `#isChanged` will cause. */
   #writing: Promise<void> | undefined;
   #isChanged = false;
   #isClosed = false;
 
-  /** `content` is that of the file, if there is one. */
-  constructor(files: MemberFiles, content: string | undefined) {
-    const saved = content === undefined ? undefined : parseRounds<SavedNotes>(content);
+  private constructor(files: MemberFiles, saved: SavedNotes | undefined) {
     this.#files = files;
-    this.deadlines = new Map(saved?.deadlines);
-    this.texts = new Map(saved?.texts);
+    this.deadlines = new Map(saved?.deadlines.map(([id, at, isFixed = false]) => [id, { at, isFixed }]));
+    this.#recent = new Map(saved?.texts);
+    this.#textFiles = saved?.textFiles ?? 0;
   }
 
-  get isFull(): boolean {
-    return this.#bytes >= NOTES_BYTES_MAX;
+  /** A damaged file counts as missing. */
+  static async open(files: MemberFiles): Promise<AskNotes> {
+    const read = async <Saved>(name: string): Promise<Saved | undefined> => {
+      const content = await files.read(name).catch(() => undefined);
+      return content === undefined ? undefined : parseRounds<Saved>(content);
+    };
+    const notes = new AskNotes(files, await read<SavedNotes>(NOTES_FILE));
+    for (let number = 0; number < notes.#textFiles; number += 1)
+      for (const [id, texts] of (await read<SavedTexts>(textFile(number)))?.texts ?? [])
+        notes.#filed.set(id, texts);
+    return notes;
+  }
+
+  textsOf(id: string): Texts | undefined {
+    return this.#recent.get(id) ?? this.#filed.get(id);
+  }
+
+  /** Saves the unsealed answers of a finished round. */
+  addTexts(id: string, texts: Texts): void {
+    if (!this.#files.isDurable || this.textsOf(id) !== undefined) return;
+    this.#recent.set(id, texts);
+    this.save();
+  }
+
+  /** Call it when the book is saved, with a test of whether that has a round's outcome. */
+  dropTexts(isInBook: (id: string) => boolean): void {
+    for (const texts of [this.#recent, this.#filed])
+      for (const id of texts.keys()) if (isInBook(id)) texts.delete(id);
+    if (this.#filed.size === 0) this.#textFiles = 0;
   }
 
   /** Writes the file. The changes during one write share the next. */
@@ -57,10 +93,32 @@ export class AskNotes {
   async #write(): Promise<void> {
     while (this.#isChanged) {
       this.#isChanged = false;
-      const content = roundsText({ deadlines: [...this.deadlines], texts: [...this.texts] });
-      this.#bytes = content.length;
+      let content = this.#content();
+      if (content.length >= NOTES_BYTES_MAX) {
+        this.#fileTexts();
+        content = this.#content();
+      }
       await this.#files.write(NOTES_FILE, content);
     }
     this.#writing = undefined;
   }
+
+  #content(): string {
+    return roundsText({
+      deadlines: [...this.deadlines].map(([id, { at, isFixed }]) => (isFixed ? [id, at, true] : [id, at])),
+      texts: [...this.#recent],
+      ...(this.#textFiles > 0 && { textFiles: this.#textFiles }),
+    } satisfies SavedNotes);
+  }
+
+  #fileTexts(): void {
+    void this.#files.write(textFile(this.#textFiles), roundsText({ texts: [...this.#recent] }));
+    this.#textFiles += 1;
+    for (const [id, texts] of this.#recent) this.#filed.set(id, texts);
+    this.#recent.clear();
+  }
+}
+
+function textFile(number: number): string {
+  return `ask-texts-${number}`;
 }

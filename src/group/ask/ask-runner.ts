@@ -8,6 +8,7 @@
 
 import { bytesEqualAt, concatBytes } from '../../base/bytes.ts';
 import { TOPIC_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { Condition } from '../../node/calls/wait.ts';
@@ -23,6 +24,7 @@ import { broadcastOfRound, isTemporary, RETRY_MS, unorderedMessages } from '../b
 import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 import type { AskNotes } from './ask-notes.ts';
+import { decodeTime, encodeTime, type TimeMessage } from './time-messages.ts';
 
 /** The reserved prefix, a format byte that nothing else uses, and a version. */
 export const ASK_MARKER: Uint8Array = Uint8Array.of(...RESERVED_PREFIX, 0x83, 1);
@@ -48,6 +50,9 @@ export interface AskListener {
   onAnswered(id: string): void;
   /** A message of this round cannot be sent, and the call is withdrawn. */
   onRefused(id: string, error: unknown): void;
+  /** A peer may have missed all earlier direct messages. */
+  onLinked(peer: NodeId): void;
+  onTime(peer: NodeId, message: TimeMessage): void;
 }
 
 /** The length of a message whose body has `bodyBytes`. */
@@ -65,7 +70,7 @@ export class AskRunner {
   isReady = false;
   readonly #options: AskRunnerOptions;
   readonly #listener: AskListener;
-  /** Carries keys ahead of their broadcast. */
+  /** Carries keys ahead of their broadcast, and the messages about deadlines. */
   readonly #channel: Channel;
   /** The messages of an earlier process that may not be ordered. Undefined until they are read. */
   #earlier: readonly Uint8Array[] | undefined;
@@ -91,7 +96,7 @@ export class AskRunner {
         sha256: node.ports.platform.sha256,
         secret,
         hasQuota: plan.quotaBytes !== undefined,
-        savedTexts: (id) => notes.texts.get(id),
+        savedTexts: (id) => notes.textsOf(id),
         onFinished: (id, outcome) => this.#onFinished(id, outcome),
       },
       saved,
@@ -99,23 +104,37 @@ export class AskRunner {
     this.follower = new OrderFollower(options, {
       marker: ASK_MARKER,
       file: ASKS_FILE,
+      results: 'answered in calls of ask',
       savedIndex: saved?.index,
       take: (index, sender, _, body) => void (this.book.ordered(index, sender, body) && this.step()),
       text: (index) => {
-        for (const id of notes.texts.keys()) if (this.book.isFinished(id)) notes.texts.delete(id);
+        notes.dropTexts((id) => this.book.isFinished(id));
         return roundsText({ index, ...this.book.snapshot() });
       },
       onRestored: () => this.step(),
       onStopped: () => this.#step(),
     });
     this.catchUp = new CatchUp(options, this.follower);
+    const idOf = (name: string): NodeId => plan.cluster.memberNamed(name)?.id ?? plan.self;
     this.#channel = node.channels.open(ASK_CHANNEL, {
       receive: (name, payload) => {
-        const sender = plan.cluster.memberNamed(name)?.id ?? plan.self;
-        if (isOfAsk(payload) && this.book.direct(sender, bodyOf(payload))) this.step();
+        const time = decodeTime(payload);
+        if (time !== undefined) listener.onTime(idOf(name), time);
+        else if (isOfAsk(payload) && this.book.direct(idOf(name), bodyOf(payload))) this.step();
       },
-      linked: (name) => this.catchUp.linked(name),
+      linked: (name) => {
+        this.catchUp.linked(name);
+        listener.onLinked(idOf(name));
+      },
     });
+  }
+
+  isConnected(peer: NodeId): boolean {
+    return this.#channel.peers().includes(this.#options.plan.cluster.member(peer).name);
+  }
+
+  sendTime(peer: NodeId, message: TimeMessage): void {
+    this.#channel.send(this.#options.plan.cluster.member(peer).name, encodeTime(message));
   }
 
   /** Call it once the member can send, and before it gets packets. Resolves before the book has caught up with the log. */
@@ -233,13 +252,9 @@ export class AskRunner {
   }
 
   #onFinished(id: string, outcome: AskOutcome): void {
-    const { notes, files } = this.#options;
+    const { notes } = this.#options;
     notes.deadlines.delete(id);
-    if (outcome.terms.sealed && files.isDurable && !notes.texts.has(id)) {
-      notes.texts.set(id, outcome.texts);
-      if (notes.isFull) this.follower.save(true);
-      notes.save();
-    }
+    if (outcome.terms.sealed) notes.addTexts(id, outcome.texts);
     this.#listener.onFinished(id, outcome);
   }
 }

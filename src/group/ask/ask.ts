@@ -18,8 +18,8 @@ export interface Question<Input = unknown, Output = Input> {
   /** The asked members whose answers are not in the order yet. Empty once the round has closed. */
   readonly awaited: readonly string[];
   /**
-   * When this member's time is up, comparable with `Date.now()`; undefined until n−f members have asked. It is an estimate, since
-   * the round ends when the time of n−f members is up.
+   * When the time to answer is up, comparable with `Date.now()`; undefined until n−f members have asked. It is an estimate, since
+   * the round ends when the time of n−f members is up. It can move both ways, after a sleep or an outage.
    */
   readonly dueAt: number | undefined;
   /** This member's answer, also after a reload; undefined if it has given none. It counts only if it is in the result. */
@@ -43,7 +43,7 @@ export interface AskOptions<Input = unknown, Output = Input> {
   readonly sealed?: boolean | undefined;
   /** How long this member waits for answers, once n−f members have asked. */
   readonly timeoutMs: number;
-  /** A Standard Schema, which must be synchronous and pure. What it refuses is no answer. Default: any JSON value is accepted. */
+  /** A Standard Schema, which must be synchronous, pure, and alike in all browsers. What it refuses is no answer. Default: any JSON value. */
   readonly schema?: AnswerSchema<Input, Output> | undefined;
   /** Called when the question appears, changes or closes. It is not called for a round that had closed before. */
   readonly onChange?: ((question: Question<Input, Output>) => void) | undefined;
@@ -65,7 +65,7 @@ export const ASK: unique symbol = Symbol.for('quorumcast.ask');
 /**
  * Puts a question to some or all members, and gives every correct member the same answers. Every member must call it, whether or
  * not it is asked. A topic is 1 to 128 bytes of UTF-8, and is used once: a late or repeated call gets the same result, also after
- * a reload. `group` is one of `joinGroup` or of a lobby.
+ * a reload. Parallel calls resolve in the sequence in which their rounds closed. `group` is one of `joinGroup` or of a lobby.
  * @throws QuorumcastError ERR_USAGE for invalid options, ERR_IDEMPOTENCY_CONFLICT if other members ask with another `from` or
  * `sealed`, ERR_PAYLOAD_TOO_LARGE if the quota or `payloadBytes` has no room for the round, ERR_BACKLOG_FULL if 32 questions of this
  * member are open, ERR_RETENTION if the result is no longer kept, ERR_GAP if this member has missed a part of the order,

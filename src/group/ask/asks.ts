@@ -1,5 +1,5 @@
 /**
- * The calls of `ask` at one member: their options, their timers, and what they show to the application.
+ * The calls of `ask` at one member: their options, their results, and what they show to the application.
  *
  * Invariants:
  * - A question is shown and entered only once this member has caught up, and never if its round had closed by then.
@@ -12,10 +12,10 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { visible } from '../../base/visible.ts';
 import { abortError, ignoreUnhandledClose, withSignal } from '../../node/calls/wait.ts';
-import type { Cancel } from '../../node/clock.ts';
 import { OPEN_ASKS_MAX } from '../../protocol/ask/ask-book.ts';
 import type { AskOutcome, AskRound } from '../../protocol/ask/ask-round.ts';
 import { answerBytes, isSameTerms, type Terms } from '../../protocol/ask/codec.ts';
+import type { RepeatedTopics } from '../books/repeated-topics.ts';
 import {
   checkFits,
   checkRoundTopic,
@@ -24,9 +24,13 @@ import {
   forgottenResult,
   tooManyRounds,
 } from '../books/round-calls.ts';
-import { readAnswer, writeAnswer } from './answers.ts';
+import type { GroupReporter } from '../member/warnings.ts';
+import { type OnMistake, readAnswer, writeAnswer } from './answers.ts';
 import type { AskOptions, AskResult } from './ask.ts';
 import { AskRunner, type AskRunnerOptions, messageBytesOf } from './ask-runner.ts';
+import type { Deadline } from './deadline.ts';
+import { Deadlines } from './deadlines.ts';
+import { ResultQueue } from './result-queue.ts';
 
 const OPTIONS = [
   'from',
@@ -38,10 +42,11 @@ const OPTIONS = [
 ] satisfies (keyof AskOptions)[];
 /** The longest time that a timer can wait for: over 24 days. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
-/** After its deadline a member waits this long at most for delivered answers to be ordered. */
-const UNDER_WAY_MS = 2_000;
-/** A deadline is stored after this time, so that quick rounds cause no write. */
-const STORE_DEADLINE_MS = 250;
+
+interface AsksOptions extends AskRunnerOptions {
+  readonly reporter: GroupReporter;
+  readonly repeats: RepeatedTopics;
+}
 
 /** One call that waits. */
 interface Call extends Pick<AskOptions, 'schema' | 'onChange' | 'signal'> {
@@ -59,11 +64,10 @@ interface Asked {
   readonly outcome: Deferred<AskOutcome>;
   /** Resolves when this member's answer is stored, or can no longer count. */
   readonly answered: Deferred<void>;
-  /** `waiting` for the opening, `running` until the deadline, `due` until the own answer is ordered, and `voting` until the close. */
-  timer: 'waiting' | 'running' | 'due' | 'voting' | 'closed';
-  /** The deadline, in milliseconds since 1970. Undefined while the timer is `waiting`. */
-  dueAt: number | undefined;
-  cancelTimer: Cancel | undefined;
+  /** `waiting` for the opening, `running` while there is time to answer, and `due` until the close. */
+  timer: 'waiting' | 'running' | 'due' | 'closed';
+  /** Undefined while the timer is `waiting`. */
+  deadline: Deadline | undefined;
   /** When the call was made, its time was up or the round closed, whichever was last. `waits` counts from then. */
   sinceMs: number;
 }
@@ -72,12 +76,14 @@ export class Asks {
   /** Whether the application has made a call since this start. */
   isUsed = false;
   readonly runner: AskRunner;
-  readonly #options: AskRunnerOptions;
+  readonly deadlines: Deadlines;
+  readonly #options: AsksOptions;
+  readonly #results: ResultQueue;
   readonly #asked = new Map<string, Asked>();
   /** The outcomes of rounds in `#asked` that have finished since the last step. */
   readonly #finished = new Map<string, AskOutcome>();
 
-  constructor(options: AskRunnerOptions) {
+  constructor(options: AsksOptions) {
     this.#options = options;
     this.runner = new AskRunner(options, {
       onStep: () => {
@@ -89,7 +95,11 @@ export class Asks {
         const asked = this.#asked.get(id);
         if (asked !== undefined) this.#fail(asked, error);
       },
+      onLinked: (peer) => this.deadlines.linked(peer),
+      onTime: (peer, message) => this.deadlines.receive(peer, message),
     });
+    this.deadlines = new Deadlines(options, this.runner);
+    this.#results = new ResultQueue(options.node.ports.clock.soon);
   }
 
   async ask(topic: string, options: AskOptions): Promise<AskResult> {
@@ -99,13 +109,14 @@ export class Asks {
     if (signal?.aborted === true) throw abortError(signal, what);
     this.isUsed = this.runner.follower.isUsed = true;
     const call = { schema, onChange, signal, shown: undefined };
-    const outcome = await withSignal(this.#takePart(topic, terms, timeoutMs, call), signal, what);
+    const id = this.runner.book.idOf(topic);
+    // The signal also takes the call out of the queue, where it could hold up others.
+    const known = withSignal(this.#takePart(topic, terms, timeoutMs, call), signal, what);
+    const inTurn = this.#results.inTurn(known, () => this.#closedAt(id));
+    const outcome = await withSignal(inTurn, signal, what);
+    this.#options.repeats.count('ask', topic);
     if (!isSameTerms(outcome.terms, terms)) throw this.#conflict(topic, terms, outcome.terms, 'the group');
-    const answers = outcome.texts.flatMap(([member, text]) => {
-      const read = readAnswer(text, schema);
-      return 'value' in read ? [[this.#nameOf(member), read.value] as const] : [];
-    });
-    return { answers: new Map(answers), index: outcome.index };
+    return { answers: this.#answersOf(topic, outcome, schema), index: outcome.index };
   }
 
   /** What the rounds have been waiting for since at least `ms`. Waiting for answers before the deadline is no fault. */
@@ -166,6 +177,34 @@ export class Asks {
     return { from: committee.ids.filter((id) => from?.includes(this.#nameOf(id)) ?? true), sealed };
   }
 
+  /** The index at which a round has closed; undefined if it has not. */
+  #closedAt(id: string): number | undefined {
+    const { book } = this.runner;
+    const round = book.rounds.get(id);
+    if (round !== undefined) return round.isClosed ? round.state.index : undefined;
+    const outcome = this.#finished.get(id) ?? book.outcome(id);
+    return outcome === 'forgotten' ? undefined : outcome?.index;
+  }
+
+  #answersOf(topic: string, { texts }: AskOutcome, schema: Call['schema']): Map<string, unknown> {
+    const answers = new Map<string, unknown>();
+    for (const [member, text] of texts) {
+      const name = this.#nameOf(member);
+      const read = readAnswer(text, schema, this.#warnerOf(topic));
+      if ('value' in read) answers.set(name, read.value);
+      else
+        this.#warnerOf(topic, name)(
+          'answer-refused',
+          `the answer of ${name} does not count here: ${read.reason}`,
+        );
+    }
+    return answers;
+  }
+
+  #warnerOf(topic: string, sender?: string): OnMistake {
+    return (code, text) => this.#options.reporter.mistake(code, `in ask "${topic}", ${text}`, sender);
+  }
+
   /** Goes on after the call's signal, since the other members may need this one's entry and vote. */
   async #takePart(topic: string, terms: Terms, timeoutMs: number, call: Call): Promise<AskOutcome> {
     const { book, follower, catchUp, changed } = this.runner;
@@ -210,8 +249,7 @@ export class Asks {
       outcome: deferred(),
       answered: deferred(),
       timer: 'waiting',
-      dueAt: undefined,
-      cancelTimer: undefined,
+      deadline: undefined,
       sinceMs: this.#options.node.ports.clock.nowMs(),
     };
     this.#asked.set(round.id, asked);
@@ -241,7 +279,7 @@ export class Asks {
 
   #awaitKeys(asked: Asked): void {
     if (asked.timer === 'closed') return;
-    asked.cancelTimer?.();
+    this.deadlines.stop(asked.round.id);
     asked.timer = 'closed';
     asked.sinceMs = this.#options.node.ports.clock.nowMs();
     asked.answered.resolve();
@@ -249,28 +287,12 @@ export class Asks {
 
   #advanceTimer(asked: Asked): void {
     const { round, terms, timeoutMs } = asked;
-    const { node, notes } = this.#options;
-    const { clock } = node.ports;
-    if (asked.timer === 'waiting' && round.terms !== undefined) {
-      const stored = notes.deadlines.get(round.id);
-      // The minimum also limits the harm of a wall clock that was set back.
-      asked.dueAt = Math.min(stored ?? Number.POSITIVE_INFINITY, clock.wallMs() + timeoutMs);
-      asked.timer = 'running';
-      asked.cancelTimer = clock.after(Math.max(0, asked.dueAt - clock.wallMs()), () => {
-        asked.timer = 'due';
-        asked.sinceMs = clock.nowMs();
-        this.runner.step();
-      });
-      notes.deadlines.set(round.id, asked.dueAt);
-      if (asked.dueAt !== stored) clock.after(STORE_DEADLINE_MS, () => void (round.isClosed || notes.save()));
-    }
-    if (asked.timer !== 'due' || round.isAnswering) return;
-    asked.timer = 'voting';
-    // It waits once. Answers that are delivered later gain a liar no time.
-    void this.runner.catchUp.untilOrdered(round.unanswered(terms), UNDER_WAY_MS).then(() => {
-      round.voteLate();
-      this.runner.step();
-    });
+    if (round.terms === undefined) return;
+    asked.deadline?.advance();
+    asked.deadline ??= this.deadlines.start(round, terms, timeoutMs);
+    const { isOverdue } = asked.deadline;
+    if (isOverdue && asked.timer !== 'due') asked.sinceMs = this.#options.node.ports.clock.nowMs();
+    asked.timer = isOverdue ? 'due' : 'running';
   }
 
   #fail(asked: Asked, error: unknown): void {
@@ -282,7 +304,7 @@ export class Asks {
   }
 
   #end(asked: Asked): void {
-    asked.cancelTimer?.();
+    this.deadlines.stop(asked.round.id);
     this.#asked.delete(asked.round.id);
     this.#finished.delete(asked.round.id);
     this.#show(asked, true);
@@ -291,7 +313,10 @@ export class Asks {
   /** Calls each `onChange` whose question has changed. One that has not seen the question does not see its end. */
   #show(asked: Asked, isOver: boolean): void {
     const { node, plan } = this.#options;
-    const { round, terms, dueAt } = asked;
+    const { round, terms } = asked;
+    const dueAt = asked.deadline?.dueAt;
+    const report = (error: unknown): void =>
+      node.ports.platform.listenerThrew(`\`onChange\` of ask threw: ${reasonOf(error)}`, error);
     const awaited = isOver ? [] : round.unanswered(terms);
     for (const call of [...asked.calls]) {
       const { schema, onChange, signal } = call;
@@ -304,15 +329,19 @@ export class Asks {
       const own = text && readAnswer(text, schema);
       const mayAnswer = !isOver && text === undefined && terms.from.includes(plan.self);
       try {
-        onChange({
+        const returned: unknown = onChange({
           topic: round.topic,
           awaited: awaited.map((member) => this.#nameOf(member)),
           dueAt,
           own: own !== undefined && 'value' in own ? own.value : undefined,
           answer: mayAnswer ? (value) => ignoreUnhandledClose(this.#answer(asked, schema, value)) : undefined,
         });
+        // It may be async, or return the promise of `answer`. That the group has closed is no mistake.
+        Promise.resolve(returned).catch((error: unknown) => {
+          if (!(error instanceof QuorumcastError && error.code === 'ERR_CLOSED')) report(error);
+        });
       } catch (error) {
-        node.ports.platform.listenerThrew(`\`onChange\` of ask threw: ${reasonOf(error)}`, error);
+        report(error);
       }
     }
   }
@@ -320,7 +349,7 @@ export class Asks {
   async #answer(asked: Asked, schema: Call['schema'], value: unknown): Promise<void> {
     const { plan } = this.#options;
     const { round, terms } = asked;
-    const text = writeAnswer(value, schema);
+    const text = writeAnswer(value, schema, this.#warnerOf(round.topic));
     const bodyBytes = answerBytes(plan.cluster.committee, terms.sealed, text.length);
     checkFits(plan, 'this answer', messageBytesOf(round.topic, bodyBytes));
     if (this.#asked.get(round.id) === asked && !round.isClosed) round.answer(text);

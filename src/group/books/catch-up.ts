@@ -47,18 +47,15 @@ export class CatchUp {
   }
 
   /**
-   * Resolves when the messages of these senders that are delivered now have been ordered, or after `withinMs`. The limit is needed
-   * because a liar can keep its own messages from being ordered.
+   * Returns a test of whether the messages of these senders that are delivered now have been ordered, for `needed` of the senders. A
+   * wait for all needs a limit, because a liar can keep its own messages from being ordered.
    */
-  async untilOrdered(senders: readonly NodeId[], withinMs: number): Promise<void> {
-    const { store, current, ports } = this.#options.node;
+  watchDelivered(senders: readonly NodeId[], needed = senders.length): () => boolean {
+    const { store, current } = this.#options.node;
     const lastSeqs = senders.map((sender) => [sender, store.messageCount(sender)] as const);
-    const endMs = ports.clock.nowMs() + withinMs;
-    await this.#until(
-      () =>
-        ports.clock.nowMs() >= endMs ||
-        lastSeqs.every(([sender, seq]) => seq === 0 || current.orderer?.isOrdered(sender, seq) === true),
-    );
+    const isOrdered = ([sender, seq]: readonly [NodeId, number]): boolean =>
+      seq === 0 || current.orderer?.isOrdered(sender, seq) === true;
+    return () => lastSeqs.filter(isOrdered).length >= needed;
   }
 
   async #catchUp(): Promise<void> {
@@ -70,7 +67,11 @@ export class CatchUp {
       await this.#until(() =>
         goals.every((goal, sender) => (node.member.streams()[sender]?.base ?? 0) >= goal),
       );
-      await this.untilOrdered(plan.cluster.committee.ids, ORDERING_MS);
+      // Liars can put this member behind before each question, but cannot take its quorum of links.
+      const { ids, quorums } = plan.cluster.committee;
+      const isOrdered = this.watchDelivered(ids, this.#wasAway ? ids.length : quorums.correct);
+      const endMs = node.ports.clock.nowMs() + ORDERING_MS;
+      await this.#until(() => isOrdered() || node.ports.clock.nowMs() >= endMs);
       this.#wasAway = false;
     }
     await this.#follower.reach(this.#follower.order.length);

@@ -41,6 +41,8 @@ export interface FollowedBook {
   readonly marker: Uint8Array;
   /** The name of its file. */
   readonly file: string;
+  /** Names its results in an error, after "what the others have". */
+  readonly results: string;
   /** The last index that the file covers. Without a file the book starts at the first message, and fails if the log lacks that. */
   readonly savedIndex: number | undefined;
   /** Handles its next message in the order. `body` is what follows the marker. */
@@ -111,7 +113,7 @@ export class OrderFollower {
         retryable: true,
       });
     } catch (error) {
-      this.failure = asFailure(error);
+      this.failure = asFailure(this.#book, error);
       this.save();
     }
     this.#book.onStopped();
@@ -135,11 +137,12 @@ export class OrderFollower {
     return clock.nowMs() - startMs;
   }
 
-  /** Returns whether it has begun to write. `hasChanged` says that the book differs from its file, even at the same index. */
-  save(hasChanged = this.#index !== this.#savedIndex): boolean {
+  /** Returns whether it has begun to write. */
+  save(): boolean {
     const { node, files } = this.#options;
     const index = this.#index;
-    if (!files.isDurable || this.#isSaving || !hasChanged || node.state === 'closed') return false;
+    if (!files.isDurable || this.#isSaving || index === this.#savedIndex || node.state === 'closed')
+      return false;
     const text = this.#book.text(index);
     this.#fileBytes = text.length;
     this.#isSaving = true;
@@ -154,7 +157,7 @@ export class OrderFollower {
     const { sender, firstSeq, count, cursor } = batch;
     const { marker } = this.#book;
     const wasRestored = this.isRestored;
-    if (cursor !== this.#options.node.readers.ordered.cursorAt(this.#index + count)) throw missed();
+    if (cursor !== this.#options.node.readers.ordered.cursorAt(this.#index + count)) throw missed(this.#book);
     let seq = firstSeq;
     const ordinaryBytes = bytesUnlessAnyBegins(batch, RESERVED_PREFIX[0]);
     if (ordinaryBytes !== undefined) {
@@ -199,15 +202,15 @@ export class OrderFollower {
   }
 }
 
-function asFailure(error: unknown): QuorumcastError {
+function asFailure(book: FollowedBook, error: unknown): QuorumcastError {
   if (!(error instanceof QuorumcastError)) return internalError(error);
-  return error.code === 'ERR_RETENTION' || error.code === 'ERR_BACKLOG_FULL' ? missed(error) : error;
+  return error.code === 'ERR_RETENTION' || error.code === 'ERR_BACKLOG_FULL' ? missed(book, error) : error;
 }
 
-function missed(cause?: unknown): QuorumcastError {
+function missed({ results }: FollowedBook, cause?: unknown): QuorumcastError {
   return new QuorumcastError(
     'ERR_GAP',
-    'this member has missed a part of the order, and cannot know what the others have gathered, agreed, drawn or answered since',
+    `this member has missed a part of the order, and cannot know what the others have ${results} since`,
     { hint: 'it counts among the f in these calls from now on: continue in a new group', cause },
   );
 }

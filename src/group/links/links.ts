@@ -53,7 +53,7 @@ export interface LinkedMembers extends EpochDefinition {
 
 /** Options of `PacketLinks`. */
 export interface PacketLinksOptions
-  extends Pick<PeerLinkContext, 'packetBytes' | 'random' | 'onMessageKey' | 'deliveries'> {
+  extends Pick<PeerLinkContext, 'packetBytes' | 'random' | 'onMessageKey' | 'onHeard' | 'deliveries'> {
   readonly cluster: LinkedMembers;
   readonly self: NodeId;
   readonly key: ClientKey;

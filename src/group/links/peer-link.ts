@@ -38,7 +38,7 @@ export const QUEUED_BYTES_MAX = 33_554_432;
 /** The engine is told when the queue has become shorter than this. */
 const DRAIN_BYTES = 1_048_576;
 /** A link that was heard within this time needs no new session. */
-const HEALTHY_MS = 4_000;
+export const HEALTHY_MS = 4_000;
 /** The least time between two sessions that this member requests, and the pause after a refusal. */
 const REDIAL_MS = 500;
 const REFUSED_MS = 2_000;
@@ -58,6 +58,8 @@ export interface PeerLinkContext extends HandshakeContext, RationContext, Omit<S
   readonly events: () => LinkEvents | undefined;
   /** Called with the peer's key for private messages whenever a link comes up. */
   readonly onMessageKey: (peer: MemberInfo, key: Uint8Array) => void;
+  /** Called for each new packet of the active session, before its frames are passed on. */
+  readonly onHeard?: (peer: MemberInfo) => void;
   /** Asks for a call of `flush`. */
   readonly wake: (link: PeerLink) => void;
 }
@@ -213,6 +215,7 @@ export class PeerLink implements Claimant {
     this.#counts.receivedBytes += packet.length;
     if (opened.isNewest && !session.hasEnded) this.#judge(session, opened);
     if (session === this.#active) {
+      if (opened.isNewest) this.#context.onHeard?.(this.#member);
       if (!session.accept(opened, nowMs)) this.end('reset', 'invalid-acknowledgement');
       this.#read(session);
     }

@@ -1,5 +1,7 @@
+import { visible } from '../../base/visible.ts';
 import type { DeliveryGap, NodeEvents } from '../../node/calls/node.ts';
 import { EventReporter } from '../../node/event-reporter.ts';
+import type { NodePlatform } from '../../node/ports.ts';
 import { inGroupWords } from './errors.ts';
 
 type Warning = NodeEvents['warning'];
@@ -18,12 +20,53 @@ const HINTS: Readonly<Record<string, string>> = {
     'it skips them unless other members have them. With the option `quotaBytes` nothing is dropped',
 };
 
+/** The hints of the warnings about mistakes in an application, by code. */
+const MISTAKES = {
+  'answer-refused':
+    'a correct member checks its answer before it sends it. So that member lies, or the schema differs between pages, browsers or runs. In the second case members now have different results',
+  'schema-unstable':
+    'a schema must give the same result each time, or members get different answers. A regular expression with the flag g or y does not',
+  'answer-not-json':
+    'use arrays and plain objects, such as `[...set]` or `Object.fromEntries(map)`, and await a promise first',
+  'topic-repeated':
+    'a topic has one result for good, so a loop that waits for another never ends. Put a counter into the topic',
+} as const;
+/** How many warnings are given for each kind of mistake and each member that causes it, and how long their messages can be. */
+const MISTAKES_MAX = 3;
+const MISTAKE_LENGTH_MAX = 400;
+
+export type Mistake = keyof typeof MISTAKES;
+
 /** Reports a node's events in a group's words. What a node reports by events that a group lacks becomes a warning. */
 export class GroupReporter extends EventReporter {
   /** The messages of the warnings that hold until this member stops. */
   readonly lasting: string[] = [];
   /** The consumers whose positions were found lost at the start, when the program could not listen yet. */
   readonly #lostPositions: string[] = [];
+  /** Whether the application has ever listened to warnings. Until then its mistakes go to the console. */
+  hasListener = false;
+  /** The messages of the mistakes so far, by code and member. */
+  readonly #mistakes = new Map<string, readonly string[]>();
+  readonly #print: NodePlatform['listenerThrew'];
+
+  constructor(platform: NodePlatform) {
+    super(undefined, platform);
+    this.#print = platform.listenerThrew;
+  }
+
+  /** Warns of a mistake. `text` may quote a liar. Each `sender` has its own limit, so that a liar cannot use up that of others. */
+  mistake(code: Mistake, text: string, sender = ''): void {
+    const key = `${code} ${sender}`;
+    const earlier = this.#mistakes.get(key) ?? [];
+    const message = visible(
+      text.length > MISTAKE_LENGTH_MAX ? `${text.slice(0, MISTAKE_LENGTH_MAX)}…` : text,
+    );
+    if (earlier.length >= MISTAKES_MAX || earlier.includes(message)) return;
+    this.#mistakes.set(key, [...earlier, message]);
+    const hint = MISTAKES[code];
+    super.warn({ code, message, hint });
+    if (!this.hasListener) this.#print(`${code}: ${message} (${hint})`, '');
+  }
 
   /** Gives the warnings that the start has caused. They come in a later task, so that the program can add its listeners first. */
   reportStart(soon: (run: () => void) => void): void {

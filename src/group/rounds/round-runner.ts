@@ -73,6 +73,7 @@ export class RoundRunner {
     this.#follower = new OrderFollower(options, {
       marker: ROUND_MARKER,
       file: ROUNDS_FILE,
+      results: 'gathered, agreed or drawn',
       savedIndex: saved?.index,
       take: (index, sender, seq, body) => this.#takeOrdered(index, sender, seq, body),
       text: (index) => roundsText({ index, ...this.book.snapshot() }),

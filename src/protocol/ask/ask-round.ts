@@ -162,7 +162,7 @@ export class AskRound {
 
   /** Whether this member takes no answer any more. After its vote the liars could close the round without the answer, and yet read it. */
   get isTooLate(): boolean {
-    return !this.#thresholds.mayMissRounds && (this.#call?.isLate === true || this.#hasVoted);
+    return !this.#thresholds.mayMissRounds && (this.#call?.isLate === true || this.hasVoted);
   }
 
   get #isSealed(): boolean {
@@ -307,7 +307,7 @@ export class AskRound {
     if (this.excludes(terms)) return undefined;
     if (text !== undefined && this.#ownAnswer === undefined)
       return terms.sealed ? sealed && { type: 'sealed', ...sealed } : { type: 'answer', text };
-    return isLate === true && this.terms !== undefined && !this.#hasVoted ? { type: 'late' } : undefined;
+    return isLate === true && this.terms !== undefined && !this.hasVoted ? { type: 'late' } : undefined;
   }
 
   /** The greatest lengths of the bodies of the messages that this member may still have to send after its entry. */
@@ -319,7 +319,7 @@ export class AskRound {
     if (this.isClosed) return key;
     const owesAnswer = terms.from.includes(self) && this.#ownAnswer === undefined;
     const answer = owesAnswer ? [answerBytes(committee, terms.sealed, ANSWER_BYTES_MAX)] : [];
-    return [...answer, ...(this.#hasVoted ? [] : [0]), ...key];
+    return [...answer, ...(this.hasVoted ? [] : [0]), ...key];
   }
 
   /** The next computation that the round needs, if any. Run it to its end before the next one; messages may arrive meanwhile. */
@@ -334,7 +334,7 @@ export class AskRound {
       : undefined;
   }
 
-  get #hasVoted(): boolean {
+  get hasVoted(): boolean {
     return this.#sent.late !== undefined || this.state.late.includes(this.#context.self);
   }
 

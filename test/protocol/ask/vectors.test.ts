@@ -64,9 +64,10 @@ test('the file `asks`, with an open round and with its result', () => {
 test('the file `ask-notes`', async () => {
   const content = `{"deadlines":[["${ID}",1800000030000]],"texts":[["${ID}",[[1,{"base64":"InJvY2si"}]]]]}`;
   const written = [];
-  const notes = new AskNotes({ isDurable: true, write: async (...file) => written.push(file) }, content);
-  expect([notes.deadlines.get(ID), notes.texts.get(ID)]).toEqual([
-    1_800_000_030_000,
+  const files = { isDurable: true, read: async () => content, write: async (...file) => written.push(file) };
+  const notes = await AskNotes.open(files);
+  expect([notes.deadlines.get(ID), notes.textsOf(ID)]).toEqual([
+    { at: 1_800_000_030_000, isFixed: false },
     [[1, encodeUtf8('"rock"')]],
   ]);
   notes.save();

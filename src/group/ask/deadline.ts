@@ -1,0 +1,254 @@
+/**
+ * Decides when one member votes `late` in one open round, and which deadline it shows. `docs/design/ask.md` has the rules and their
+ * reasons. A *return* is a reload, or hearing a quorum again after a silence. The *grace* is the time that is left after one.
+ *
+ * Invariants:
+ * - The grace is fixed once this member has heard a quorum after its deadline. Neither a later return nor a reload renews it.
+ * - The times that peers report change only `dueAt`, never the vote.
+ * - If no member may be absent, there is no query and no grace.
+ */
+
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Cancel, NodeClock } from '../../node/clock.ts';
+import { HEALTHY_MS } from '../links/peer-link.ts';
+import type { ForwardClock } from './forward-clock.ts';
+import { SERIALS, type TimeMessage } from './time-messages.ts';
+
+/** It covers the longest pause of `webSocketTransport`, and a handshake. */
+const GRACE_MS = 8_000;
+/** After its time is up, a member waits this long at most for answers that are under way. */
+const UNDER_WAY_MS = 2_000;
+const UNDER_WAY_POLL_MS = 20;
+/** A shorter round causes no write and no query, and a smaller difference is not shown. A sleep is noticed within this time. */
+const BRIEF_MS = 250;
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** What a reload keeps of a deadline. */
+export interface StoredDeadline {
+  /** In milliseconds since 1970. */
+  readonly at: number;
+  /** Whether it includes its grace, or has none. */
+  readonly isFixed: boolean;
+}
+
+/** What a deadline needs of its member and its round. */
+export interface DeadlinePorts {
+  readonly time: ForwardClock;
+  readonly after: NodeClock['after'];
+  readonly peers: readonly NodeId[];
+  /** The number of votes that close a round: n-f. */
+  readonly quorum: number;
+  hasQuorum(): boolean;
+  /** Whether this member has given an answer that the order lacks. */
+  isAnswering(): boolean;
+  /** The connected, asked peers whose answers the order lacks. */
+  awaitedPeers(): readonly NodeId[];
+  /** Returns a test of whether all that is delivered by now from the awaited members has been ordered. */
+  watchDelivered(): () => boolean;
+  send(peer: NodeId, message: Omit<TimeMessage, 'id'>): void;
+  store(deadline: StoredDeadline): void;
+  vote(): void;
+  /** Asks for a call of `advance` in a later task, and for `dueAt` and `isOverdue` to be read again. */
+  wake(): void;
+}
+
+/** In their sequence. The comment of each says what ends it. */
+type Stage =
+  /** The deadline. */
+  | { readonly name: 'running' }
+  /** A quorum has been heard. */
+  | { readonly name: 'listening'; readonly since: number; readonly heard: Set<NodeId> }
+  /** The deadline, which is now fixed. */
+  | { readonly name: 'grace' }
+  /** This member's own answer is ordered, if it gave one. */
+  | { readonly name: 'answering' }
+  /** No other answer is under way, or `until` has come. The member then votes. */
+  | { readonly name: 'settling'; readonly until: number; readonly isOrdered: () => boolean }
+  | { readonly name: 'over' };
+
+/** All private times are those of the `ForwardClock`. */
+export class Deadline {
+  readonly #ports: DeadlinePorts;
+  /** How many members may be absent. */
+  readonly #absentMax: number;
+  readonly #graceMs: number;
+  #stage: Stage;
+  #at: number;
+  /** When the grace of the last return ends. It is not shown before it is fixed, since the others may have none. */
+  #graceAt = 0;
+  /** Keeps reloads from renewing the wait for replies. */
+  readonly #repliesUntil: number;
+  #stored: StoredDeadline | undefined;
+  readonly #storeAt: number;
+  #queryAt: number;
+  /** That of the latest query. */
+  #serial = 0;
+  /** The peers that have not replied to it. */
+  #unreplied = new Set<NodeId>();
+  /** The deadline that each peer has reported last. */
+  readonly #reports = new Map<NodeId, number>();
+  /** The serial of each peer's query that waits for a reply. */
+  readonly #queries = new Map<NodeId, number>();
+  #cancelTimer: Cancel | undefined;
+
+  /** `stored` and `hasVoted` are what an earlier process has left. */
+  constructor(
+    ports: DeadlinePorts,
+    timeoutMs: number,
+    stored: StoredDeadline | undefined,
+    hasVoted: boolean,
+  ) {
+    const now = ports.time.now();
+    this.#ports = ports;
+    this.#absentMax = ports.peers.length + 1 - ports.quorum;
+    this.#graceMs = Math.min(GRACE_MS, timeoutMs);
+    this.#stage = { name: hasVoted ? 'over' : stored?.isFixed === true ? 'grace' : 'running' };
+    // The limit matters if the wall clock was set back between two processes.
+    const limitMs = hasVoted ? 0 : this.#isFixed ? this.#graceMs : timeoutMs;
+    this.#at = now + Math.min(limitMs, (stored?.at ?? NEVER) - ports.time.toWall(now));
+    this.#repliesUntil = this.#isFixed ? this.#at + UNDER_WAY_MS : NEVER;
+    this.#stored = stored;
+    this.#storeAt = this.#queryAt = now + BRIEF_MS;
+    if (stored !== undefined) this.#returned(now);
+    this.#setTimer(now);
+  }
+
+  /**
+   * The deadline to show, in milliseconds since 1970. With the votes of f liars, n-2f peers can close the round. That many reports
+   * also include a correct one.
+   */
+  get dueAt(): number {
+    const { time, quorum } = this.#ports;
+    const theirs = [...this.#reports.values()].sort((a, b) => a - b)[quorum - this.#absentMax - 1] ?? NEVER;
+    return time.toWall(theirs < this.#at - BRIEF_MS ? theirs : this.#at);
+  }
+
+  /** Whether the deadline has passed, and no grace is running. */
+  get isOverdue(): boolean {
+    return this.#stage.name !== 'running' && this.#stage.name !== 'grace';
+  }
+
+  get #isFixed(): boolean {
+    return this.#stage.name !== 'running' && this.#stage.name !== 'listening';
+  }
+
+  /** Call it for each new packet, with the result of `Hearing.heard`. */
+  heard(peer: NodeId, isReturn: boolean): void {
+    if (isReturn) this.#returned(this.#ports.time.now());
+    if (this.#stage.name !== 'listening' || this.#stage.heard.has(peer)) return;
+    this.#stage.heard.add(peer);
+    this.#ports.wake();
+  }
+
+  /** Call it when a peer may have missed all earlier messages. */
+  linked(peer: NodeId): void {
+    if (this.#unreplied.has(peer)) this.#ports.send(peer, { serial: this.#serial });
+  }
+
+  /** Handles a query or a reply. Only a peer's first reply to the latest query counts. */
+  receive(peer: NodeId, { serial, leftMs }: Omit<TimeMessage, 'id'>): void {
+    const now = this.#ports.time.now();
+    if (leftMs === undefined) {
+      this.#queries.set(peer, serial);
+      this.#reply(now);
+    } else if (serial === this.#serial && this.#unreplied.delete(peer)) {
+      const knownMs = Math.max(0, (this.#reports.get(peer) ?? NEVER) - now);
+      if (Math.abs(leftMs - knownMs) > BRIEF_MS) this.#reports.set(peer, now + leftMs);
+      this.#ports.wake();
+    }
+  }
+
+  /** Does what is due. Call it whenever the round may have changed. */
+  advance(): void {
+    const now = this.#ports.time.now();
+    for (let next = this.#nextStage(now); next !== undefined; next = this.#nextStage(now)) this.#stage = next;
+    if (now >= this.#queryAt && !this.isOverdue) this.#query();
+    if (now >= this.#storeAt || this.#stored !== undefined) this.#store();
+    this.#reply(now);
+    this.#setTimer(now);
+  }
+
+  /** Call it when the round has closed, or the call has failed. */
+  cancel(): void {
+    this.#stage = { name: 'over' };
+    this.#unreplied.clear();
+    this.#cancelTimer?.();
+  }
+
+  /** Ends the present stage, and returns the next. Returns undefined if the present one goes on. */
+  #nextStage(now: number): Stage | undefined {
+    const ports = this.#ports;
+    const stage = this.#stage;
+    switch (stage.name) {
+      case 'running':
+      case 'grace':
+        if (now < this.#at) return undefined;
+        // The links of every release acknowledge this at once. Idle ones would be heard only after two seconds.
+        this.#query();
+        if (stage.name === 'grace' || this.#absentMax === 0) return { name: 'answering' };
+        return { name: 'listening', since: now, heard: new Set() };
+      case 'listening':
+        if (1 + stage.heard.size < ports.quorum) return undefined;
+        if (now - stage.since > HEALTHY_MS) this.#returned(now);
+        if (this.#graceAt <= now) return { name: 'answering' };
+        this.#at = this.#graceAt;
+        return { name: 'grace' };
+      case 'answering':
+        if (ports.isAnswering()) return undefined;
+        // It waits once. Answers that are delivered later gain a liar no time.
+        return { name: 'settling', until: now + UNDER_WAY_MS, isOrdered: ports.watchDelivered() };
+      case 'settling':
+        if (now < stage.until && (!stage.isOrdered() || this.#awaitsReply(now))) return undefined;
+        ports.vote();
+        return { name: 'over' };
+      case 'over':
+        return undefined;
+    }
+  }
+
+  #awaitsReply(now: number): boolean {
+    return now < this.#repliesUntil && this.#ports.awaitedPeers().some((peer) => this.#unreplied.has(peer));
+  }
+
+  #returned(now: number): void {
+    if (!this.#isFixed) this.#graceAt = now + this.#graceMs;
+    this.#queryAt = now + BRIEF_MS;
+  }
+
+  #query(): void {
+    this.#queryAt = NEVER;
+    if (this.#absentMax === 0) return;
+    this.#serial = (this.#serial + 1) % SERIALS;
+    this.#unreplied = new Set(this.#ports.peers);
+    for (const peer of this.#unreplied) this.#ports.send(peer, { serial: this.#serial });
+  }
+
+  /** A reply also says that no answer of this member is under way. */
+  #reply(now: number): void {
+    if (this.#queries.size === 0 || this.#ports.isAnswering()) return;
+    // Without a quorum, a return and its grace are still to come.
+    const leastMs = this.#isFixed || this.#ports.hasQuorum() ? 0 : this.#graceMs;
+    const leftMs = Math.max(leastMs, this.#at - now, this.#graceAt - now);
+    for (const [peer, serial] of this.#queries) this.#ports.send(peer, { serial, leftMs });
+    this.#queries.clear();
+  }
+
+  #store(): void {
+    const at = this.#ports.time.toWall(this.#at);
+    const isFixed = this.#isFixed;
+    if (at === this.#stored?.at && isFixed === this.#stored.isFixed) return;
+    this.#stored = { at, isFixed };
+    this.#ports.store(this.#stored);
+  }
+
+  /** Timers can stand still in a sleep, so a long one would end too late. */
+  #setTimer(now: number): void {
+    const { after, wake } = this.#ports;
+    this.#cancelTimer?.();
+    if (this.#stage.name === 'settling') this.#cancelTimer = after(UNDER_WAY_POLL_MS, wake);
+    else if (!this.isOverdue) {
+      const nextAt = Math.min(now + BRIEF_MS, this.#at, this.#queryAt);
+      this.#cancelTimer = after(Math.max(0, Math.ceil(nextAt - now)), wake);
+    }
+  }
+}

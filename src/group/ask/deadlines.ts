@@ -1,0 +1,90 @@
+/** Connects the `Deadline` of each open round to the member's links, clock and notes. */
+
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { AskRound } from '../../protocol/ask/ask-round.ts';
+import type { Terms } from '../../protocol/ask/codec.ts';
+import type { AskRunner, AskRunnerOptions } from './ask-runner.ts';
+import { Deadline, type DeadlinePorts } from './deadline.ts';
+import { ForwardClock } from './forward-clock.ts';
+import { Hearing } from './hearing.ts';
+import { NOT_STARTED_MS, type TimeMessage } from './time-messages.ts';
+
+export class Deadlines {
+  readonly #options: AskRunnerOptions;
+  readonly #runner: AskRunner;
+  readonly #quorum: number;
+  readonly #time: ForwardClock;
+  readonly #hearing: Hearing;
+  /** By the id of the round. */
+  readonly #running = new Map<string, Deadline>();
+
+  constructor(options: AskRunnerOptions, runner: AskRunner) {
+    this.#options = options;
+    this.#runner = runner;
+    this.#quorum = options.plan.cluster.committee.quorums.correct;
+    this.#time = new ForwardClock(options.node.ports.clock);
+    this.#hearing = new Hearing(this.#quorum, this.#time);
+  }
+
+  /** Starts or resumes this member's time in a round that has opened. */
+  start(round: AskRound, terms: Terms, timeoutMs: number): Deadline {
+    const { deadlines } = this.#options.notes;
+    const stored = deadlines.get(round.id);
+    const deadline = new Deadline(this.#portsOf(round, terms), timeoutMs, stored, round.hasVoted);
+    this.#running.set(round.id, deadline);
+    return deadline;
+  }
+
+  stop(id: string): void {
+    this.#running.get(id)?.cancel();
+    this.#running.delete(id);
+  }
+
+  /** Call it for each new packet of a peer. */
+  heard(peer: NodeId): void {
+    const isReturn = this.#hearing.heard(peer);
+    for (const deadline of this.#running.values()) deadline.heard(peer, isReturn);
+  }
+
+  linked(peer: NodeId): void {
+    for (const deadline of this.#running.values()) deadline.linked(peer);
+  }
+
+  receive(peer: NodeId, message: TimeMessage): void {
+    const deadline = this.#running.get(message.id);
+    if (deadline !== undefined) deadline.receive(peer, message);
+    else if (message.leftMs === undefined) this.#replyWithoutTimer(peer, message);
+  }
+
+  /** A member that has not called yet replies too, or the others would wait for an answer that is not under way. */
+  #replyWithoutTimer(peer: NodeId, query: TimeMessage): void {
+    const { notes, node } = this.#options;
+    const { book, isReady } = this.#runner;
+    if (!isReady || book.isFinished(query.id) || book.rounds.get(query.id)?.isAnswering === true) return;
+    const stored = notes.deadlines.get(query.id);
+    const leftMs = stored === undefined ? NOT_STARTED_MS : stored.at - node.ports.clock.wallMs();
+    this.#runner.sendTime(peer, { ...query, leftMs });
+  }
+
+  #portsOf(round: AskRound, terms: Terms): DeadlinePorts {
+    const { node, plan, notes } = this.#options;
+    const runner = this.#runner;
+    return {
+      time: this.#time,
+      after: node.ports.clock.after,
+      peers: plan.cluster.committee.ids.filter((id) => id !== plan.self),
+      quorum: this.#quorum,
+      hasQuorum: () => this.#hearing.hasQuorum,
+      isAnswering: () => round.isAnswering,
+      awaitedPeers: () => round.unanswered(terms).filter((member) => runner.isConnected(member)),
+      watchDelivered: () => runner.catchUp.watchDelivered(round.unanswered(terms)),
+      send: (peer, message) => runner.sendTime(peer, { id: round.id, ...message }),
+      store: (deadline) => {
+        notes.deadlines.set(round.id, deadline);
+        notes.save();
+      },
+      vote: () => round.voteLate(),
+      wake: () => runner.step(),
+    };
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Hands out the results of `ask` in the sequence in which their rounds closed. It hands out one in each task, so that the calls
+ * which follow from one result are known before the next is chosen.
+ *
+ * Invariant: a result waits for every called round that has closed earlier, even if that still lacks its keys. An open round will
+ * close at a higher index, and so holds up nothing.
+ */
+
+import type { NodeClock } from '../../node/clock.ts';
+
+interface WaitingCall {
+  /** Returns the index at which the round has closed; undefined if it has not. */
+  readonly closedAt: () => number | undefined;
+  index?: number | undefined;
+  /** Set once the result is known. */
+  release?: () => void;
+}
+
+export class ResultQueue {
+  readonly #soon: NodeClock['soon'];
+  /** The oldest first, which decides between calls of one round. */
+  readonly #calls = new Set<WaitingCall>();
+  #isScheduled = false;
+
+  /** `soon` must not be a timer, since a hidden tab delays those. */
+  constructor(soon: NodeClock['soon']) {
+    this.#soon = soon;
+  }
+
+  /** Resolves like `work`, once it is its turn. A rejection does not wait. */
+  async inTurn<Result extends { readonly index: number }>(
+    work: Promise<Result>,
+    closedAt: WaitingCall['closedAt'],
+  ): Promise<Result> {
+    const call: WaitingCall = { closedAt };
+    this.#calls.add(call);
+    try {
+      const result = await work;
+      call.index = result.index;
+      await new Promise<void>((release) => {
+        call.release = release;
+        this.#schedule();
+      });
+      return result;
+    } finally {
+      this.#calls.delete(call);
+      this.#schedule();
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#calls.size === 0) return;
+    this.#isScheduled = true;
+    this.#soon(() => {
+      this.#isScheduled = false;
+      this.#earliest()?.release?.();
+    });
+  }
+
+  #earliest(): WaitingCall | undefined {
+    let earliest: WaitingCall | undefined;
+    for (const call of this.#calls) {
+      call.index ??= call.closedAt();
+      if (call.index !== undefined && call.index < (earliest?.index ?? Number.POSITIVE_INFINITY))
+        earliest = call;
+    }
+    return earliest;
+  }
+}
