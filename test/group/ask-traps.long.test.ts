@@ -8,6 +8,7 @@ import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
 import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
 import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
+import { markingBy } from '../../src/lab/virtual/false-marks.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
 import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
 
@@ -33,19 +34,26 @@ describe('the time-out', () => {
     expect(Object.keys((await common(world, calls)).answers)).toEqual(world.names);
   });
 
-  test.each([
-    ['votes only once a delivered answer is ordered', 1_500, 1],
-    ['waits for that for two seconds at most', 3_500, 2],
-  ])('a member %s', async (_, waitMs, sent) => {
-    const { world, members } = await started(2);
+  test('a member waits for a delivered answer to be ordered, but for two seconds at most', async () => {
+    let isBlocked = false;
+    const hooks = () => ({
+      marking: (honest) => markingBy(honest, (mark) => isBlocked || honest.mark(mark)),
+    });
+    const { world, members } = await started(2, { ...MEMORY, hooks });
     const calls = members.map((member) => asking(member, 'a', { from: ['p00', 'p03'], timeoutMs: 1_000 }));
     await world.pass(500);
+    isBlocked = true;
     void calls[0].question.answer(0);
     const { store, current } = members[1].parts.node;
     await world.until(() => store.messageCount(0) === 2);
-    isolate(world, members[1]);
-    await world.pass(waitMs);
-    expect([current.orderer.isOrdered(0, 2), sentBy(members[1])]).toEqual([false, sent]);
+    // Without its link, only the delivered answer is a reason to wait.
+    members[0].parts.links.drop(1, '');
+    await world.until(() => !members[1].parts.asks.runner.isConnected(0));
+    members[0].kill();
+    await world.pass(2_000);
+    expect(sentBy(members[1])).toBe(1);
+    await world.pass(1_000);
+    expect([current.orderer.isOrdered(0, 2), sentBy(members[1])]).toEqual([false, 2]);
   });
 
   test('a hidden tab, whose timers are a minute late, votes when a packet arrives', async () => {
@@ -100,7 +108,7 @@ describe('a liar', () => {
   });
 
   test.each([
-    ['costs it its turns if they can be long', 65_536, 8, {}],
+    ['costs it its turns if they can be long', 65_536, 12, {}],
     ['costs it no turn if `payloadBytes` is 3,000', 3_000, 175, { p03: 3 }],
   ])('that trickles its messages to a player %s', async (_, payloadBytes, count, answers) => {
     const world = new GroupWorld(4, 23);
@@ -304,7 +312,7 @@ test.each([
 test('a long game with draws is replayed after a reload, without a question or a key exchange', async () => {
   const options = { f: 0, quotaBytes: 64 * MIB };
   const { world, members } = await started(12, options, 1);
-  // Long answers make the texts move from the notes into the saved book.
+  // Long answers make the texts move from the notes into files of their own.
   const rules = (member) =>
     play(
       member,
@@ -371,7 +379,10 @@ test('results and open rounds survive a trimmed log; without the file `asks` onl
   await world.wait(again.group.close());
   world.disks[0].point('/group/asks', undefined);
   again = await world.start(0, { ...SMALL_LOG, f: 0 });
-  expect((await world.wait(asking(again, 'new').result)).code).toBe('ERR_GAP');
+  expect(await world.wait(asking(again, 'new').result)).toMatchObject({
+    code: 'ERR_GAP',
+    message: expect.stringContaining('what the others have answered in calls of ask since'),
+  });
   expect((await world.wait(again.group.gather('new', 'x'))).contributions).toHaveLength(1);
 });
 

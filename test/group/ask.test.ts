@@ -42,7 +42,7 @@ describe.each(KINDS)('an %s question', (_, sealed) => {
     expect(calls[1].questions).toEqual([
       { topic: 'bids', awaited: ['p03'], dueAt, own: 1, answer: undefined },
     ]);
-    const result = await common(world, calls, 5_000);
+    const result = await common(world, calls, 5_500);
     expect(result.answers).toEqual({ p00: 0, p01: 1 });
 
     await world.wait(members[1].group.close());

@@ -9,6 +9,7 @@
 import { bytesEqualAt, concatBytes } from '../../base/bytes.ts';
 import { TOPIC_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { Condition } from '../../node/calls/wait.ts';
@@ -216,10 +217,11 @@ export class AskRunner {
   }
 
   #send(round: AskRound, message: AskMessage): void {
-    const { node } = this.#options;
+    const { node, plan } = this.#options;
     const { publisher } = node.current;
     const payload = allowReserved(concatBytes(ASK_MARKER, encodeAsk(round.topic, message)));
-    if (message.type === 'key') for (const peer of this.#channel.peers()) this.#channel.send(peer, payload);
+    if (message.type === 'key' && thresholdsOf(plan.cluster.committee).hasEarlyResults)
+      for (const peer of this.#channel.peers()) this.#channel.send(peer, payload);
     const before = publisher.lastSeq;
     this.#isUsingReserve = message.type !== 'enter';
     const accepted = broadcastOfRound(this.#options, payload);

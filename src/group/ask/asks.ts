@@ -8,6 +8,7 @@
 
 import { checkCall } from '../../base/call-options.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { visible } from '../../base/visible.ts';
@@ -214,7 +215,9 @@ export class Asks {
       while (!isDone() && follower.failure === undefined) await changed.wait();
     };
     await until(() => this.runner.isReady);
-    if (!isPast() && follower.failure === undefined) {
+    // Where no round can close without this member, a wait for peers would only let them hide the question.
+    const { mayMissRounds } = thresholdsOf(this.#options.plan.cluster.committee);
+    if (mayMissRounds && !isPast() && follower.failure === undefined) {
       let isCurrent = false;
       void catchUp.wait().then(() => {
         isCurrent = true;
@@ -323,11 +326,11 @@ export class Asks {
       if (signal?.aborted === true) asked.calls.delete(call);
       if (onChange === undefined || !asked.calls.has(call) || (isOver && call.shown === undefined)) continue;
       const text = round.ownText;
-      const shown = `${awaited} ${dueAt} ${text === undefined} ${isOver}`;
+      const shown = `${awaited} ${dueAt} ${text === undefined} ${isOver} ${round.isTooLate}`;
       if (shown === call.shown) continue;
       call.shown = shown;
       const own = text && readAnswer(text, schema);
-      const mayAnswer = !isOver && text === undefined && terms.from.includes(plan.self);
+      const mayAnswer = !isOver && !round.isTooLate && text === undefined && terms.from.includes(plan.self);
       try {
         const returned: unknown = onChange({
           topic: round.topic,

@@ -1,6 +1,7 @@
 /** Connects the `Deadline` of each open round to the member's links, clock and notes. */
 
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { AskRound } from '../../protocol/ask/ask-round.ts';
 import type { Terms } from '../../protocol/ask/codec.ts';
 import type { AskRunner, AskRunnerOptions } from './ask-runner.ts';
@@ -21,7 +22,7 @@ export class Deadlines {
   constructor(options: AskRunnerOptions, runner: AskRunner) {
     this.#options = options;
     this.#runner = runner;
-    this.#quorum = options.plan.cluster.committee.quorums.correct;
+    this.#quorum = thresholdsOf(options.plan.cluster.committee).votesToClose;
     this.#time = new ForwardClock(options.node.ports.clock);
     this.#hearing = new Hearing(this.#quorum, this.#time);
   }

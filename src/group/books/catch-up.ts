@@ -1,6 +1,7 @@
 /** Tells when a member has seen in the order what its peers had, so that `ask` shows no question that they have closed. */
 
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { pause } from '../../node/clock.ts';
 import type { FollowerOptions, OrderFollower } from './order-follower.ts';
 
@@ -68,8 +69,9 @@ export class CatchUp {
         goals.every((goal, sender) => (node.member.streams()[sender]?.base ?? 0) >= goal),
       );
       // Liars can put this member behind before each question, but cannot take its quorum of links.
-      const { ids, quorums } = plan.cluster.committee;
-      const isOrdered = this.watchDelivered(ids, this.#wasAway ? ids.length : quorums.correct);
+      const { committee } = plan.cluster;
+      const needed = this.#wasAway ? committee.n : thresholdsOf(committee).present;
+      const isOrdered = this.watchDelivered(committee.ids, needed);
       const endMs = node.ports.clock.nowMs() + ORDERING_MS;
       await this.#until(() => isOrdered() || node.ports.clock.nowMs() >= endMs);
       this.#wasAway = false;
@@ -83,7 +85,7 @@ export class CatchUp {
     const known = node
       .peers()
       .filter(({ id, name, connected }) => connected && name !== except && node.member.hasReported(id));
-    return 1 + known.length >= plan.cluster.committee.quorums.correct;
+    return 1 + known.length >= thresholdsOf(plan.cluster.committee).present;
   }
 
   async #until(isDone: () => boolean): Promise<void> {

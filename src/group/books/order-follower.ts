@@ -9,6 +9,7 @@
 
 import { bytesEqualAt } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { internalError, QuorumcastError } from '../../base/quorumcast-error.ts';
 import { bytesUnlessAnyBegins } from '../../node/calls/deliveries.ts';
 import type { DeliveryBatch } from '../../node/calls/node.ts';
@@ -131,7 +132,8 @@ export class OrderFollower {
     const startMs = clock.nowMs();
     const canOrder = (): boolean =>
       this.failure === undefined &&
-      node.peers().filter(({ connected }) => !connected).length <= plan.cluster.committee.f;
+      node.peers().filter(({ connected }) => !connected).length <=
+        thresholdsOf(plan.cluster.committee).absent;
     while (isAhead() && canOrder() && clock.nowMs() - startMs < timeoutMs)
       await Promise.race([pause(clock, POLL_MS), node.closed]);
     return clock.nowMs() - startMs;

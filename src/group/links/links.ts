@@ -13,6 +13,7 @@ import { bytesEqual, copyBytes, fromHex } from '../../base/bytes.ts';
 import { WIRE_VERSION_SHORTHAND } from '../../base/codec/frame.ts';
 import { frameBytesMax } from '../../base/codec/message-codec.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import type { PayloadHasher } from '../../base/crypto/digest.ts';
 import { isBytes } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -102,7 +103,7 @@ export class PacketLinks implements NodeLinks {
     const marks = new Marks(options.hasher);
     const context: PeerLinkContext = {
       ...options,
-      f: cluster.committee.f,
+      f: thresholdsOf(cluster.committee).absent,
       uplink: this.#uplink,
       wireVersion,
       marks,
@@ -167,7 +168,7 @@ export class PacketLinks implements NodeLinks {
   /** Like `isArriving`, but from more than f peers at once. One of them is correct, so the delay is the line's. */
   isLineSlow(sender: NodeId, instance: number): boolean {
     const sending = [...this.#links.values()].filter((link) => link.isUnderWay(sender, instance));
-    return sending.length > this.#options.cluster.committee.f;
+    return sending.length > thresholdsOf(this.#options.cluster.committee).absent;
   }
 
   drop(peer: NodeId, detail: string): void {
