@@ -1,12 +1,18 @@
 // The certificate of `npm run phones`. An iPhone can be told to trust only a certificate authority, and whoever has the key of a
-// trusted authority can pose as any site. So a new authority signs one certificate for this computer, and its key is never stored.
+// trusted authority can pose as any site. So a new authority, which is limited to this computer's addresses, signs one certificate,
+// and its key is never stored.
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { generate } from 'selfsigned';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { AsnConvert } from '@peculiar/asn1-schema';
+import * as asn1 from '@peculiar/asn1-x509';
+import * as x509 from '@peculiar/x509';
 
+const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
 const VALID_DAYS = 30;
-const FILE = new URL('../node_modules/.cache/phones-certificate.json', import.meta.url);
+const FILE = fileURLToPath(new URL('../node_modules/.cache/phones-certificate.json', import.meta.url));
 
 /**
  * @typedef {object} Certificate All in PEM format.
@@ -17,12 +23,13 @@ const FILE = new URL('../node_modules/.cache/phones-certificate.json', import.me
 
 /**
  * Returns the stored certificate while it fits, so that friends need not accept another after a restart.
- * @param {string[]} addresses
+ * @param {string[]} addresses IPv4 addresses.
+ * @param {string} [file] Where it is stored.
  * @returns {Promise<Certificate>}
  */
-export async function certificateFor(addresses) {
+export async function certificateFor(addresses, file = FILE) {
   try {
-    const stored = JSON.parse(await readFile(FILE, 'utf8'));
+    const stored = JSON.parse(await readFile(file, 'utf8'));
     const parsed = new X509Certificate(stored.cert);
     const lastsToday = Date.parse(parsed.validTo) > Date.now() + DAY_MS;
     if (lastsToday && addresses.every((address) => parsed.checkIP(address))) return stored;
@@ -30,37 +37,59 @@ export async function certificateFor(addresses) {
     // A missing or damaged file is replaced.
   }
   const created = await create(addresses);
-  await mkdir(new URL('.', FILE), { recursive: true });
-  await writeFile(FILE, JSON.stringify(created), { mode: 0o600 });
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, JSON.stringify(created), { mode: 0o600 });
   return created;
 }
 
 /** @param {string[]} addresses @returns {Promise<Certificate>} */
 async function create(addresses) {
-  const common = /** @type {const} */ ({
-    keyType: 'ec',
-    algorithm: 'sha256',
-    // A phone's clock may be behind.
-    notBeforeDate: new Date(Date.now() - DAY_MS),
-    notAfterDate: new Date(Date.now() + VALID_DAYS * DAY_MS),
-  });
-  const name = `Dice ${new Date().toISOString().slice(0, 19).replace('T', ' ')}`;
-  const authority = await generate([{ name: 'commonName', value: name }], {
-    ...common,
-    extensions: [
-      { name: 'basicConstraints', cA: true, pathLenConstraint: 0, critical: true },
-      { name: 'keyUsage', keyCertSign: true, critical: true },
-    ],
-  });
-  const server = await generate([{ name: 'commonName', value: 'Dice server' }], {
-    ...common,
-    ca: { key: authority.private, cert: authority.cert },
-    extensions: [
-      { name: 'basicConstraints', cA: false, critical: true },
-      { name: 'keyUsage', digitalSignature: true, critical: true },
-      { name: 'extKeyUsage', serverAuth: true },
-      { name: 'subjectAltName', altNames: addresses.map((ip) => ({ type: 7, ip })) },
-    ],
-  });
-  return { key: server.private, cert: server.cert, authority: authority.cert };
+  const authorityKeys = await crypto.subtle.generateKey(ALGORITHM, false, ['sign', 'verify']);
+  const serverKeys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const issuer = `CN=Local game ${new Date().toISOString().slice(0, 19).replace('T', ' ')}`;
+
+  /** @param {string} subject @param {CryptoKey} publicKey @param {x509.Extension[]} extensions */
+  async function issue(subject, publicKey, extensions) {
+    const certificate = await x509.X509CertificateGenerator.create({
+      subject,
+      issuer,
+      publicKey,
+      signingKey: authorityKeys.privateKey,
+      signingAlgorithm: ALGORITHM,
+      // A phone's clock may be behind.
+      notBefore: new Date(Date.now() - DAY_MS),
+      notAfter: new Date(Date.now() + VALID_DAYS * DAY_MS),
+      extensions: [
+        ...extensions,
+        await x509.SubjectKeyIdentifierExtension.create(publicKey),
+        await x509.AuthorityKeyIdentifierExtension.create(authorityKeys.publicKey),
+      ],
+    });
+    return certificate.toString('pem');
+  }
+
+  const authority = await issue(issuer, authorityKeys.publicKey, [
+    new x509.BasicConstraintsExtension(true, 0, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+    limitTo(addresses),
+  ]);
+  const cert = await issue('CN=Local game server', serverKeys.publicKey, [
+    new x509.BasicConstraintsExtension(false, undefined, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+    new x509.SubjectAlternativeNameExtension(
+      addresses.map((value) => ({ type: /** @type {const} */ ('ip'), value })),
+    ),
+  ]);
+  const key = await crypto.subtle.exportKey('pkcs8', serverKeys.privateKey);
+  return { key: x509.PemConverter.encode(key, 'PRIVATE KEY'), cert, authority };
+}
+
+/** The authority's name constraints. They are not critical, so that a device that lacks them can still play. @param {string[]} addresses */
+function limitTo(addresses) {
+  // Without a permitted domain, all domains would be permitted. No site has a name under "invalid".
+  const names = [{ dNSName: 'invalid' }, ...addresses.map((address) => ({ iPAddress: `${address}/32` }))];
+  const subtrees = names.map((name) => new asn1.GeneralSubtree({ base: new asn1.GeneralName(name) }));
+  const constraints = new asn1.NameConstraints({ permittedSubtrees: new asn1.GeneralSubtrees(subtrees) });
+  return new x509.Extension(asn1.id_ce_nameConstraints, false, AsnConvert.serialize(constraints));
 }

@@ -5,16 +5,20 @@ import { fileURLToPath } from 'node:url';
 import { getRequestListener } from '@hono/node-server';
 import { serveStatic } from '@hono/node-server/serve-static';
 import { Hono } from 'hono';
+import { except } from 'hono/combine';
 import { compress } from 'hono/compress';
+import { etag } from 'hono/etag';
 import { startRelay } from 'quorumcast/relay';
 
-const root = fileURLToPath(new URL('../dist', import.meta.url));
+const DIST = fileURLToPath(new URL('../dist', import.meta.url));
 
 /**
  * @param {import('quorumcast/relay').RelayOptions} options
- * @param {string} [authority] The certificate that the page offers to a browser which refuses `wss:`.
+ * @param {object} [site]
+ * @param {string} [site.root] The folder of the built page.
+ * @param {string} [site.authority] The certificate that the page offers to a browser which refuses `wss:`.
  */
-export function startSite(options, authority) {
+export function startSite(options, { root = DIST, authority } = {}) {
   if (!existsSync(join(root, 'index.html')))
     throw new Error('there is no page in dist/: run `npm run build`');
   const app = new Hono();
@@ -25,10 +29,12 @@ export function startSite(options, authority) {
   }
   app.use(compress(), async (context, next) => {
     await next();
-    // The name of an asset changes with its content. The page must be checked each time, or players keep old rules.
-    const isAsset = context.res.ok && context.req.path.startsWith('/assets/');
-    context.header('cache-control', isAsset ? 'max-age=31536000, immutable' : 'no-cache');
+    // In hashed/, the name of a file changes with its content. All else must be checked each time, or players keep old rules.
+    const isHashed = context.res.ok && context.req.path.startsWith('/hashed/');
+    context.header('cache-control', isHashed ? 'max-age=31536000, immutable' : 'no-cache');
   });
+  // That check compares a hash of the response, which for a part of a file would be the wrong one.
+  app.use(except(['/hashed/*', ({ req }) => req.header('range') !== undefined], etag({ weak: true })));
   app.use(serveStatic({ root }));
   // Some mail filters turn a link's # into %23. The page then tells the guest what to do.
   app.get('/:link{%(?:25)*23[^/]*}', serveStatic({ root, path: 'index.html' }));

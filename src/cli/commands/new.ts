@@ -41,7 +41,7 @@ const TEMPLATES = {
     folder: 'template-group',
     archive: 'quorumcast-group',
     pack: packGroupPackage,
-    contents: 'game.ts, table.ts, game.test.ts, page/ and server/',
+    contents: 'game.ts, table.ts, seat.ts, their tests, page/ and server/',
     scripts: {
       dev: 'vite',
       phones: 'vite build && node server/phones.js',
@@ -50,7 +50,7 @@ const TEMPLATES = {
     },
     lastStep: 'npm run dev       # on this computer\n  npm run phones    # or with friends on your network',
     dependencies: ['@hono/node-server', 'hono', 'react', 'react-dom', 'uqr', 'valibot'],
-    tools: ['selfsigned'],
+    tools: ['@peculiar/asn1-schema', '@peculiar/asn1-x509', '@peculiar/x509'],
     types: { '@types/react': '19.3.4', '@types/react-dom': '19.3.0' },
   },
 } as const;
