@@ -1,27 +1,48 @@
 // The page during the game, and at its end.
-import type { Question } from 'quorumcast/group';
-import { type Game, TURNS } from '../game.ts';
+import { type Game, TERMS, TURNS } from '../game.ts';
 import type { Table } from '../table.ts';
-import { Action, Die, Fingerprint, Rules } from './parts.tsx';
+import { Die } from './die.tsx';
+import { type GoTo, NewTables } from './notices.tsx';
+import { Action, delayOf, Fingerprint, listOf, timeLeft, useHasLasted } from './parts.tsx';
+
+/** How long the page waits for the last comparison, before it names the winner without it. */
+const COMPARISON_MS = 3_000;
 
 interface Props {
   readonly table: Table;
   readonly game: Game;
 }
 
-/** Isolates each name, so that one in a right-to-left script does not reorder the sentence. */
-const listOf = ({ lobby }: Table, members: readonly string[]): string =>
-  new Intl.ListFormat('en').format(members.map((member) => `\u2068${lobby.nameOf(member)}\u2069`));
+const isOpen = (table: Table): boolean => !table.state.isClosed && !table.missing().isDeserted;
 
-function timeLeft({ dueAt }: Pick<Question, 'dueAt'>): string {
-  return dueAt === undefined ? '' : `${Math.max(0, Math.ceil((dueAt - Date.now()) / 1_000))} s left`;
+export function Board({ table, goTo }: { table: Table; goTo: GoTo }) {
+  const { game } = table.state;
+  if (game === undefined)
+    return (
+      <>
+        {isOpen(table) && <Gathering table={table} />}
+        <Rules />
+      </>
+    );
+  return (
+    <>
+      {game.turn ? (
+        isOpen(table) && <Turn table={table} game={game} />
+      ) : (
+        <Ending table={table} game={game} goTo={goTo} />
+      )}
+      <Scores table={table} game={game} />
+    </>
+  );
 }
 
-/** Says why nothing moves, if the group knows. */
-function delayOf(table: Table): string | undefined {
-  const { peers = [], waitingFor = [] } = table.state.group?.status() ?? {};
-  if (peers.every(({ state }) => state !== 'connected')) return 'No connection to the other players';
-  return waitingFor.length > 0 ? `Waiting for ${listOf(table, waitingFor)}` : undefined;
+export function Rules() {
+  return (
+    <p className="rules">
+      Roll as often as you dare, then hold to keep the points. A one loses them. The highest score after{' '}
+      {TURNS} turns wins. For {TERMS.playersMin} to {TERMS.playersMax} players.
+    </p>
+  );
 }
 
 function newsOf({ table, game: { last } }: Props): string {
@@ -33,20 +54,20 @@ function newsOf({ table, game: { last } }: Props): string {
 }
 
 /** Shown from this player's yes until the first turn. */
-export function Gathering({ table }: { table: Table }) {
+function Gathering({ table }: { table: Table }) {
   const { rollCall } = table.state;
   const awaited = rollCall?.awaited.filter((member) => member !== table.lobby.member) ?? [];
   return (
     <section>
       <h2>Waiting for {awaited.length > 0 ? listOf(table, awaited) : 'the others'}</h2>
       <p>The game begins when everybody has checked this code.</p>
-      <Fingerprint table={table} />
+      <Fingerprint seat={table} />
       {rollCall?.dueAt !== undefined && <small>{timeLeft(rollCall)}, then it begins without them.</small>}
     </section>
   );
 }
 
-export function Turn({ table, game }: Props) {
+function Turn({ table, game }: Props) {
   const { lobby, state } = table;
   const { move } = state;
   const { player = '', pot = 0, lap } = game.turn ?? {};
@@ -77,45 +98,60 @@ export function Turn({ table, game }: Props) {
   );
 }
 
-/** `goTo` leaves this table for another one, or without an invitation for a new one. */
-export function Ending({ table, game, goTo }: Props & { goTo(invitation?: string): Promise<void> }) {
-  const { offer, isClosed, isQuotaLow, newTables = [] } = table.state;
+function Ending({ table, game, goTo }: Props & { goTo: GoTo }) {
+  const isOverdue = useHasLasted(!game.isCompared, COMPARISON_MS);
+  if (!game.isCompared && !isOverdue)
+    return (
+      <section className="turn">
+        <h2 aria-live="polite">Comparing the scores…</h2>
+        <p role="status">{newsOf({ table, game })}</p>
+      </section>
+    );
   const best = Math.max(...game.scores.values());
   const winners = [...game.scores.keys()].filter((member) => game.scores.get(member) === best);
-  let progress = 'Seeing who is still here…';
-  if (offer !== undefined) progress = `Waiting for ${listOf(table, offer.awaited)}. ${timeLeft(offer)}`;
   return (
     <section className="turn" id="ending">
       <h2 aria-live="polite">
         {listOf(table, winners)} {winners.length === 1 ? 'wins' : 'win'}
       </h2>
       <p role="status">{newsOf({ table, game })}</p>
-      <div className="row">
-        <Action look="main" disabled={!offer?.answer} run={() => offer?.answer?.(true)}>
-          Play again
-        </Action>
-        <Action disabled={!offer?.answer} run={() => offer?.answer?.(false)}>
-          Not me
-        </Action>
-      </div>
-      <small>{isClosed ? 'Too few players wanted another game.' : (delayOf(table) ?? progress)}</small>
-      {isQuotaLow && <p>This table is nearly out of storage. Go on at a new one.</p>}
-      {[...newTables].map(([member, invitation]) => (
-        <Action key={member} run={() => goTo(invitation)}>
-          Follow {listOf(table, [member])} to a new table
-        </Action>
-      ))}
-      <Action run={() => goTo()}>Open a new table, for anybody</Action>
+      {isOverdue && <small>Not all pages have confirmed these scores.</small>}
+      {isOpen(table) ? <Offer table={table} /> : <small>There is no further game at this table.</small>}
+      {table.state.isQuotaLow && <p>This table is nearly out of storage. Go on at a new one.</p>}
+      <NewTables seat={table} goTo={goTo} />
     </section>
   );
 }
 
-export function Scores({ table, game }: Props) {
+function Offer({ table }: { table: Table }) {
+  const { offer, wantsAgain } = table.state;
+  let progress = 'Seeing who is still here…';
+  if (offer?.awaited.length) progress = `Waiting for ${listOf(table, offer.awaited)}. ${timeLeft(offer)}`;
+  return (
+    <>
+      {wantsAgain === undefined ? (
+        <div className="row">
+          <Action look="main" run={() => table.playAgain(true)}>
+            Play again
+          </Action>
+          <Action run={() => table.playAgain(false)}>Not me</Action>
+        </div>
+      ) : (
+        <p>
+          {wantsAgain ? 'You want another game.' : 'Keep this page open: the others may need it to play on.'}
+        </p>
+      )}
+      <small>{delayOf(table) ?? progress}</small>
+    </>
+  );
+}
+
+function Scores({ table, game }: Props) {
   const { lobby, state } = table;
-  const peers = state.group?.status().peers ?? [];
+  const { away, left } = table.missing();
   const notesOn = (member: string) => [
     member === lobby.member && 'you',
-    peers.some((peer) => peer.name === member && peer.state !== 'connected') && 'away',
+    away.includes(member) && (left.includes(member) ? 'has left' : 'away'),
     !game.scores.has(member) && 'not playing',
   ];
   return (
@@ -132,7 +168,7 @@ export function Scores({ table, game }: Props) {
       <details>
         <summary>The rules, and this table's code</summary>
         <Rules />
-        <Fingerprint table={table} />
+        <Fingerprint seat={table} />
       </details>
     </section>
   );

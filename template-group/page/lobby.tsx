@@ -1,21 +1,20 @@
 // The page before the game: who has come, and the check of the final list.
 import { useState } from 'react';
-import { PLAYERS_MIN } from '../game.ts';
-import type { Table } from '../table.ts';
+import type { Seat } from '../seat.ts';
 import { Action, Fingerprint, Problem, sentence } from './parts.tsx';
 import { Link } from './share.tsx';
 
-export function Waiting({ table }: { table: Table }) {
-  const { lobby } = table;
+export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: string }) {
+  const { lobby } = seat;
   const { state, seats, reason, waitingFor } = lobby.status();
-  const missing = PLAYERS_MIN - seats.length;
+  const missing = seat.terms.playersMin - seats.length;
   let progress = lobby.isHost ? 'Start when everybody is here.' : 'Waiting for the host to start.';
   if (missing > 0) progress = `Waiting for at least ${missing} more.`;
   if (state === 'joining') progress = 'Asking the host for a seat…';
   if (state === 'unnamed') progress = '';
   return (
     <>
-      {state === 'unnamed' ? <NameForm table={table} /> : <Link invitation={lobby.invitation} />}
+      {state === 'unnamed' ? <NameForm seat={seat} /> : <Link lobby={lobby} phonesCommand={phonesCommand} />}
       <section hidden={seats.length === 0 && progress === '' && waitingFor === undefined}>
         <h2>At the table</h2>
         <ul>
@@ -36,6 +35,7 @@ export function Waiting({ table }: { table: Table }) {
           ))}
         </ul>
         <p role="status">{waitingFor === undefined ? progress : sentence(reason)}</p>
+        {waitingFor === 'host' && <small>Ask the host to return to this page, and to keep it open.</small>}
         {lobby.isHost && (
           <Action look="main" disabled={missing > 0} run={() => lobby.start()}>
             Start
@@ -46,7 +46,7 @@ export function Waiting({ table }: { table: Table }) {
   );
 }
 
-function NameForm({ table: { lobby } }: { table: Table }) {
+function NameForm({ seat: { lobby } }: { seat: Seat }) {
   const [name, setName] = useState('');
   const [error, setError] = useState<Error>();
   return (
@@ -72,13 +72,24 @@ function NameForm({ table: { lobby } }: { table: Table }) {
   );
 }
 
-export function Checking({ table }: { table: Table }) {
-  const { lobby } = table;
-  const objection = table.objection();
-  const { accept } = table.state;
+/** What this table withstands. A host who invents guests changes that, so everybody reads it before the game. */
+function safetyOf({ lobby }: Seat): string {
+  const { unanimous, seats } = lobby.status();
+  if (unanimous)
+    return 'Nobody can cheat you at this table, however many try, but any one player can stop the game.';
+  const liars = Math.floor((seats.length - 1) / 3);
+  const who = liars === 1 ? '1 player who cheats or leaves' : `${liars} players who cheat or leave`;
+  return `This table withstands ${who}, but ${liars + 1} together could rig or stop the game.`;
+}
+
+export function Checking({ seat }: { seat: Seat }) {
+  const { lobby } = seat;
+  const objection = seat.objection();
+  const { accept } = seat.state;
   return (
     <section>
       <h2>Check before you play</h2>
+      <p className="note">{safetyOf(seat)}</p>
       <p>Is each of these a different person whom you know?</p>
       <ul>
         {lobby.status().seats.map(({ member, name }) => (
@@ -89,7 +100,7 @@ export function Checking({ table }: { table: Table }) {
         ))}
       </ul>
       <p>Ask them: do they all read this code?</p>
-      <Fingerprint table={table} />
+      <Fingerprint seat={seat} />
       {objection !== undefined && <p role="alert">{objection}</p>}
       <Action look="main" disabled={accept === undefined || objection !== undefined} run={() => accept?.()}>
         Yes to both: play

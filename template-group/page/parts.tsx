@@ -1,43 +1,37 @@
-import { type ReactNode, useState } from 'react';
-import { PLAYERS_MAX, PLAYERS_MIN, TURNS } from '../game.ts';
-import type { Table } from '../table.ts';
+// Small parts that any game's page needs.
+import type { Question } from 'quorumcast/group';
+import { type ReactNode, useEffect, useState } from 'react';
+import type { Seat } from '../seat.ts';
 
-const PIPS = [[], [4], [2, 6], [2, 4, 6], [0, 2, 6, 8], [0, 2, 4, 6, 8], [0, 2, 3, 5, 6, 8]];
+/** Isolates each name, so that one in a right-to-left script does not reorder the sentence. */
+export const listOf = ({ lobby }: Seat, members: readonly string[]): string =>
+  new Intl.ListFormat('en').format(members.map((member) => `\u2068${lobby.nameOf(member)}\u2069`));
 
-export function Die({ value = 0, isRolling = false }: { value?: number; isRolling?: boolean }) {
-  const shown = isRolling ? 0 : value;
-  return (
-    <svg
-      className={isRolling ? 'die rolling' : 'die'}
-      viewBox="0 0 12 12"
-      role="img"
-      aria-label={`Die: ${shown || 'not rolled'}`}
-    >
-      <rect width="12" height="12" rx="2.4" />
-      {shown === 0 && (
-        <text x="6" y="8.5" fontSize="7" fontWeight="bold" textAnchor="middle">
-          ?
-        </text>
-      )}
-      {PIPS[shown]?.map((at) => (
-        <circle key={at} cx={3 + 3 * (at % 3)} cy={3 + 3 * Math.floor(at / 3)} r="1.1" />
-      ))}
-    </svg>
-  );
+export function timeLeft({ dueAt }: Pick<Question, 'dueAt'>): string {
+  return dueAt === undefined ? '' : `${Math.max(0, Math.ceil((dueAt - Date.now()) / 1_000))} s left`;
 }
 
-export function Rules() {
-  return (
-    <p className="rules">
-      Roll as often as you dare, then hold to keep the points. A one loses them. The highest score after{' '}
-      {TURNS} turns wins. For {PLAYERS_MIN} to {PLAYERS_MAX} players.
-    </p>
-  );
+/** Says why nothing moves, if the group knows. */
+export function delayOf(seat: Seat): string | undefined {
+  const { peers = [], waitingFor = [] } = seat.state.group?.status() ?? {};
+  if (peers.every(({ state }) => state !== 'connected')) return 'No connection to the other players';
+  return waitingFor.length > 0 ? `Waiting for ${listOf(seat, waitingFor)}` : undefined;
+}
+
+/** Whether `condition` has held for `ms` without a break. */
+export function useHasLasted(condition: boolean, ms: number): boolean {
+  const [hasLasted, setLasted] = useState(false);
+  useEffect(() => {
+    setLasted(false);
+    const timer = setTimeout(() => setLasted(condition), ms);
+    return () => clearTimeout(timer);
+  }, [condition, ms]);
+  return condition && hasLasted;
 }
 
 /** Players who read the same code have the same list of players. */
-export function Fingerprint({ table }: { table: Table }) {
-  return <code>{table.lobby.status().fingerprint?.replaceAll('-', ' ')}</code>;
+export function Fingerprint({ seat }: { seat: Seat }) {
+  return <code>{seat.lobby.status().fingerprint?.replaceAll('-', ' ')}</code>;
 }
 
 export function sentence(text: string): string {

@@ -1,4 +1,5 @@
 // How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relay.
+import type { Lobby } from 'quorumcast/lobby';
 import { useEffect, useMemo, useState } from 'react';
 import { renderSVG } from 'uqr';
 import { Action } from './parts.tsx';
@@ -6,7 +7,8 @@ import { Action } from './parts.tsx';
 /** A connection that is only slow gets this long before the page offers help. */
 const PATIENCE_MS = 3_000;
 
-export function Link({ invitation }: { invitation: string }) {
+export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: string }) {
+  const { invitation, isHost } = lobby;
   const [isCopied, setCopied] = useState(false);
   const link = `${location.origin}${location.pathname}#${invitation}`;
   const isLocal = /^((.*\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
@@ -21,7 +23,7 @@ export function Link({ invitation }: { invitation: string }) {
       </label>
       {isLocal ? (
         <small>
-          For friends on your network, run <kbd>npm run phones</kbd>.
+          For friends on your network, run <kbd>{phonesCommand}</kbd>.
         </small>
       ) : (
         <img className="qr" src={code} alt="QR code of the link" />
@@ -32,6 +34,11 @@ export function Link({ invitation }: { invitation: string }) {
           {isCopied ? 'Copied' : 'Copy'}
         </Action>
       </div>
+      {isHost && (
+        <p className="note">
+          Come back to this page after you send the link. Nobody can sit down while you are away.
+        </p>
+      )}
       {(isLocal || import.meta.env.DEV) && (
         <Action look="quiet" run={() => open(`?player=${Date.now()}#${invitation}`, '_blank', 'noopener')}>
           Open a tab for another player
@@ -68,7 +75,7 @@ export function NoRelay({ relay }: { relay: string }) {
           In Safari, <a href="certificate.crt">download the certificate</a>, and tap Allow.
         </li>
         <li>Open Settings › Profile Downloaded, and tap Install.</li>
-        <li>In Settings › General › About › Certificate Trust Settings, turn on “Dice”.</li>
+        <li>In Settings › General › About › Certificate Trust Settings, turn on “Local game”.</li>
         <li>Come back, and reload this page.</li>
       </ol>
       <small>

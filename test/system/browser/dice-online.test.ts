@@ -1,9 +1,12 @@
 // The ways in which docs/guides/online.md brings the dice game to other devices.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { extname, join } from 'node:path';
+import { AsnConvert } from '@peculiar/asn1-schema';
+import { id_ce_nameConstraints, NameConstraints } from '@peculiar/asn1-x509';
+import * as x509 from '@peculiar/x509';
 import jsQR from 'jsqr';
 import { chromium } from 'playwright-core';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -25,6 +28,8 @@ const project = join(temporaryFolder(), 'dice');
 
 beforeAll(async () => {
   await createDice(project);
+  mkdirSync(join(project, 'page/public/assets'), { recursive: true });
+  writeFileSync(join(project, 'page/public/assets/cards.txt'), 'old '.repeat(100_000));
   await npm(project, ['run', 'build']);
 }, 180_000);
 
@@ -145,6 +150,83 @@ test('the certificate is kept while it fits, and no stored key can sign for anot
   expect((await certificateFor(['10.0.0.1'])).cert).toContain('BEGIN CERTIFICATE');
 });
 
+test("the certificates have key identifiers, and the authority is limited to the computer's addresses", async () => {
+  const { certificateFor } = await import(join(project, 'server/certificate.js'));
+  const created = await certificateFor(['10.0.0.1', '10.0.0.2'], join(temporaryFolder(), 'certificate.json'));
+  const [server, authority] = [created.cert, created.authority].map((pem) => new x509.X509Certificate(pem));
+  expect(server.getExtension(x509.AuthorityKeyIdentifierExtension).keyId).toBe(
+    authority.getExtension(x509.SubjectKeyIdentifierExtension).keyId,
+  );
+  const { permittedSubtrees } = AsnConvert.parse(
+    authority.getExtension(id_ce_nameConstraints).value,
+    NameConstraints,
+  );
+  expect(Array.from(permittedSubtrees, ({ base }) => base.dNSName ?? base.iPAddress)).toEqual([
+    'invalid',
+    '10.0.0.1/32',
+    '10.0.0.2/32',
+  ]);
+});
+
+test('a public file is sent again exactly if it has changed, and only hashed files are kept unchecked', async () => {
+  const { url } = await serve(project, ['node', 'server/start.js'], ON_LOOPBACK);
+  const [script] = /hashed\/[^"]+/.exec(await (await fetch(url)).text());
+  expect((await fetch(url + script, { method: 'HEAD' })).headers.get('cache-control')).toContain('immutable');
+  async function cards(headers = {}) {
+    const response = await fetch(`${url}assets/cards.txt`, { headers });
+    expect(response.headers.get('cache-control')).toBe('no-cache');
+    return {
+      status: response.status,
+      etag: response.headers.get('etag'),
+      start: (await response.text()).slice(0, 3),
+    };
+  }
+  const condition = { 'if-none-match': (await cards()).etag };
+  expect(await cards(condition)).toMatchObject({ status: 304, start: '' });
+  expect(await cards({ range: 'bytes=1-2' })).toEqual({ status: 206, etag: null, start: 'ld' });
+  writeFileSync(join(project, 'dist/assets/cards.txt'), 'new '.repeat(100_000));
+  expect(await cards(condition)).toMatchObject({ status: 200, start: 'new' });
+});
+
+test.each([
+  ['.env', 'utf8', 'begins with a byte order mark'],
+  ['.env.production', 'utf16le', 'is in UTF-16'],
+])('the build refuses %s as PowerShell writes it in %s', async (name, encoding, cause) => {
+  writeFileSync(join(project, name), '\ufeffVITE_RELAY=wss://relay.example/\r\n', encoding);
+  onTestFinished(() => rmSync(join(project, name)));
+  await expect(npm(project, ['run', 'build'])).rejects.toThrow(`${name} ${cause}`);
+});
+
+test('the screen stays on at a table, also after a refusal and a return, until the table closes', async () => {
+  const { url } = await serve(project, ['node', 'server/start.js'], ON_LOOPBACK);
+  const invitation = await createInvitation({ storage: 'memory' });
+  const host = await joinLobby({
+    invitation,
+    name: 'Anna',
+    relay: `${url.replace('http', 'ws')}relay/`,
+    storage: 'memory',
+  });
+  onTestFinished(host.close);
+  const page = await (await launch())();
+  await page.addInitScript(`globalThis.locks = [];
+    WakeLock.prototype.request = async () => {
+      const lock = { released: locks.length === 0, release: async () => void (lock.released = true) };
+      if (locks.push(lock) === 1) throw new DOMException('no tap yet', 'NotAllowedError');
+      return lock;
+    }`);
+  const expectHeld = (...held) =>
+    page.waitForFunction(`locks.map(({ released }) => !released).join() === '${held}'`);
+  await page.goto(`${url}#${invitation}`);
+  await expectHeld(false);
+  await sit(page, 'Ben');
+  await page.click('h1');
+  await expectHeld(false, true);
+  await page.evaluate("locks[1].release(), document.dispatchEvent(new Event('visibilitychange'))");
+  await expectHeld(false, false, true);
+  await host.leave();
+  await expectHeld(false, false, false);
+});
+
 test('`npm run dev` stays on loopback, `npm start` does not, and phones need a network', {
   skip: !HAS_NAMESPACES,
 }, async () => {
@@ -189,7 +271,7 @@ test('`npm run dev` prints no error when pages go away while packets are on thei
 test('`npm start` serves only the page, warns of a link with %23, and tells its clients when it stops', async () => {
   const { url, stop } = await serve(project, ['npm', 'start'], ON_LOOPBACK);
   const statusOf = async (path, headers = {}) => (await fetch(url + path, { headers })).status;
-  for (const path of ['metrics', 'certificate.crt', '..%2fpackage.json', '%00', '%', 'assets/gone.js'])
+  for (const path of ['metrics', 'certificate.crt', '..%2fpackage.json', '%00', '%', 'hashed/gone.js'])
     expect(await statusOf(path), path).toBe(404);
   expect(await statusOf('', { range: 'bytes=5-2' })).toBe(416);
   expect(await statusOf('livez')).toBe(200);

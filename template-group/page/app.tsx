@@ -1,0 +1,139 @@
+// The frame of the page: it opens the table that the address names, and draws after every change. Nothing here depends on the game.
+import type { ComponentType } from 'react';
+import { createRoot } from 'react-dom/client';
+import { invite, type Place, type Seat, type Terms } from '../seat.ts';
+import { Checking, Waiting } from './lobby.tsx';
+import { type GoTo, Notices } from './notices.tsx';
+import { Action, Problem } from './parts.tsx';
+import { NoRelay } from './share.tsx';
+import { useWakeLock } from './wake-lock.ts';
+
+/** What a game puts into the frame. */
+interface App<Table extends Seat> {
+  readonly title: string;
+  readonly terms: Terms;
+  /** The command that serves this page to the local network. */
+  readonly phonesCommand: string;
+  open(place: Place, invitation: string, onChange: () => void): Promise<Table>;
+  /** Whether a game has ended, and the next has not begun. `Board` then offers new tables. */
+  isOver(table: Table): boolean;
+  /** Shown above the rules on the first page. */
+  readonly Welcome: ComponentType;
+  readonly Rules: ComponentType;
+  /** Shown once this player has accepted the list. */
+  readonly Board: ComponentType<{ table: Table; goTo: GoTo }>;
+}
+
+/** Some mail filters turn a link's # into %23. `joinLobby` refuses such a link, and says what to do. */
+const INVITATION = /(#|%(25)*23).*/;
+const home = location.href.replace(INVITATION, '');
+const relay: string = import.meta.env.VITE_RELAY || new URL('relay/', home).href.replace('http', 'ws');
+const place: Place = {
+  relay,
+  storage: 'indexeddb',
+  // With ?player=2 a tab is another person.
+  profile: new URLSearchParams(location.search).get('player') ?? '',
+};
+
+export async function startPage<Table extends Seat>(app: App<Table>): Promise<void> {
+  const root = createRoot(document.querySelector('main') as HTMLElement);
+  let table: Table | undefined;
+  let failure: Error | undefined;
+
+  function content() {
+    if (!INVITATION.test(location.href)) return <Start app={app} />;
+    const error = failure ?? table?.state.error;
+    // Once there is a board, no error hides it: a loser could cause one.
+    if (error !== undefined && table?.state.group === undefined) return <Failure error={error} />;
+    return table ? <AtTable app={app} table={table} /> : <p role="status">Opening the table…</p>;
+  }
+  function draw(): void {
+    root.render(
+      <>
+        <h1>{app.title}</h1>
+        {content()}
+      </>,
+    );
+  }
+
+  addEventListener('hashchange', () => location.reload());
+  // For the countdown, and for who is online.
+  setInterval(draw, 1_000);
+  draw();
+  if (!INVITATION.test(location.href)) return;
+  try {
+    table = await app.open(place, location.href, draw);
+    history.replaceState(null, '', `#${table.lobby.invitation}`);
+  } catch (error) {
+    failure = error as Error;
+  }
+  draw();
+}
+
+function Start<Table extends Seat>({ app }: { app: App<Table> }) {
+  return (
+    <section>
+      <app.Welcome />
+      <app.Rules />
+      <Action look="main" run={async () => location.assign(`#${await invite(place, app.terms)}`)}>
+        Open a table
+      </Action>
+    </section>
+  );
+}
+
+function Failure({ error }: { error: Error }) {
+  return (
+    <section>
+      <Problem error={error} />
+      <Action run={() => location.reload()}>Try again</Action>
+      <a href={home}>Begin a new game</a>
+    </section>
+  );
+}
+
+function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: Table }) {
+  const { group, error, isClosed, isLeaving } = table.state;
+  const { state, waitingFor, unanimous } = table.lobby.status();
+  const isOpen = !isClosed && !table.missing().isDeserted;
+  const isOver = app.isOver(table);
+  useWakeLock(isOpen);
+
+  const warning = unanimous ? 'Leave, and end this game for everybody?' : 'Leave this table for good?';
+  const mayLeave = () => isOver || !isOpen || confirm(warning);
+  async function leave(): Promise<void> {
+    if (mayLeave()) await table.leave().finally(() => location.replace(home));
+  }
+  async function goTo(invitation?: string): Promise<void> {
+    if (!mayLeave()) return;
+    const next = invitation ?? (await invite(place, app.terms));
+    await table
+      .leave(invitation === undefined ? next : undefined)
+      .finally(() => location.replace(`#${next}`));
+  }
+
+  if (isLeaving) return <p role="status">Leaving the table…</p>;
+  return (
+    <>
+      {waitingFor === 'relay' && <NoRelay relay={relay} />}
+      {group ? (
+        <>
+          {error ? <Failure error={error} /> : <Notices seat={table} isOver={isOver} goTo={goTo} />}
+          <app.Board table={table} goTo={goTo} />
+        </>
+      ) : (
+        <>
+          {state === 'started' ? (
+            <Checking seat={table} />
+          ) : (
+            <Waiting seat={table} phonesCommand={app.phonesCommand} />
+          )}
+          <app.Rules />
+        </>
+      )}
+      <Action look="quiet" run={leave}>
+        Leave
+      </Action>
+    </>
+  );
+}

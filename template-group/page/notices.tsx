@@ -1,0 +1,56 @@
+// What the page says when a table cannot go on as usual, and the ways to a new one.
+import type { Seat } from '../seat.ts';
+import { Action, listOf, useHasLasted } from './parts.tsx';
+
+/** Leaves this table for another one, or without an invitation for a new one. */
+export type GoTo = (invitation?: string) => Promise<void>;
+
+interface Props {
+  readonly seat: Seat;
+  readonly goTo: GoTo;
+}
+
+/** A reload or a change of network takes less than this. */
+const PAUSE_MS = 15_000;
+
+/** `isOver` says that the latest game has a result. */
+export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
+  const { isDisputed, isClosed } = seat.state;
+  const { away, left, isPaused, isDeserted } = seat.missing();
+  const isLongPause = useHasLasted(isPaused, PAUSE_MS);
+  let halt: string | undefined;
+  if (isDeserted) {
+    const outcome = isOver ? 'for another game' : 'to finish this game';
+    halt = `${listOf(seat, left)} ${left.length === 1 ? 'has' : 'have'} left. Too few players remain ${outcome}.`;
+  } else if (isClosed) halt = isOver ? undefined : 'This table cannot go on.';
+  else if (isLongPause)
+    halt = `No connection to ${listOf(seat, away)}. The table waits until enough players are here, with their screens on.`;
+  if (halt === undefined && !isDisputed) return null;
+  return (
+    <section id="notices">
+      {isDisputed && (
+        <p role="alert">
+          The pages disagree about this game, and cannot tell which is right. This page shows what it has
+          counted.
+        </p>
+      )}
+      {halt && <p role="status">{halt}</p>}
+      {!isOver && <NewTables seat={seat} goTo={goTo} />}
+    </section>
+  );
+}
+
+export function NewTables({ seat, goTo }: Props) {
+  const moved = [...(seat.state.farewells ?? [])].filter(([, invitation]) => invitation !== undefined);
+  return (
+    <>
+      {moved.map(([member, invitation]) => (
+        <Action key={member} run={() => goTo(invitation)}>
+          Follow {listOf(seat, [member])} to a new table
+        </Action>
+      ))}
+      <Action run={() => goTo()}>Open a new table</Action>
+      {seat.missing().isPaused && <small>Send its link to the others: this table cannot pass it on.</small>}
+    </>
+  );
+}
