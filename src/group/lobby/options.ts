@@ -74,6 +74,11 @@ export function transportFor({ relay, transport }: LobbyOptions, room: string): 
   return webSocketTransport(url);
 }
 
+/** A message costs more in a larger group. All members must compute the same, so version 1 of a lobby fixes this. */
+export function lobbyQuotaBytes(members: number): number {
+  return Math.ceil(members / 8) * 16 * 2 ** 20;
+}
+
 /** Returns the options of the group that a final list defines. */
 export function groupOptionsOf(
   { storage, group }: Pick<LobbyOptions, 'storage' | 'group'>,
@@ -81,8 +86,7 @@ export function groupOptionsOf(
   key: ClientKey,
 ): Omit<GroupOptions, 'transport'> {
   const members = Object.fromEntries(seats.map(({ member, publicKey }) => [member, publicKey]));
-  // A message costs more in a larger group. All members must compute the same, so version 1 of a lobby fixes this.
-  const quotaBytes = group?.quotaBytes ?? Math.ceil(seats.length / 8) * 16 * 2 ** 20;
+  const quotaBytes = group?.quotaBytes ?? lobbyQuotaBytes(seats.length);
   return {
     ...group,
     name: `lobby ${fingerprint}`,

@@ -11,7 +11,7 @@ import { checkRoundTopic } from '../books/round-calls.ts';
 import type { Group, JoinedGroup } from '../member/types.ts';
 import { encodeState } from './state-encoding.ts';
 
-const TOPIC_PREFIX = 'quorumcast/same ';
+export const TOPIC_PREFIX = 'quorumcast/same ';
 /** What the prefix leaves of a topic of `gather`. */
 const TOPIC_BYTES_MAX = 112;
 const VERSION = 1;

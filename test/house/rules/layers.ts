@@ -60,7 +60,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
   cluster: [['epochs'], ['sync'], ['change', 'backup'], ['export', 'votes'], ['.'], ['create-node']],
   client: [['requests'], ['.', 'bridges'], ['passkeys', 'sign-in']],
   server: [],
-  lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns']],
+  lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns'], ['rehearse']],
   cli: [
     ['shell'],
     ['input', 'text', 'project'],
@@ -90,6 +90,7 @@ const SHELL_ENTRIES = new Set([
   'src/passkeys.ts',
   'src/postgres.ts',
   'src/protocols.ts',
+  'src/rehearse.ts',
   'src/relay.ts',
   'src/sign-in.ts',
 ]);
@@ -112,7 +113,7 @@ const CLUSTERS_ONLY =
   /^src\/(?:machine|cluster|client|host\/(?:bundler|evidence|lmdb|logging|rules|membership\/definition))\//;
 
 /** Groups, and what comes with them in their package. */
-const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|relay|protocols|cli\/group-main)\.ts$)/;
+const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|rehearse|relay|protocols|cli\/group-main)\.ts$)/;
 
 const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 

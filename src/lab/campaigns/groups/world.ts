@@ -62,7 +62,7 @@ interface Scheduled {
 
 export class GroupWorld {
   readonly prng: Prng;
-  /** The members are p00, p01 and so on, so that their order by name is that of their numbers. */
+  /** By default the members are p00, p01 and so on, so that their order by name is that of their numbers. */
   readonly names: readonly string[];
   readonly keys: readonly ClientKey[];
   readonly members: Readonly<Record<string, string>>;
@@ -81,9 +81,9 @@ export class GroupWorld {
   /** The running checksum of all packets that members have sent. */
   #packetsChecksum = 0;
 
-  constructor(n: number, seed: number) {
+  constructor(n: number, seed: number, names?: readonly string[]) {
     this.prng = new Prng(seed);
-    this.names = Array.from({ length: n }, (_, id) => `p${String(id).padStart(2, '0')}`);
+    this.names = names ?? Array.from({ length: n }, (_, id) => `p${String(id).padStart(2, '0')}`);
     this.keys = this.names.map(() => {
       const { publicKey, sign } = nativeCrypto.keyPair(this.prng.bytes(32));
       return { publicKey: toHex(publicKey), sign };
@@ -160,7 +160,12 @@ export class GroupWorld {
   }
 
   /** Starts a process of the member with this number. */
-  async start(id: number, given: ProcessOptions = {}): Promise<GroupProcess> {
+  start(id: number, given: ProcessOptions = {}): Promise<GroupProcess> {
+    return this.wait(this.launch(id, given));
+  }
+
+  /** Like `start`, for a caller that advances time itself. */
+  async launch(id: number, given: ProcessOptions = {}): Promise<GroupProcess> {
     const { disk = this.disks[id], clockOffsetMs = 0, code = NODE_CODE, ...rest } = given;
     const { shrink, hooks, links, onStarted, ...options } = rest;
     const [name, key] = [this.names[id], this.keys[id]];
@@ -219,12 +224,10 @@ export class GroupWorld {
         onStarted?.(started);
       },
     };
-    const group = await this.wait(
-      code.startGroup(
-        { name: 'virtual', members: this.members, key, ...options, transport },
-        platform,
-        internals,
-      ),
+    const group = await code.startGroup(
+      { name: 'virtual', members: this.members, key, ...options, transport },
+      platform,
+      internals,
     );
     assert(parts !== undefined, 'a group must report its parts');
     const kill = (): void => {

@@ -1,0 +1,122 @@
+/** Decides from a seed what goes wrong in a run: delays, reloads, missed turns and liars. */
+
+import { Prng } from '../../base/prng.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { JoinedGroup } from '../../group/member/types.ts';
+import type { GroupWorld } from '../campaigns/groups/world.ts';
+import { intercepting, lyingGroup } from './liar.ts';
+import { asJson } from './odd-values.ts';
+import type { Setup } from './options.ts';
+import type { Player } from './types.ts';
+import { withAsk } from './watched-group.ts';
+
+/** The time between a member and the relay. */
+const LINES_MS = [1, 3, 10, 25, 60];
+
+export interface ExplorerOptions {
+  readonly setup: Setup;
+  readonly world: GroupWorld;
+  /** How many members the group can do without. */
+  readonly spare: number;
+  /** How many may lie. */
+  readonly liarsMax: number;
+  /** Whether to use only delays and missed turns, which take no member away. */
+  readonly isGentle: boolean;
+  /** Undefined until the member has started. */
+  playerOf(name: string): Player | undefined;
+  note(text: string): void;
+}
+
+export class Explorer {
+  readonly liars: readonly string[];
+  readonly #options: ExplorerOptions;
+  readonly #prng: Prng;
+  readonly #linesMs: ReadonlyMap<string, number>;
+  /** By link: when its last packet arrives. A relay keeps their order. */
+  readonly #arrivalsMs = new Map<string, number>();
+  /** By topic: the members whose answers are lost. */
+  readonly #missing = new Map<string, readonly string[]>();
+  readonly #known: unknown[] = [];
+  #steps = 0;
+
+  constructor(options: ExplorerOptions) {
+    const { setup, world, liarsMax, isGentle } = options;
+    const prng = new Prng(world.prng.uint32());
+    this.#options = options;
+    this.#prng = prng;
+    this.#linesMs = new Map(setup.members.map((name) => [name, prng.pick(LINES_MS)]));
+    // A unanimous group withstands more, but two correct members are kept for the comparison where there are enough.
+    const tolerated = Math.min(liarsMax, Math.max(1, setup.members.length - 2));
+    const room = tolerated - (setup.members.length - setup.present.length);
+    const count =
+      room <= 0 || isGentle || setup.liars !== undefined || prng.chance(1, 4) ? 0 : 1 + prng.below(room);
+    const candidates = [...setup.present];
+    this.liars = Array.from({ length: count }).flatMap(() =>
+      candidates.splice(prng.below(candidates.length), 1),
+    );
+  }
+
+  delayMs(from: string, to: string): number {
+    const { nowMs } = this.#options.world;
+    const usualMs = (this.#linesMs.get(from) ?? 0) + (this.#linesMs.get(to) ?? 0);
+    const link = `${from} ${to}`;
+    const arrivalMs = Math.max(this.#arrivalsMs.get(link) ?? 0, nowMs + usualMs + this.#prng.below(usualMs));
+    this.#arrivalsMs.set(link, arrivalMs);
+    return arrivalMs - nowMs;
+  }
+
+  /** Call it for each new step of the game. */
+  onStep(): void {
+    const { setup, world, spare, isGentle, playerOf } = this.#options;
+    const prng = this.#prng;
+    this.#steps += 1;
+    if (isGentle || !this.#strikes(this.#steps)) return;
+    const name = prng.pick(setup.present);
+    const isLiar = this.liars.includes(name);
+    if (setup.liars?.has(name) || (isLiar && spare === 0)) return;
+    world.after(
+      prng.below(prng.pick([100, 500, 2_000])),
+      () => void playerOf(name)?.[isLiar ? 'leave' : 'reload'](),
+    );
+  }
+
+  /** The group on which this member's rules run. */
+  disturb(real: JoinedGroup, player: Player): JoinedGroup {
+    const { setup, note } = this.#options;
+    if (setup.liars?.has(real.name)) return real;
+    if (this.liars.includes(real.name))
+      return lyingGroup(real, player, { prng: this.#prng, known: this.#known, note });
+    return withAsk(real, (topic, options) => {
+      const asked = Array.isArray(options?.from) ? options.from : real.members;
+      const isMissed = this.#missingIn(topic, asked).includes(real.name);
+      const take = async (value: unknown, answer: (value: unknown) => Promise<void>): Promise<void> => {
+        if (isMissed) return void (await Promise.allSettled([result]));
+        if (!options.sealed) this.#known.push(asJson(value));
+        return answer(value);
+      };
+      const result = ask(real, topic, intercepting(options, take));
+      return result;
+    });
+  }
+
+  #missingIn(topic: string, asked: readonly string[]): readonly string[] {
+    const { setup, note } = this.#options;
+    const decided = this.#missing.get(topic);
+    if (decided !== undefined) return decided;
+    const correct = setup.present.filter(
+      (name) => asked.includes(name) && !this.liars.includes(name) && !setup.liars?.has(name),
+    );
+    let missing: readonly string[] = [];
+    if (correct.length > 0 && this.#strikes(2 + this.#missing.size)) {
+      missing = this.#prng.chance(1, 3) ? correct : [this.#prng.pick(correct)];
+      note(`ask ${JSON.stringify(topic)} is missed by ${missing.join(', ')}`);
+    }
+    this.#missing.set(topic, missing);
+    return missing;
+  }
+
+  /** The length of the game is unknown. A chance that falls with the count disturbs short and long games a few times each. */
+  #strikes(count: number): boolean {
+    return this.#prng.chance(1, 1 + count);
+  }
+}

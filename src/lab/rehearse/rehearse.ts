@@ -1,0 +1,49 @@
+import { type Setup, setupOf } from './options.ts';
+import { Run } from './run.ts';
+import type { Rehearsal, RehearseOptions, Rules } from './types.ts';
+import { watchingWebCrypto } from './web-crypto.ts';
+
+/**
+ * Runs an application's rules at every member of a group, in virtual time, and resolves to their common result. At the end one
+ * member reloads, and must come to that result again. For tests in Node.
+ * @throws Error with `code` and `seed`, if correct members differ, throw, are stuck, repeat a topic, or return during a round
+ * @throws QuorumcastError ERR_USAGE or ERR_CONFIG for invalid options; ERR_ABORTED or ERR_TIMEOUT for `signal`
+ * @example
+ * A time-out of a minute, without the wait.
+ * ```ts
+ * import { ask, type JoinedGroup } from 'quorumcast/group';
+ * import { rehearse } from 'quorumcast/rehearse';
+ *
+ * async function whoIsHere(group: JoinedGroup) {
+ *   const { answers } = await ask(group, 'here', { timeoutMs: 60_000, onChange: ({ answer }) => answer?.(true) });
+ *   return [...answers.keys()];
+ * }
+ * const { result } = await rehearse(whoIsHere, { absent: ['dan'] });
+ * console.log(result.join());
+ * ```
+ */
+export async function rehearse<Result>(
+  rules: Rules<Result>,
+  options: RehearseOptions = {},
+): Promise<Rehearsal<Awaited<Result>>> {
+  const setup = setupOf(rules, options);
+  return watchingWebCrypto(async () => {
+    const first = await playSeed(setup, setup.seed);
+    for (let more = 1; more < (setup.seeds ?? 1); more += 1) await playSeed(setup, setup.seed + more);
+    return first as Rehearsal<Awaited<Result>>;
+  });
+}
+
+/**
+ * Nobody knows beforehand whether the test lets members leave or close. Together with a liar that stops, or a member that reloads
+ * after the others have closed, that can be more than the group tolerates. Such a seed is played again without those two.
+ */
+async function playSeed(setup: Setup, seed: number): Promise<Rehearsal<unknown>> {
+  const run = new Run(setup, seed, false);
+  try {
+    return await run.play();
+  } catch (error) {
+    if (setup.seeds === undefined || !run.lackedMembers) throw error;
+    return new Run(setup, seed, true).play();
+  }
+}

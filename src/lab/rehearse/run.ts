@@ -1,0 +1,211 @@
+/** One run of the rules with one seed: advances virtual time until they have ended, and judges them. */
+
+import { abortError } from '../../node/calls/wait.ts';
+import { differentResults, firstParting, recentSteps, standings } from './compare.ts';
+import type { Finding, Life } from './life.ts';
+import { MISTAKES, type Setup } from './options.ts';
+import { nextTask, Outside } from './outside.ts';
+import { Stage, type StageContext } from './stage.ts';
+import type { Rehearsal, RehearsalWarning } from './types.ts';
+
+/** Rules are stuck if no call begins or ends for this long, beyond the time-outs and pauses that are running. */
+const STUCK_MS = 60_000;
+const STUCK_CHECK_MS = 5_000;
+/** After an exception the others go on for this long, to show whether they have it too. */
+const AFTERMATH_MS = 2_000;
+/** With `seeds`, the time-outs of this many questions are added to `withinMs`, since the run itself may cause them. */
+const GRANTED_TIME_OUTS = 100;
+/** After this many events the process's event loop gets a turn. */
+const EVENTS_IN_A_TASK = 5_000;
+const EVENTS_SHOWN = 10;
+
+export class Run implements StageContext {
+  isHeld = false;
+  /** Whether it got stuck after more members had stopped than the group can do without. */
+  lackedMembers = false;
+  readonly #setup: Setup;
+  readonly #seed: number;
+  readonly #stage: Stage;
+  readonly #outside: Outside;
+  /** By message. */
+  readonly #warnings = new Map<string, RehearsalWarning>();
+  #failure: (Finding & { readonly life?: Life }) | undefined;
+  #aborted: { readonly error: unknown } | undefined;
+  #isStopped = false;
+  /** When the game or the final reload began. */
+  #startMs = 0;
+
+  constructor(setup: Setup, seed: number, isGentle: boolean) {
+    this.#setup = setup;
+    this.#seed = seed;
+    this.#stage = new Stage(setup, seed, isGentle, this);
+    this.#outside = new Outside(this.#stage.lives, (life, message) => this.warn(life, 'outside', message));
+  }
+
+  async play(): Promise<Rehearsal<unknown>> {
+    const stage = this.#stage;
+    try {
+      stage.start();
+      this.#watchProgress();
+      const stayed = await this.#finish();
+      const elapsedMs = this.nowMs();
+      const chosen = stayed.at((this.#seed - 1) % stayed.length) as Life;
+      this.#startMs = elapsedMs;
+      stage.isReplaying = true;
+      stage.end(chosen, 'reloaded');
+      await this.#finish();
+      return { result: chosen.returned?.value, elapsedMs, warnings: [...this.#warnings.values()] };
+    } finally {
+      stage.close();
+    }
+  }
+
+  nowMs(): number {
+    return this.#stage.world.nowMs;
+  }
+
+  report(life: Life, finding: Finding): void {
+    const { allow, liars } = this.#setup;
+    const { code, message } = finding;
+    if (life.isLiar) {
+      if (liars !== undefined && code !== 'topic-repeated') this.warn(life, 'liar-failed', message);
+    } else if (allow.includes(code)) this.warn(life, code, message);
+    else this.#fail({ ...finding, life });
+  }
+
+  warn({ name }: Life, code: string, message: string): void {
+    if (!this.#warnings.has(message)) this.#warnings.set(message, { member: name, code, message });
+  }
+
+  abort(error: unknown): void {
+    this.#aborted ??= { error };
+    this.#isStopped = true;
+  }
+
+  #fail(failure: Finding & { readonly life?: Life }): void {
+    const stop = (): void => {
+      this.#isStopped = true;
+    };
+    this.#failure ??= failure;
+    if (failure.code === 'threw') this.#stage.world.after(AFTERMATH_MS, stop);
+    else stop();
+  }
+
+  /** Runs until the rules have returned at all correct members, and resolves to those that have stayed. */
+  async #finish(): Promise<Life[]> {
+    const { world, lives, history } = this.#stage;
+    const { signal } = this.#setup;
+    const isStopped = (): boolean => this.#isStopped || signal?.aborted === true;
+    while (!this.#isOver()) {
+      let events = 0;
+      await world.until(() => {
+        events += 1;
+        return this.#isOver() || this.#outside.isAwaited || events > EVENTS_IN_A_TASK;
+      }, Number.POSITIVE_INFINITY);
+      this.isHeld = true;
+      await (this.#isOver() ? nextTask() : this.#outside.wait(isStopped));
+      this.isHeld = false;
+      if (signal?.aborted === true) throw abortError(signal, `the rehearsal with the seed ${this.#seed}`);
+      for (const life of lives) life.startPostponed();
+    }
+    if (this.#aborted !== undefined) throw this.#aborted.error;
+    const stayed = lives.filter(({ isLiar, returned }) => !isLiar && returned !== undefined);
+    if (stayed.length === 0)
+      this.#fail({ code: 'stuck', message: 'the rules have no result, since every correct member has left' });
+    this.#checkTime();
+    const failure = this.#failure ?? firstParting(history, true) ?? differentResults(history);
+    if (failure !== undefined) throw this.#errorOf(failure);
+    return stayed;
+  }
+
+  /** Called between any two events, when no promise callback is pending. */
+  #isOver(): boolean {
+    this.#stage.killEnded();
+    let isRunning = false;
+    for (const life of this.#stage.lives) {
+      if (life.isLiar) continue;
+      isRunning ||= life.isRunning;
+      if (life.returned === undefined) continue;
+      for (const { what, kind } of life.waits)
+        if (kind === 'round')
+          life.report(
+            'open-call',
+            `the rules returned at ${life.label} while ${what} was open. Is an \`await\` missing?`,
+            life.steps.get(what)?.site,
+          );
+    }
+    return this.#isStopped || !isRunning;
+  }
+
+  #watchProgress(): void {
+    const { world, lives, onlineAtMs } = this.#stage;
+    const expectedMs = lives.map(({ activeMs, waits, end }) =>
+      end === undefined ? activeMs + [...waits].reduce((longest, { ms = 0 }) => Math.max(longest, ms), 0) : 0,
+    );
+    if (world.nowMs > Math.max(...expectedMs, ...onlineAtMs.values()) + STUCK_MS) this.#failAsStuck();
+    this.#checkTime();
+    world.after(STUCK_CHECK_MS, () => this.#watchProgress());
+  }
+
+  #failAsStuck(): void {
+    const { lives, spare } = this.#stage;
+    const { members } = this.#setup;
+    const takesPart = ({ end, isLiar, isRunning, process }: Life): boolean =>
+      end === undefined && (isRunning || !isLiar) && process?.parts.node.state !== 'closed';
+    const gone = members.filter((name) => !lives.some((life) => life.name === name && takesPart(life)));
+    this.lackedMembers = this.#failure === undefined && gone.length > spare;
+    const reason = this.lackedMembers
+      ? `this group can do without ${spare} of its members, and lacks ${gone.join(', ')}`
+      : `no call has ended for ${STUCK_MS / 1_000} s beyond its time-out. A rehearsal does not advance \`setTimeout\` or \`AbortSignal.timeout\``;
+    this.#fail({ code: 'stuck', message: `the rules are stuck: ${reason}` });
+  }
+
+  #checkTime(): void {
+    const { withinMs, seeds } = this.#setup;
+    const elapsedMs = this.nowMs() - this.#startMs;
+    if (elapsedMs <= withinMs) return;
+    const timeouts = seeds === undefined ? [] : [...this.#stage.steps.values()].filter((ms) => ms > 0);
+    const limitMs = timeouts.slice(0, GRANTED_TIME_OUTS).reduce((sum, ms) => sum + ms, withinMs);
+    if (elapsedMs > limitMs)
+      this.#fail({
+        code: 'endless',
+        message: `the rules do not end within ${limitMs} ms of virtual time. If the game is that long, raise \`withinMs\``,
+      });
+  }
+
+  #errorOf({ code, message, cause, life }: Finding & { readonly life?: Life }): Error {
+    const { lives, history, events, isReplaying } = this.#stage;
+    const seed = this.#seed;
+    const correct = lives.filter(({ isLiar }) => !isLiar);
+    const parting =
+      code === 'parted' ? undefined : firstParting(history, ['stuck', 'threw', 'endless'].includes(code));
+    const witness = life ?? correct.find(({ isRunning }) => isRunning) ?? (correct[0] as Life);
+    const warnings = Array.from(this.#warnings.values(), (warning) => `${warning.code}: ${warning.message}`);
+    const liars = lives.flatMap(({ isLiar, name }) => (isLiar ? name : []));
+    const lines = [
+      isReplaying ? `after the final reload, ${message}` : message,
+      MISTAKES.includes(code) ? `If that is intended, pass { allow: ['${code}'] }.` : '',
+      isReplaying
+        ? 'A reload runs the rules again from their start, and calls no `onChange` of a closed question.'
+        : '',
+      parting === undefined ? '' : `Before that, ${parting.message}`,
+      code === 'parted' || parting !== undefined ? '' : recentSteps(witness),
+      standings(correct, code === 'stuck'),
+      liars.length === 0 ? '' : `Liars: ${liars.join(', ')}`,
+      section('What happened', events),
+      section('Warnings', warnings),
+      `Repeat this run with { seed: ${seed}${this.#setup.seeds === undefined ? '' : ', seeds: 1'} }.`,
+    ];
+    const origin = cause ?? parting?.cause;
+    const error = new Error(
+      lines.filter((line) => line !== '').join('\n'),
+      origin === undefined ? {} : { cause: origin },
+    );
+    return Object.assign(error, { code, seed });
+  }
+}
+
+function section(title: string, lines: readonly string[]): string {
+  const omitted = lines.length > EVENTS_SHOWN ? ` (the last ${EVENTS_SHOWN} of ${lines.length})` : '';
+  return lines.length === 0 ? '' : [`${title}${omitted}:`, ...lines.slice(-EVENTS_SHOWN)].join('\n  ');
+}

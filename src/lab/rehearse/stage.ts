@@ -1,0 +1,227 @@
+/** The members of one run in a `GroupWorld`: starts them with their rules, and lets them reload, leave and go offline. */
+
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { planOf } from '../../group/member/definition.ts';
+import type { GroupPlatform } from '../../group/platforms/platform.ts';
+import { PROCESS_PLATFORM } from '../../host/ports/process.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import type { NodePlatform } from '../../node/ports.ts';
+import { type GroupProcess, GroupWorld, NODE_CODE } from '../campaigns/groups/world.ts';
+import { Draws } from './draws.ts';
+import { Explorer } from './explorer.ts';
+import { Life, type LifeContext, never, type Wait } from './life.ts';
+import { MISTAKES, type Setup, usage } from './options.ts';
+import { brief, snapshotOf } from './snapshot.ts';
+import type { Player } from './types.ts';
+import { watchedGroup } from './watched-group.ts';
+
+const DELAY_MS = 5;
+const RELOAD_MS = 100;
+/** This many reloads of a member without a new step of the game are an endless loop. */
+const RELOADS_IN_A_ROW_MAX = 30;
+
+/** What a stage needs of its run. */
+export interface StageContext extends LifeContext {
+  warn(life: Life, code: string, message: string): void;
+  /** Ends the run with an error that is not one of the rules. */
+  abort(error: unknown): void;
+}
+
+export class Stage {
+  readonly world: GroupWorld;
+  /** How many members the group can do without. */
+  readonly spare: number;
+  /** The present life of each member that is not absent. */
+  readonly lives: Life[] = [];
+  /** All lives of correct members, also those that have ended. */
+  readonly history: Life[] = [];
+  /** What the test and the seed have done to the members. */
+  readonly events: string[] = [];
+  /** The steps of the game, each with its time-out or 0. */
+  readonly steps = new Map<string, number>();
+  /** By member: when it is online again. */
+  readonly onlineAtMs = new Map<string, number>();
+  /** During the final reload, members no longer reload or leave by themselves. */
+  isReplaying = false;
+  readonly #setup: Setup;
+  readonly #context: StageContext;
+  readonly #draws: Draws;
+  readonly #explorer: Explorer | undefined;
+  readonly #players = new Map<string, Player>();
+  readonly #reloadsInARow = new Map<string, number>();
+  /** Undoes what members that are closing have changed in the process. */
+  readonly #cleanUps = new Set<() => void>();
+
+  /** @throws QuorumcastError ERR_CONFIG or ERR_USAGE for names and options that a group refuses */
+  constructor(setup: Setup, seed: number, isGentle: boolean, context: StageContext) {
+    const world = new GroupWorld(setup.members.length, seed, setup.members);
+    const identity = { members: world.members, key: world.keys[0] as ClientKey };
+    const { committee } = planOf('`group` of rehearse', {
+      name: 'rehearsal',
+      ...setup.group,
+      ...identity,
+    }).cluster;
+    const { absent: spare, liars: liarsMax } = thresholdsOf(committee);
+    this.world = world;
+    this.spare = spare;
+    this.#setup = setup;
+    this.#context = context;
+    this.#draws = new Draws(setup.random);
+    const playerOf = (name: string): Player | undefined => this.#players.get(name);
+    this.#explorer =
+      setup.seeds === undefined
+        ? undefined
+        : new Explorer({
+            setup,
+            world,
+            spare,
+            liarsMax,
+            isGentle,
+            playerOf,
+            note: (text) => this.#note(text),
+          });
+    const isOnline = (name: string): boolean => world.nowMs >= (this.onlineAtMs.get(name) ?? 0);
+    const { arrive } = world;
+    world.arrive = (to, packet) => void (isOnline(to) && arrive(to, packet));
+    world.relay = ({ from, to, packet }) => {
+      if (isOnline(from)) world.deliver(to, packet, this.#explorer?.delayMs(from, to) ?? DELAY_MS);
+    };
+  }
+
+  start(): void {
+    for (const name of this.#setup.present) this.#start(name, 0, 0);
+  }
+
+  /** Ends a life. Its process is killed by `killEnded`, since the member's own code may be running now. */
+  end(life: Life, how: 'reloaded' | 'left'): void {
+    this.#note(`${life.isLiar ? 'the liar ' : ''}${life.name} ${how === 'left' ? 'leaves' : 'reloads'}`);
+    const inARow = (this.#reloadsInARow.get(life.name) ?? 0) + 1;
+    this.#reloadsInARow.set(life.name, inARow);
+    if (inARow > RELOADS_IN_A_ROW_MAX)
+      life.stopEndless('reloads again and again. Let the test check `player.reloads`');
+    life.end ??= how;
+  }
+
+  killEnded(): void {
+    for (const life of this.lives) {
+      if (life.end === undefined || life.process === undefined) continue;
+      life.process.kill();
+      life.process = undefined;
+      if (life.end === 'reloaded') this.#start(life.name, life.reloads + 1, RELOAD_MS);
+    }
+  }
+
+  /** Stops all rules. The members have only virtual timers and files, which nobody runs from now on. */
+  close(): void {
+    for (const life of this.lives) life.end ??= 'stopped';
+    for (const cleanUp of this.#cleanUps) cleanUp();
+  }
+
+  #start(name: string, reloads: number, afterMs: number): void {
+    const { members, present, liars, group } = this.#setup;
+    const isLiar = liars?.has(name) === true || this.#explorer?.liars.includes(name) === true;
+    const life = new Life(this.#context, name, reloads, isLiar);
+    this.lives[present.indexOf(name)] = life;
+    if (!isLiar) this.history.push(life);
+    const code = { ...NODE_CODE, PLATFORM: this.#platformOf(life) };
+    this.world.after(afterMs, () => {
+      this.world
+        .launch(members.indexOf(name), { ...group, code })
+        .then((process) => this.#play(life, process))
+        .catch((error: unknown) => this.#context.abort(error));
+    });
+  }
+
+  #platformOf(life: Life): GroupPlatform & Pick<NodePlatform, 'tolerateClosed'> {
+    return {
+      ...NODE_CODE.PLATFORM,
+      listenerThrew: (message, error) => life.report('threw', `at ${life.label}, ${message}`, error),
+      tolerateClosed: () => {
+        const cleanUp = PROCESS_PLATFORM.tolerateClosed();
+        this.#cleanUps.add(cleanUp);
+        return () => void (this.#cleanUps.delete(cleanUp) && cleanUp());
+      },
+    };
+  }
+
+  async #play(life: Life, process: GroupProcess): Promise<void> {
+    const { rules, liars, withinSteps } = this.#setup;
+    life.process = process;
+    process.group.addEventListener('warning', ({ detail: { code, message, hint } }) => {
+      // The rehearsal's own reloads cause `quorum-lost`.
+      if (life.isLiar || code === 'quorum-lost') return;
+      if (MISTAKES.includes(code)) life.report(code, `the group warns at ${life.label}: ${message}; ${hint}`);
+      else this.#context.warn(life, code, message);
+    });
+    const player = this.#playerOf(life, process);
+    this.#players.set(life.name, player);
+    let messages = 0;
+    const group = watchedGroup(this.#explorer?.disturb(process.group, player) ?? process.group, life, {
+      withinSteps,
+      onStep: (wait) => {
+        if (wait.kind !== 'round') messages += 1;
+        if (!life.isLiar) this.#onStep(wait.kind === 'round' ? wait.what : `message ${messages}`, wait);
+      },
+      drawOf: (topic, drawn) => this.#drawOf(topic, drawn),
+    });
+    try {
+      const value = await (liars?.get(life.name) ?? rules)(group, player);
+      if (life.end === undefined) life.returned = { value, snapshot: snapshotOf(value) };
+    } catch (error) {
+      if (life.end === undefined) life.thrown = { error };
+      const open = [...life.waits].find(({ kind }) => kind === 'round');
+      const aside =
+        open === undefined ? '' : `\n${open.what} was still open, so an \`await\` may be missing.`;
+      life.report('threw', `the rules threw at ${life.label}: ${reasonOf(error)}${aside}`, error);
+    }
+  }
+
+  #onStep(step: string, { ms = 0 }: Wait): void {
+    if (this.steps.has(step)) return;
+    this.steps.set(step, ms);
+    this.#reloadsInARow.clear();
+    this.#explorer?.onStep();
+  }
+
+  #drawOf(topic: string, drawn: Uint8Array): Uint8Array {
+    try {
+      return this.#draws.resultOf(topic, drawn);
+    } catch (error) {
+      this.#context.abort(error);
+      return drawn;
+    }
+  }
+
+  #playerOf(life: Life, process: GroupProcess): Player {
+    const { world, onlineAtMs } = this;
+    const wait = (call: string, ms: number, begin?: () => void): Promise<void> => {
+      if (!Number.isFinite(ms) || ms < 0)
+        throw usage(`player.${call} takes a finite number of milliseconds from 0 on, not ${brief(ms)}`);
+      return life.track({ what: `player.${call}(${ms})`, kind: 'other', ms }, () => {
+        begin?.();
+        return new Promise<void>((resolve) => world.after(ms, resolve));
+      });
+    };
+    const end = (how: 'reloaded' | 'left'): Promise<never> => {
+      if (life.end === undefined && !this.isReplaying) this.end(life, how);
+      return never();
+    };
+    return {
+      reloads: life.reloads,
+      now: process.parts.node.ports.clock.wallMs,
+      after: (ms) => wait('after', ms),
+      offline: (ms) =>
+        wait('offline', ms, () => {
+          this.#note(`${life.name} goes offline for ${ms} ms`);
+          onlineAtMs.set(life.name, Math.max(onlineAtMs.get(life.name) ?? 0, world.nowMs + ms));
+        }),
+      reload: () => end('reloaded'),
+      leave: () => end('left'),
+    };
+  }
+
+  #note(text: string): void {
+    this.events.push(`${(this.world.nowMs / 1_000).toFixed(1)} s: ${text}`);
+  }
+}

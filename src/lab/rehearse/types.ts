@@ -1,0 +1,70 @@
+import type { Signal } from '../../base/signal.ts';
+import type { GroupOptions, JoinedGroup } from '../../group/member/types.ts';
+
+/** What a test can do to one member. All times are virtual. */
+export interface Player {
+  /** How often this member has reloaded. */
+  readonly reloads: number;
+  /** The wall clock, which compares with a question's `dueAt`. `Date.now()` stays real. */
+  now(): number;
+  /** Resolves after `ms`, unless the member has reloaded or left by then. */
+  after(ms: number): Promise<void>;
+  /** Drops all packets to and from this member for `ms`, and resolves then. Its rules keep running. */
+  offline(ms: number): Promise<void>;
+  /** Stops this member without notice, and runs its rules again with what it had stored. The promise never settles. */
+  reload(): Promise<never>;
+  /** Stops this member without notice, and for good. The promise never settles. */
+  leave(): Promise<never>;
+}
+
+/** The function that one member runs. */
+export type Rules<Result = unknown> = (group: JoinedGroup, player: Player) => Result;
+
+/** Options of `rehearse`. */
+export interface RehearseOptions {
+  /** The names of all members. Default: anna, ben, cleo and dan. */
+  readonly members?: readonly string[] | undefined;
+  /** The members that never come. */
+  readonly absent?: readonly string[] | undefined;
+  /** By name: a function that runs in place of the rules, and is not checked. With this option `seeds` adds no liar. */
+  readonly liars?: Readonly<Record<string, Rules>> | undefined;
+  /**
+   * Chooses the result of `group.random`: the first integer that `seededRandom` makes of it, a list of up to eight of them, or all
+   * 32 bytes. Undefined keeps the real draw. It is called once for each topic of a run.
+   */
+  readonly random?: ((topic: string) => number | readonly number[] | Uint8Array | undefined) | undefined;
+  /** The integer that decides keys, draws and disturbances. Default 1. */
+  readonly seed?: number | undefined;
+  /**
+   * Makes this many runs, with the seeds from `seed` on, and disturbs each by uneven delays, reloads, missed turns and liars.
+   * Default: one undisturbed run.
+   */
+  readonly seeds?: number | undefined;
+  /** The virtual time within which the rules must end. Default: an hour. With `seeds`, up to 100 time-outs are added. */
+  readonly withinMs?: number | undefined;
+  /** How many rounds and messages the rules of one member may begin. Default 1,000. */
+  readonly withinSteps?: number | undefined;
+  /** The codes of mistakes that are intended, such as `topic-repeated`. They become warnings. */
+  readonly allow?: readonly string[] | undefined;
+  /** Options of `joinGroup`. `f`, `quotaBytes` and `shards` have the defaults of a lobby. */
+  readonly group?: Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'storage'>> | undefined;
+  /** Ends the rehearsal, for example when its test has timed out. */
+  readonly signal?: Signal | undefined;
+}
+
+/** Something that did not fail the run. `member` is the first at which it was seen. */
+export interface RehearsalWarning {
+  readonly member: string;
+  readonly code: string;
+  readonly message: string;
+}
+
+/** The outcome of `rehearse`. With `seeds` it is that of the first run. */
+export interface Rehearsal<Result> {
+  /** What the rules have returned at every correct member that stayed. */
+  readonly result: Result;
+  /** The virtual time until the last of them had returned. */
+  readonly elapsedMs: number;
+  /** The group's warnings at correct members, the allowed mistakes, and the errors of `liars`. */
+  readonly warnings: readonly RehearsalWarning[];
+}
