@@ -59,6 +59,8 @@ test('nothing that users install runs a script on installation, but for the prob
 
 test('the bundler is optional, and has the version that builds of rules demand', () => {
   expect(manifestAt('.').optionalDependencies['esbuild-wasm']).toBe(BUNDLER_VERSION);
+  // The native one bundles the globals that go into rules, and so into their digests.
+  expect(manifestAt('.').devDependencies['esbuild']).toBe(BUNDLER_VERSION);
 });
 
 test('the lockfile names no registry and pins every byte', () => {

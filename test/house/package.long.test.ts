@@ -138,6 +138,26 @@ describe('the manifest', () => {
     expect(VERSION).toBe(manifest.version);
   });
 
+  test.each(['typecheck', 'prepack', 'pack:group', 'program'])(
+    'is not made by `%s` if a type is wrong',
+    (script) => {
+      const clone = folderForTest();
+      cpSync(join(ROOT, 'scripts/build/main.mjs'), join(clone, 'scripts/build/main.mjs'));
+      symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
+      const compilerOptions = { composite: true, rootDir: 'src', outDir: 'dist', lib: ['es5'], types: [] };
+      write(clone, {
+        'package.json': manifest,
+        'tsconfig.build.json': { compilerOptions, include: ['src'] },
+        'src/wrong.ts': "export const count: number = 'one';",
+      });
+      // As after `npm ci`, the output is up to date and unchecked.
+      expect(tsc(clone, ['-b', 'tsconfig.build.json', '--noCheck']).status).toBe(0);
+      const { status, text } = run(clone, 'npm', ['run', script]);
+      expect(text).toContain('error TS2322');
+      expect(status).not.toBe(0);
+    },
+  );
+
   test('builds when npm prepares the package, and says so if it cannot', () => {
     expect(manifest.scripts['prepare']).toBe('npm run --silent build');
     const clone = folderForTest();

@@ -35,7 +35,6 @@ const TEMPLATES = {
     lastStep: 'npm run dev',
     dependencies: ['valibot'],
     tools: [],
-    types: {},
   },
   group: {
     folder: 'template-group',
@@ -50,8 +49,13 @@ const TEMPLATES = {
     },
     lastStep: 'npm run dev       # on this computer\n  npm run phones    # or with friends on your network',
     dependencies: ['@hono/node-server', 'hono', 'react', 'react-dom', 'uqr', 'valibot'],
-    tools: ['@peculiar/asn1-schema', '@peculiar/asn1-x509', '@peculiar/x509'],
-    types: { '@types/react': '19.3.4', '@types/react-dom': '19.3.0' },
+    tools: [
+      '@peculiar/asn1-schema',
+      '@peculiar/asn1-x509',
+      '@peculiar/x509',
+      '@types/react',
+      '@types/react-dom',
+    ],
   },
 } as const;
 
@@ -140,9 +144,6 @@ function projectManifest(dir: string, own: Manifest, vendored: string, template:
       build: 'vite build',
     },
     dependencies: { quorumcast: `file:${vendored}`, ...pinned(...template.dependencies) },
-    devDependencies: {
-      ...template.types,
-      ...pinned('@types/node', 'typescript', 'vite', 'vitest', ...template.tools),
-    },
+    devDependencies: pinned('@types/node', 'typescript', 'vite', 'vitest', ...template.tools),
   };
 }
