@@ -70,6 +70,23 @@ test('members that close first pass their messages and decisions on to a peer th
   expect((await world.wait(late.group.ordered().next(), 100)).value.text()).toBe('move');
 });
 
+test('a list of decisions that was lost with its link is offered again on the next one', async () => {
+  const { world, all } = await three();
+  await world.wait(Promise.all(all.map(({ group }) => group.agree('start', true))));
+  const { decisions } = all[0].parts;
+  const send = decisions.reports.send.bind(decisions.reports);
+  const lost = [];
+  decisions.reports.send = (peer, message) =>
+    message.kind === 'closing' ? lost.push(message.decided) : send(peer, message);
+  for (const links of [1, 2]) {
+    const late = await world.start(3);
+    await world.pass(3_000);
+    decisions.offerTo(3);
+    expect(lost).toEqual(Array(links).fill([['bit', 'start']]));
+    late.kill();
+  }
+});
+
 test('a member that closes does not wait for an absent peer, and names it', async () => {
   const { world, all } = await three();
   await world.wait(all[0].group.broadcast('move', { waitFor: 'ordered' }));
