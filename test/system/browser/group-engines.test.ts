@@ -1,8 +1,11 @@
 // One group with members in Chromium, Firefox, WebKit and Node.
+import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import { computeVectors, VECTORS } from '../../group/rule-vectors.mjs';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { collect } from '../../kit/groups.ts';
+import { buildOf } from '../../released/checkout.mjs';
+import { PREVIOUS } from '../../released/releases.mjs';
 import { groupSite } from './group-site.ts';
 
 /** Keeps a transaction under way until the page is left. Private messages do not show in the order. */
@@ -76,3 +79,58 @@ test.each(ENGINES.filter((engine) => !missingEngines().includes(engine)))(
     expect(await tab.evaluate(`(${computeVectors})(library)`)).toEqual(VECTORS);
   },
 );
+
+/** An auction with every kind of call. It runs in pages too, and so uses only its arguments. */
+async function auction({ ask }, group, lots) {
+  const { members, name } = group;
+  const seat = members.indexOf(name);
+  const sales = [];
+  for (let lot = 0; lot < lots; lot += 1) {
+    const onChange = ({ answer }) => void answer?.((seat + lot) % members.length);
+    const { answers } = await ask(group, `bids ${lot}`, { sealed: true, timeoutMs: 600_000, onChange });
+    const prize = Array.from(await group.random(`prize ${lot}`));
+    const { value: isSold } = await group.agree(`sold ${lot}`, true);
+    sales.push({ bids: members.map((member) => answers.get(member)), prize, isSold });
+  }
+  await group.sendPrivate(members.at(seat - 1), `from ${name}`, { idempotencyKey: 'note' });
+  const note = (await group.privateMessages().next()).value.text();
+  return { sales, note, evidence: group.evidence() };
+}
+
+test(`a game finishes in all engines beside members of ${PREVIOUS.version}, and the pages log nothing`, {
+  timeout: 900_000,
+}, async () => {
+  const load = createRequire(`${await buildOf(PREVIOUS.commit)}/`);
+  const earlier = [load('./dist/group.js'), load('./dist/bundled/group.mjs')];
+  const engines = ENGINES.filter((engine) => !missingEngines().includes(engine));
+  const seats = [...earlier, ...engines].map((_, seat) => seat);
+  const site = await groupSite(seats.length);
+  const tabs = await Promise.all(engines.map((engine) => openIn(engine, `${site.url}/game`)));
+  const groups = await Promise.all(earlier.map(({ joinGroup }, id) => site.joinWith(joinGroup, id)));
+
+  async function playIn(tab, id, lots) {
+    const result = await tab.evaluate(
+      `${site.join(id)}.then((group) => (${auction})(library, group, ${lots}))`,
+    );
+    expect(await tab.evaluate('logged'), tab.engine).toEqual([]);
+    return result;
+  }
+  const play = (lots) =>
+    Promise.all([
+      ...earlier.map((library, id) => auction(library, groups[id], lots)),
+      ...tabs.map((tab, at) => playIn(tab, earlier.length + at, lots)),
+    ]);
+  const [before] = await play(1);
+  await Promise.all(tabs.map((tab) => tab.reload()));
+  const results = await play(3);
+
+  const sales = [0, 1, 2].map((lot) => ({
+    bids: seats.map((seat) => (seat + lot) % seats.length),
+    prize: results[0].sales[lot].prize,
+    isSold: 1,
+  }));
+  expect(before.sales).toEqual(sales.slice(0, 1));
+  expect(results).toEqual(
+    seats.map((seat) => ({ sales, note: `from p${(seat + 1) % seats.length}`, evidence: [] })),
+  );
+});

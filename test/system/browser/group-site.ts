@@ -5,10 +5,15 @@ import { generateKey, joinGroup, webSocketTransport } from '../../../dist/group.
 import { startRelay } from '../../../examples/relay/relay.mjs';
 import { ROOT } from '../../kit/tree.ts';
 
-/** `join` counts the packets that leave the page. */
+/** `join` counts the packets that leave the page. `logged` has what its scripts have written to the console, or have left uncaught. */
 const PAGE = `
   import * as library from 'quorumcast/group';
-  Object.assign(globalThis, { library, packetsSent: 0, wasRestored: false });
+  Object.assign(globalThis, { library, packetsSent: 0, wasRestored: false, logged: [] });
+  for (const level of ['debug', 'log', 'info', 'warn', 'error']) {
+    const write = console[level];
+    console[level] = (...parts) => (logged.push(parts.join(' ')), write(...parts));
+  }
+  for (const kind of ['error', 'unhandledrejection']) addEventListener(kind, ({ error, reason }) => logged.push(String(error ?? reason)));
   addEventListener('pageshow', ({ persisted }) => Object.assign(globalThis, { packetsSent: 0, wasRestored: persisted }));
   globalThis.join = ({ key, ...options }) => {
     const relay = library.webSocketTransport(options.url ?? 'ws://' + location.host);
@@ -40,15 +45,18 @@ export async function groupSite(n: number) {
   const keys = Array.from({ length: n }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const common = { name: 'site', members, f: Math.floor((n - 1) / 3) };
+  /** Starts a member in this process, with the `joinGroup` of any release. */
+  async function joinWith(join: typeof joinGroup, id: number) {
+    const group = await join({ ...common, key: keys[id], transport: webSocketTransport(relay.url) });
+    onTestFinished(() => group.close({ timeoutMs: 0 }));
+    return group;
+  }
   return {
     url: relay.url.replace('ws', 'http'),
     /** The expression with which a page joins. */
     join: (id: number, options = {}) =>
       `join(${JSON.stringify({ ...common, key: keys[id].save(), ...options })})`,
-    async inNode(id: number) {
-      const group = await joinGroup({ ...common, key: keys[id], transport: webSocketTransport(relay.url) });
-      onTestFinished(() => group.close({ timeoutMs: 0 }));
-      return group;
-    },
+    inNode: (id: number) => joinWith(joinGroup, id),
+    joinWith,
   };
 }
