@@ -1,12 +1,10 @@
-// Lets simulated members run the code that browsers get: the built bundle, with its stand-ins and without its pruned methods.
+// Lets simulated members run the code that browsers get: the built bundle, with its stand-ins.
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { FRAME_KIND } from '../../dist/base/codec/frame.js';
 import { NODE_CODE } from '../../dist/lab/campaigns/groups/world.js';
-import { framesIn } from '../../dist/lab/virtual-ports/links.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The fields of `GroupCode`. The bundle has them under these names, but does not export them. */
@@ -32,24 +30,6 @@ export function loadBrowserCode(change = (text) => text) {
   }
 }
 
-/** Whether this is the frame in which a node lists its state machines. The name of its topic follows a version and a length. */
-const listsMachines = ({ kind, body }) =>
-  kind === FRAME_KIND.channel && new TextDecoder().decode(body.subarray(2, 2 + body[1])) === 'machines';
-
-/** The modules for Node, without the one intended difference: on a new link they send their empty list of state machines. */
-const COMPARED_CODE = {
-  ...NODE_CODE,
-  startGroup(options, platform, internals) {
-    const links = (open, events) => {
-      const opened = internals.links?.(open, events) ?? open(events);
-      const send = opened.send.bind(opened);
-      opened.send = (peer, frames) => framesIn(frames).every(listsMachines) || send(peer, frames);
-      return opened;
-    };
-    return NODE_CODE.startGroup(options, platform, { ...internals, links });
-  },
-};
-
 /**
  * Does a seeded run with the correct members on `code`. If it keeps all promises, does it again on the modules for Node, and demands
  * the same packets and files. That also exposes a bug which members survive, such as a file that they cannot read and so rebuild.
@@ -63,7 +43,7 @@ const COMPARED_CODE = {
 export async function runOnBrowserCode(run, scenario, code) {
   const result = await run({ ...scenario, code });
   if (result.violations.length > 0) return result;
-  const { checksums } = await run({ ...scenario, code: COMPARED_CODE });
+  const { checksums } = await run({ ...scenario, code: NODE_CODE });
   const differing = Object.keys({ ...checksums, ...result.checksums }).filter(
     (name) => checksums[name] !== result.checksums[name],
   );

@@ -1,8 +1,7 @@
-// The bundle for browsers is pruned. These tests run it, and compare it with the modules that Node runs.
+// Runs the bundle for browsers, and compares it with the modules that Node runs.
 import { expect, test } from 'vitest';
 import * as bundled from '../../dist/bundled/group.mjs';
 import * as whole from '../../dist/group.js';
-import { prune } from '../../scripts/build/browser-group/prune.mjs';
 
 /** Uses every call of a group, rightly and wrongly, and returns all that its program sees. */
 async function play({ ask, createMemoryRelay, generateKey, joinGroup }) {
@@ -46,30 +45,6 @@ async function play({ ask, createMemoryRelay, generateKey, joinGroup }) {
 }
 
 test('the bundle gives the same results and errors as the modules', async () => {
-  const [pruned, expected] = await Promise.all([play(bundled), play(whole)]);
-  expect(pruned).toEqual(expected);
-});
-
-const pruned = (code: string) => prune([`\n// dist/node/part.js\n${code}`])[0];
-
-test('pruning keeps the cause of every error, and the hints that a group passes on', () => {
-  const kept = `assert(isSorted, "the list must be sorted"); new QuorumcastError("ERR_GAP", "a gap", { hint: "pass onGap" });`;
-  expect(pruned(kept)).toContain(kept);
-  expect(
-    pruned('new QuorumcastError("ERR_DATA_DIR", "it is full", { hint: "enlarge it", cause });'),
-  ).toContain('("ERR_DATA_DIR", "it is full", { hint: "", cause })');
-});
-
-test('pruning shortens the status of a node, and no other', () => {
-  const part = (field) =>
-    `var Part = class { #${field}; status() { return { ...this.#${field}.status(), more }; } }; part.status();`;
-  expect(pruned(part('source'))).toContain('status() { return this.#source.status(); }');
-  expect(pruned(part('other'))).toContain(part('other'));
-});
-
-test('pruning removes only methods that nothing names, and refuses names that are put together', () => {
-  const part = 'var Part = class { one() { this.two(); } two() {} three() {} four() {} };';
-  expect(pruned(`${part} part.one(); part[is ? "three" : "one"]();`)).toContain('two() {} three() {}  }');
-  expect(() => pruned(`${part} part["fo" + rest]();`)).toThrow('cannot be pruned');
-  expect(() => pruned(`${part} part[\`fo\${rest}\`]();`)).toThrow('cannot be pruned');
+  const [actual, expected] = await Promise.all([play(bundled), play(whole)]);
+  expect(actual).toEqual(expected);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
-import { cycleFindings, groupFindings, layerFindings } from './rules/layers.ts';
+import { cycleFindings, groupFindings, layerFindings, looseFindings } from './rules/layers.ts';
 import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
 import { sentenceFindings } from './rules/sentences.ts';
 import { type Finding, parse } from './rules/source.ts';
@@ -325,4 +325,17 @@ test.each([
   const others = [parse('src/host/b.ts', text), parse('src/machine/c.ts', '')];
   expect(groupFindings(others)).toEqual([]);
   expect(groupFindings([parse('src/group/a.ts', "import '../host/b.ts';"), ...others])).toHaveLength(count);
+});
+
+test.each(['recorder', 'cosigning'])('groups do not load the %s of the record', (name) => {
+  const importer = parse('src/group/a.ts', `import '../node/record/${name}.ts';`);
+  expect(groupFindings([importer, parse(`src/node/record/${name}.ts`, '')])).toHaveLength(1);
+});
+
+test.each([
+  ['src/group/quota.ts', 1],
+  ['src/group/policy/quota.ts', 0],
+  ['src/group/start.ts', 0],
+])('the place of %s: %i findings', (path, count) => {
+  expect(looseFindings(parse(path, ''))).toHaveLength(count);
 });

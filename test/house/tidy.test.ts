@@ -3,7 +3,7 @@ import { ERROR_CODES, QuorumcastError } from '../../src/host/platform/errors.ts'
 import { FAULT_CODES } from '../../src/protocol/protocol.ts';
 import { isText, read, tree } from '../kit/tree.ts';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
-import { cycleFindings, groupFindings, layerFindings } from './rules/layers.ts';
+import { cycleFindings, groupFindings, layerFindings, looseFindings } from './rules/layers.ts';
 import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
 import { sentenceFindings } from './rules/sentences.ts';
 import { parse } from './rules/source.ts';
@@ -27,6 +27,10 @@ describe('code', () => {
 
   test('groups load nothing that only clusters need', () => {
     expect(groupFindings(shipped)).toEqual([]);
+  });
+
+  test('only the wiring of a group lies outside its folders', () => {
+    expect(shipped.flatMap(looseFindings)).toEqual([]);
   });
 
   test('no files import each other in a cycle', () => {

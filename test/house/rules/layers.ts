@@ -110,10 +110,23 @@ const CLIENT_TERMS = /^src\/(?:keys\/key|client\/(?:errors|options|query-call|ty
 
 /** What only clusters need. */
 const CLUSTERS_ONLY =
-  /^src\/(?:machine|cluster|client|host\/(?:bundler|evidence|lmdb|logging|rules|membership\/definition))\//;
+  /^src\/(?:machine|cluster|client|host\/(?:bundler|evidence|lmdb|logging|rules|membership\/definition))\/|^src\/node\/record\/(?:recorder|cosigning)\.ts$/;
 
 /** Groups, and what comes with them in their package. */
 const FOR_GROUPS = /^src\/(?:group\/|(?:group|lobby|rehearse|relay|protocols|cli\/group-main)\.ts$)/;
+
+/** The files that lie in `src/group/` itself. They connect its folders, and give the result its public interface. */
+const GROUP_WIRING = [
+  'create-broadcaster',
+  'group',
+  'join',
+  'open-reader',
+  'parts',
+  'selected-reader',
+  'start',
+  'start-in-turn',
+  'status',
+];
 
 const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 
@@ -147,6 +160,12 @@ export function layerFindings(source: Source): Finding[] {
       : packageComplaint(source.path, one.specifier);
     return complaint === undefined ? [] : [`${source.path}:${lineOf(source.text, one.offset)}: ${complaint}`];
   });
+}
+
+/** Finds a file that lies in `src/group/` itself, and is not part of the wiring. */
+export function looseFindings({ path }: Source): Finding[] {
+  const isLoose = posix.dirname(path) === 'src/group' && !GROUP_WIRING.includes(posix.basename(path, '.ts'));
+  return isLoose ? [`${path}:1: belongs in the folder of its job, see src/group/README.md`] : [];
 }
 
 /** Finds the files that are part of an import cycle. Type imports and lazy imports count, too. */

@@ -20,19 +20,13 @@ export const GROUP_MUTANTS = [
   },
 ];
 
-/** Bugs that only the bundle for browsers could have: in its stand-ins, and in its pruning. */
+/** Bugs that only the bundle for browsers could have, in its stand-ins. */
 export const BROWSER_MUTANTS = [
   {
     name: 'the stand-in for Buffer writes numbers in the wrong byte order',
     find: 'value, !0);\n  }\n  writeUInt32BE',
     replace: 'value);\n  }\n  writeUInt32BE',
     checker: /other bytes in .*order\.qco/,
-  },
-  {
-    name: 'a method was pruned that only a new link needs',
-    find: 'linkReset(peer) {\n    this.#answers',
-    replace: 'pruned(peer) {\n    this.#answers',
-    checker: /has stopped: .*linkReset is not a function/,
   },
   {
     name: "the stand-in for the log's checksum omits a byte",
