@@ -296,6 +296,7 @@ function nodePlatform(platform: GroupPlatform): NodePlatform {
   return {
     ...platform,
     textOf: (payload) => decoder.decode(payload),
+    reword: forGroups,
     textHash: textHashWith(platform.sha256),
     crypto: portableCrypto,
     loadRules: onlyInClusters,

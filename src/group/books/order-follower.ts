@@ -20,6 +20,7 @@ import type { OrderLog } from '../../node/engine/ordering/order-log.ts';
 import type { Node } from '../../node/node.ts';
 import type { LinkedMembers } from '../links/links.ts';
 import type { GroupPlan } from '../member/definition.ts';
+import { forGroups } from '../member/errors.ts';
 import type { MemberFiles } from '../member/member-files.ts';
 
 /** The book is saved whenever the log has grown by this part of `retentionBytes`. */
@@ -114,7 +115,7 @@ export class OrderFollower {
         retryable: true,
       });
     } catch (error) {
-      this.failure = asFailure(this.#book, error);
+      this.failure = forGroups(asFailure(this.#book, error));
       this.save();
     }
     this.#book.onStopped();

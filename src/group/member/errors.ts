@@ -1,3 +1,4 @@
+import { memoryHint } from '../../base/memory-hint.ts';
 import { QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
 import { openFilesHint } from '../../host/platform/open-files-hint.ts';
 import { StaleMemberError } from '../platforms/stale-member.ts';
@@ -8,6 +9,7 @@ export type Hints = Partial<Record<QuorumcastErrorCode, string>>;
 const CANNOT_RETURN =
   'this member has forgotten what it said, and would contradict itself: start it with the storage that it had, or begin a group ' +
   "with a new name. A member with `storage: 'memory'` cannot start twice";
+const NO_MEMORY = 'this device has denied memory: close other tabs or programs, and join again';
 const SEE_STATUS = '`status()` says for whom the group waits';
 
 /** A node's hints name commands and settings that a group does not have. */
@@ -54,7 +56,8 @@ export function forGroups<Thrown>(error: Thrown, hints: Hints = {}): Thrown | Qu
   const code = error.code === 'ERR_BACKLOG_FULL' && !retryable ? 'ERR_RETENTION' : error.code;
   const message = inGroupWords(error.message);
   const ownHint = code === error.code ? inGroupWords(error.hint) : '';
-  const hint = openFilesHint(cause) ?? hints[code] ?? HINTS[code] ?? ownHint;
+  const causeHint = error.hint === memoryHint(cause) ? NO_MEMORY : openFilesHint(cause);
+  const hint = causeHint ?? hints[code] ?? HINTS[code] ?? ownHint;
   return hint === error.hint && message === error.message && code === error.code
     ? error
     : new QuorumcastError(code, message, { hint, definite, retryable, cause });

@@ -4,7 +4,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import { cursorOf, ownCursor, positionOf, type RecoveryMark } from './cursors.ts';
 import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
-import type { Platform } from './members.ts';
+import { type Platform, reworded } from './members.ts';
 import { ON_HEAP_BYTES_MAX } from './message-copier.ts';
 import type { Cursor, DeliveriesOptions, Delivery, DeliveryBatch, DeliveryGap } from './node.ts';
 import { ignoreUnhandledClose } from './wait.ts';
@@ -194,7 +194,8 @@ function withoutMark(text: string): string {
 abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDisposable {
   readonly consumer: string | undefined;
   protected readonly source: DeliverySource;
-  protected readonly acknowledge: Acknowledge = (number) => ignoreUnhandledClose(this.#ack(number));
+  protected readonly acknowledge: Acknowledge = (number) =>
+    ignoreUnhandledClose(reworded(this.#ack(number), this.source.platform));
   readonly #signal: Signal | undefined;
   readonly #onGap: DeliveriesOptions['onGap'];
   readonly #release: (reader: PagedReader<Item>) => void;

@@ -33,4 +33,11 @@ export interface Platform {
   readonly digestOf: (payload: Uint8Array) => string;
   /** Decodes UTF-8. Keeps a byte order mark. */
   readonly textOf: (payload: Uint8Array) => string;
+  /** Rewords an error of a message's own calls, such as `ack`, for users who operate no cluster. */
+  readonly reword?: (error: unknown) => unknown;
+}
+
+/** Passes on a result, with its error in the platform's words. */
+export function reworded<Value>(work: Promise<Value>, { reword }: Platform): Promise<Value> {
+  return reword === undefined ? work : work.catch((error: unknown) => Promise.reject(reword(error)));
 }

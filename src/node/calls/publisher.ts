@@ -22,7 +22,7 @@ import type { Signal } from '../../base/signal.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { Consumers } from './consumers.ts';
 import type { CallerRecord, NodeLog } from './log.ts';
-import type { Platform } from './members.ts';
+import { type Platform, reworded } from './members.ts';
 import { MessageCopier } from './message-copier.ts';
 import type {
   Broadcast,
@@ -430,8 +430,10 @@ export class Publisher {
   }
 
   readonly #await: Awaiting = {
-    delivered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'delivered'), seq),
-    ordered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'ordered'), seq),
+    delivered: (seq, asked) =>
+      this.#until(reworded(this.#waitFor(seq, asked, 'delivered'), this.#options.platform), seq),
+    ordered: (seq, asked) =>
+      this.#until(reworded(this.#waitFor(seq, asked, 'ordered'), this.#options.platform), seq),
     certified: (seq, asked) =>
       this.#fromRecord(seq, asked, (record, index) => record.receipt(index, asked?.signal)),
   };
