@@ -15,6 +15,6 @@ export default function build(): void {
   if (result.status === 0) return;
   const report = `the build failed:\n${result.stdout}${result.stderr}`;
   if (process.env['CI'] !== undefined) throw new Error(report);
-  // While working, a type error in one folder need not keep the tests of another from running.
+  // While working, an error in one folder need not keep the tests of another from running.
   console.error(`${report}\nThe tests go on with what was emitted.`);
 }
