@@ -56,7 +56,7 @@ export interface Thresholds {
   readonly votesToClose: number;
   /** The keys that open a sealed answer. The liars must have fewer. */
   readonly keysToUnseal: number;
-  /** The members with other terms that fail `ask`, and those with other states that fail `assertSame`. */
+  /** The members with other terms that fail `ask`. `assertSame` has only the public calls, and gets the same number from `contributions`. */
   readonly dissentersToFail: number;
 
   /** Whether `agree` is offered, and peers' frames of agreements are read. Its protocols need a correct majority. */

@@ -77,7 +77,7 @@ export const ASK: unique symbol = Symbol.for('quorumcast.ask');
  *
  * const key = generateKey();
  * const members = { anna: key.publicKey };
- * const group = await joinGroup({ name: 'poll', members, key, f: 0, transport: createMemoryRelay() });
+ * const group = await joinGroup({ name: 'poll', members, key, unanimous: true, transport: createMemoryRelay() });
  * const { answers } = await ask(group, 'lunch', {
  *   timeoutMs: 30_000,
  *   onChange: (question) => void question.answer?.('soup'),

@@ -18,6 +18,7 @@ import type { AskOutcome, AskRound } from '../../protocol/ask/ask-round.ts';
 import { answerBytes, isSameTerms, type Terms } from '../../protocol/ask/codec.ts';
 import type { RepeatedTopics } from '../books/repeated-topics.ts';
 import {
+  awaitedText,
   checkFits,
   checkRoundTopic,
   type Deferred,
@@ -131,7 +132,7 @@ export class Asks {
         : round.terms === undefined
           ? 'ask too'
           : 'reach their time-out';
-      const what = names.length > 0 ? `some of ${names.join(', ')} to ${step}` : 'the order';
+      const what = names.length > 0 ? `${awaitedText(plan, names)} to ${step}` : 'the order';
       return [{ names, reason: `ask "${visible(round.topic)}" waits for ${what}` }];
     });
   }
@@ -355,6 +356,7 @@ export class Asks {
     const text = writeAnswer(value, schema, this.#warnerOf(round.topic));
     const bodyBytes = answerBytes(plan.cluster.committee, terms.sealed, text.length);
     checkFits(plan, 'this answer', messageBytesOf(round.topic, bodyBytes));
+    if (round.isTooLate && round.ownText === undefined) return;
     if (this.#asked.get(round.id) === asked && !round.isClosed) round.answer(text);
     this.runner.step();
     await asked.answered.promise;

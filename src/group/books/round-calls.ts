@@ -59,3 +59,8 @@ export function forgottenResult(what: string): QuorumcastError {
     hint: 'save results together with your state; a topic cannot be used twice',
   });
 }
+
+/** Names the members for which a round waits. Only a unanimous group is sure to need them all. */
+export function awaitedText({ unanimous }: GroupPlan, names: readonly string[]): string {
+  return `${unanimous ? '' : 'some of '}${names.join(', ')}`;
+}

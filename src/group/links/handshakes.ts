@@ -11,6 +11,7 @@
  */
 
 import { bytesEqual, bytesEqualAt, concatBytes, copyBytes } from '../../base/bytes.ts';
+import { portableSha256 } from '../../base/crypto/digest.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { Cipher } from './cipher.ts';
@@ -31,6 +32,7 @@ import {
   SETTINGS,
   type SignedHandshake,
   statementOf,
+  UNANIMOUS,
 } from './packet.ts';
 
 const PROLOGUE_TAG = encodeUtf8('quorumcast/group-noise/1\0');
@@ -237,7 +239,11 @@ export class Handshakes {
       const at = index * SETTING_HASH_BYTES;
       return !bytesEqualAt(this.#context.settings.subarray(at, at + SETTING_HASH_BYTES), theirs, at);
     });
-    this.#owner.onFailure('other-settings', differing.join(', '));
+    const nameOfF = [this.#context.settings, theirs].some(isUnanimous) ? UNANIMOUS : 'f';
+    this.#owner.onFailure(
+      'other-settings',
+      differing.map((name) => (name === 'f' ? nameOfF : name)).join(', '),
+    );
   }
 
   #side(initiator: Uint8Array, responder: Uint8Array): NoiseSide {
@@ -258,4 +264,9 @@ export class Handshakes {
       this.#owner.onFailure('key-failed', reasonOf(error));
     }
   }
+}
+
+function isUnanimous(settings: Uint8Array): boolean {
+  const hash = portableSha256(encodeUtf8(UNANIMOUS)).subarray(0, SETTING_HASH_BYTES);
+  return bytesEqualAt(hash, settings, SETTINGS.indexOf('f') * SETTING_HASH_BYTES);
 }

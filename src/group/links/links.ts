@@ -99,7 +99,7 @@ export class PacketLinks implements NodeLinks {
     this.#publicKey = fromHex(key.publicKey) as Uint8Array;
     this.#signatures = new SignatureQueue(clock.nowMs, random, options.onError);
     const { logId } = events.claim();
-    this.#uplink = new Uplink(cluster.committee);
+    this.#uplink = new Uplink({ n: cluster.committee.n, f: thresholdsOf(cluster.committee).absent });
     const marks = new Marks(options.hasher);
     const context: PeerLinkContext = {
       ...options,

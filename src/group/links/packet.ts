@@ -32,6 +32,8 @@ function writeNumber(bytes: Uint8Array, at: number, value: number): void {
 /** The settings that a `mismatch` describes, each by the first bytes of a hash. */
 export const SETTINGS = ['name', 'members', 'f', 'payloadBytes'] as const;
 export const SETTING_HASH_BYTES = 8;
+/** What a unanimous group hashes in the place of f. */
+export const UNANIMOUS = 'unanimous';
 
 /** What a member says of itself in a handshake. */
 export interface Introduction {

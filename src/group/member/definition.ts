@@ -11,7 +11,7 @@ import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberInfo } from '../../node/calls/members.ts';
 import { bytesOfText } from '../../node/calls/text.ts';
 import type { LinkedMembers } from '../links/links.ts';
-import { PACKET_BYTES_MAX, PACKET_BYTES_MIN, SETTING_HASH_BYTES } from '../links/packet.ts';
+import { PACKET_BYTES_MAX, PACKET_BYTES_MIN, SETTING_HASH_BYTES, UNANIMOUS } from '../links/packet.ts';
 import { PRIVATE_OVERHEAD_BYTES } from './private-messages.ts';
 import type { GroupOptions } from './types.ts';
 
@@ -91,7 +91,7 @@ export function planOf(call: string, options: Omit<GroupOptions, 'transport'>): 
   const quotaBytes =
     options.quotaBytes === undefined ? undefined : integerOf('quotaBytes', options.quotaBytes, MIB, 2 ** 32);
   const list = members.map((member) => `${member.name} ${toHex(member.publicKey)}\n`).join('');
-  const hashes = [name, list, unanimous ? 'unanimous' : `${committee.f}`, `${payloadBytes}`].map((text) =>
+  const hashes = [name, list, unanimous ? UNANIMOUS : `${committee.f}`, `${payloadBytes}`].map((text) =>
     portableSha256(encodeUtf8(text)),
   );
   const digest = portableSha256(DIGEST_TAG, ...hashes);

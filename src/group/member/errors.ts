@@ -8,7 +8,8 @@ export type Hints = Partial<Record<QuorumcastErrorCode, string>>;
 
 const CANNOT_RETURN =
   'this member has forgotten what it said, and would contradict itself: start it with the storage that it had, or begin a group ' +
-  "with a new name. A member with `storage: 'memory'` cannot start twice";
+  "with a new name. A member with `storage: 'memory'` cannot start twice. " +
+  'With plain `f: 0` one liar can cause this error too: see docs/guides/unanimous.md';
 const NO_MEMORY = 'this device has denied memory: close other tabs or programs, and join again';
 const SEE_STATUS = '`status()` says for whom the group waits';
 
@@ -17,7 +18,7 @@ const HINTS: Hints = {
   ERR_STATE_LOST: CANNOT_RETURN,
   ERR_STATE_ROLLED_BACK: CANNOT_RETURN,
   ERR_STORAGE_CORRUPT:
-    'this member cannot go on: the others continue without it, or begin a group with a new name',
+    'this member cannot go on: the others continue without it if their group can spare a member, or begin a group with a new name',
   ERR_STORAGE_FAILED:
     'if the storage is full, free space and join again: all that was accepted is there. If it was deleted, this member cannot return',
   ERR_DATA_DIR:

@@ -6,14 +6,14 @@ import { inGroupWords } from './errors.ts';
 
 type Warning = NodeEvents['warning'];
 
-const THROTTLED = 'that member is faulty. The others are not affected';
+const THROTTLED = 'that member is faulty. Only a group that needs every member has to wait for it';
 
 /** By the code of a warning: a hint in the place of a node's, which names commands and settings that a group does not have. */
 const HINTS: Readonly<Record<string, string>> = {
   'quorum-lost':
     'accepted messages are delivered once enough members are back; `status()` says why each is away',
   'own-message-denied':
-    "that member is faulty, or another process uses a copy of this member's key and storage. This member stops once more than f report it",
+    "that member is faulty, or another process uses a copy of this member's key and storage. In an ordinary group this member stops once more than f report it. In a unanimous group it never believes them, but its messages may be stuck",
   'peer-floods': THROTTLED,
   'peer-asks-too-much': THROTTLED,
   'peer-behind-backlog':

@@ -15,6 +15,7 @@ import type { PrivateMessages } from '../member/private-messages.ts';
 import { Decisions } from './decisions.ts';
 import { Quota } from './quota.ts';
 import { servePeers } from './serve-peers.ts';
+import { watchStandstills } from './standstills.ts';
 import { UnreadRuns } from './unread-runs.ts';
 import { UsedKeys } from './used-keys.ts';
 import { UsedNames } from './used-names.ts';
@@ -108,6 +109,7 @@ export class GroupPolicy implements NodePolicy {
     };
     this.#parts = parts;
     node.ports.clock.every(TICK_MS, () => this.#tick(parts));
+    if (plan.unanimous) watchStandstills(node);
     return parts;
   }
 

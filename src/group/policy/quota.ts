@@ -17,6 +17,7 @@ import { BATCH_OVERHEAD_BYTES, batchedBytes } from '../../base/codec/batch.ts';
 import { markBytes, markOf, markPayloadBytesMax } from '../../base/codec/mark.ts';
 import type { CodedMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { loggedBytes } from '../../node/engine/backlog/logged-bytes.ts';
 import type { RunningEpoch } from '../../node/running-epoch.ts';
@@ -187,12 +188,14 @@ export class Quota {
         retryable: true,
       });
     const left = Math.max(0, this.#bytesMax - this.usedBytes(self));
+    const { hasAgreements } = thresholdsOf(this.#epoch.definition.committee);
+    const rest = hasAgreements ? ' and agree' : ', but no round can finish without it';
     const owed = kept === 0 ? '' : `, open calls of ask need ${kept} more`;
     throw new QuorumcastError(
       'ERR_PAYLOAD_TOO_LARGE',
       `this message takes ${cost - kept} bytes of storage${owed}, and ${left} are left of this member's quota of ${this.#bytesMax}`,
       {
-        hint: 'the member can still read and agree. To send more, begin a new group with a higher `quotaBytes`',
+        hint: `the member can still read${rest}. To send more, begin a new group with a higher \`quotaBytes\``,
       },
     );
   }

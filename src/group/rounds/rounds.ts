@@ -17,6 +17,7 @@ import { LOCAL_VALUE_MEMBERS_MAX } from '../../protocol/member/agreements/forms.
 import { CONTRIBUTION_BYTES_MAX, type Entries, FIELD_BYTES } from '../../protocol/rounds/codec.ts';
 import { OPEN_ROUNDS_MAX, type RoundName, type RoundResult } from '../../protocol/rounds/round-book.ts';
 import {
+  awaitedText,
   checkFits,
   checkRoundTopic,
   type Deferred,
@@ -124,7 +125,7 @@ export class Rounds {
         .awaited()
         .flatMap((member) => (member === plan.self ? [] : plan.cluster.member(member).name));
       const what =
-        names.length > 0 ? `some of ${names.join(', ')}` : kind === 'agree' ? 'validators' : 'the order';
+        names.length > 0 ? awaitedText(plan, names) : kind === 'agree' ? 'validators' : 'the order';
       return [{ names, reason: `${kind} "${visible(topic)}" waits for ${what}` }];
     });
   }
