@@ -64,6 +64,7 @@ const PROGRAM = `
   export async function laterCalls(options: GroupOptions): Promise<readonly [Group, Uint8Array, readonly string[], ...unknown[]]> {
     const group = await joinGroup({ ...options, quotaBytes: 2 ** 24 });
     const sharded = await joinGroup({ ...options, shards: false });
+    await (await joinGroup({ ...options, unanimous: true })).random('duel');
     const asserted = (await joinGroup(options)) as JoinedGroup;
     const { leftBehind = [] } = await (await joinGroup(options)).close();
     return [group, await group.random('roll'), (await group.close()).leftBehind, sharded.gather, asserted.gather, leftBehind];

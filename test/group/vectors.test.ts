@@ -37,6 +37,14 @@ test('the digest of a group, with the defaults and without, and the part that na
   );
 });
 
+test('the digest of a unanimous group, as 0.9.0 computes it', () => {
+  for (const more of [{}, { f: 0 }])
+    expect(toHex(groupWith({ unanimous: true, ...more }).digest)).toBe(
+      '2a845970d1479f2c11914ff4bf856797c5c562078f46a1bd833bfc41c48c598e',
+    );
+  expect(groupWith({ unanimous: false }).digest).toEqual(digest);
+});
+
 test('the file message-keys', async () => {
   const stored = new Map();
   const files = {

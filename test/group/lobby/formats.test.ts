@@ -87,6 +87,22 @@ test('version 1 derives these values', async () => {
   `);
 });
 
+test('a unanimous group has its own fingerprint, and version 2 of the seat', async () => {
+  expect(rosterOf(invitation, list, true).fingerprint).toBe('W1XK-JHMX-BVVH-ZPDK-3K9A-XHYQ-7M3F-11W4');
+  let file = '';
+  const files = { read: async () => undefined, write: async (_, written) => (file = written) };
+  const platform = { openStorage: async () => ({ durable: { files } }) };
+  const record = { key: { publicKey: '11'.repeat(32), seed: '22'.repeat(32) }, names: [] };
+  const store = await openSeatStore(platform, seatPlace(invitation, 'disk', 'tab'), record);
+  await store.save({ isConfirmedUnanimous: true });
+  expect(file.split('\n')).toEqual([
+    'quorumcast seat 2',
+    JSON.stringify({ ...record, isConfirmedUnanimous: true }),
+    '7e6cd8d9b184a6973dc7955d458539cee1897be315ae1ce4f0da795349360dd5',
+    '',
+  ]);
+});
+
 test("Node's own hash and cipher open a packet as the format page says", async () => {
   const hash = (label, ...parts) =>
     createHash('sha256').update(`quorumcast/lobby/1/${label}\0`).update(Buffer.concat(parts)).digest();

@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { meet } from '../lobby/meeting.ts';
+
+/** Starts a lobby of n people. Resolves once all have their groups. */
+async function started(n, hostOptions, guestOptions = hostOptions) {
+  const rosters = [];
+  const confirm = (roster) => rosters.push(roster) > 0;
+  const meeting = await meet({}, { confirm, ...hostOptions });
+  const { world, host } = meeting;
+  const people = [
+    host,
+    ...(await meeting.seat(['Ben', 'Cleo', 'Dan'].slice(0, n - 1), { confirm, ...guestOptions })),
+  ];
+  expect(host.status()).not.toHaveProperty('unanimous');
+  await world.wait(host.start());
+  return { world, people, rosters, groups: await world.wait(Promise.all(people.map(({ group }) => group))) };
+}
+
+test.each([
+  [2, 3, true],
+  [3, 3, true],
+  [4, 3, undefined],
+  [4, 64, true],
+])(
+  'with %i seats and unanimousUpTo %i, `unanimous` is %s everywhere',
+  async (n, unanimousUpTo, unanimous) => {
+    const { world, people, rosters, groups } = await started(n, { unanimousUpTo });
+    const views = [...rosters, ...[...people, ...groups].map((one) => one.status())];
+    expect(views.map((view) => view.unanimous)).toEqual(Array(3 * n).fill(unanimous));
+    await world.wait(groups[1].broadcast('hello', { waitFor: 'ordered' }));
+  },
+);
+
+test.each([0, 2, 65, 3.5, '3', true, null])('unanimousUpTo cannot be %j', async (unanimousUpTo) => {
+  await expect(meet({}, { unanimousUpTo })).rejects.toMatchObject({
+    code: 'ERR_CONFIG',
+    message: '`unanimousUpTo` must be an integer from 3 to 64',
+  });
+});
+
+test('one person is too few, and `seatsMin` still counts', async () => {
+  await expect(started(1, { unanimousUpTo: 3 })).rejects.toMatchObject({ reason: 'too-few' });
+  await expect(started(2, { unanimousUpTo: 3, seatsMin: 3 })).rejects.toMatchObject({ reason: 'too-few' });
+});
+
+test('a guest without the option plays from four seats on, and is kept apart below', async () => {
+  const four = await started(4, { unanimousUpTo: 3 }, {});
+  expect(four.groups[1].digest).toBe(four.groups[0].digest);
+  await expect(started(2, { unanimousUpTo: 3 }, {})).rejects.toMatchObject({ reason: 'too-few' });
+  const { world, rosters, groups } = await started(2, { unanimousUpTo: 3 }, { seatsMin: 2 });
+  expect(rosters[1].fingerprint).not.toBe(rosters[0].fingerprint);
+  await world.pass(5_000);
+  for (const group of groups)
+    expect(group.status().reasons.at(-1)).toMatch(/has other settings: name, unanimous$/);
+});
+
+test.each([
+  ['adds', { seatsMin: 2 }, { unanimousUpTo: 3 }],
+  ['removes', { unanimousUpTo: 3 }, { unanimousUpTo: undefined }],
+])(
+  'an update that %s the option keeps a running group, and `leave` deletes that one',
+  async (_, before, after) => {
+    const { world, people, groups } = await started(2, before);
+    for (const person of people) {
+      const again = await person.reload({ ...after, confirm: () => false });
+      expect((await world.wait(again.group)).digest).toBe(groups[0].digest);
+      const deleted = [];
+      again.device.platform.deleteStorage = async ({ id }) => deleted.push(id);
+      await world.wait(again.leave());
+      expect(deleted).toContain(`${again.member}-${groups[0].digest.slice(0, 16)}`);
+    }
+  },
+);
