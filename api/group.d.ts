@@ -99,11 +99,14 @@ declare function ask<Input = unknown, Output = Input>(group: Group, topic: strin
 declare function joinGroup<_Result extends JoinedGroup = JoinedGroup>(options: GroupOptions & {
     readonly quotaBytes?: never;
     readonly shards?: never;
+    readonly unanimous?: never;
 }): Promise<Group>;
 declare function joinGroup<Result extends JoinedGroup = JoinedGroup>(options: GroupOptions & ({
     readonly quotaBytes: number;
 } | {
     readonly shards: boolean;
+} | {
+    readonly unanimous: boolean;
 })): Promise<Result>;
 declare function joinGroup<_Result extends JoinedGroup = JoinedGroup>(options: GroupOptions): Promise<Group>;
 declare function deleteGroup(options: Omit<GroupOptions, 'transport'>): Promise<void>;
@@ -126,6 +129,7 @@ interface GroupOptions {
     readonly transport: GroupTransport;
     readonly storage?: string;
     readonly f?: number;
+    readonly unanimous?: boolean;
     readonly payloadBytes?: number;
     readonly packetBytes?: number;
     readonly retentionBytes?: number;
@@ -159,6 +163,11 @@ interface GroupStatus {
         readonly messages: number;
         readonly bytes: number;
     };
+    readonly tolerates?: {
+        readonly absent: number;
+        readonly liars: number;
+    };
+    readonly unanimous?: true;
     readonly quota?: {
         readonly totalBytes: number;
         readonly leftBytes: number;

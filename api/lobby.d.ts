@@ -77,6 +77,7 @@ interface LobbyOptions extends StorageOptions {
     readonly relay?: string | undefined;
     readonly transport?: ((room: string) => GroupTransport) | undefined;
     readonly seatsMin?: number | undefined;
+    readonly unanimousUpTo?: number | undefined;
     readonly confirm?: ((roster: Roster) => boolean | Promise<boolean>) | undefined;
     readonly group?: Pick<GroupOptions, 'payloadBytes' | 'packetBytes' | 'retentionBytes' | 'quotaBytes' | 'validateValue'> | undefined;
 }
@@ -89,6 +90,7 @@ interface Roster {
     readonly seats: readonly Seat[];
     readonly data: string;
     readonly fingerprint: string;
+    readonly unanimous?: true;
 }
 interface LobbyStatus {
     readonly state: 'unnamed' | 'joining' | 'seated' | 'started' | 'ended';
@@ -98,6 +100,7 @@ interface LobbyStatus {
     readonly seatsMax: number | undefined;
     readonly data: string;
     readonly fingerprint: string | undefined;
+    readonly unanimous?: true;
     readonly waitingFor: 'relay' | 'host' | undefined;
     readonly reason: string;
     readonly error: QuorumcastError | undefined;
@@ -138,6 +141,7 @@ interface GroupOptions {
     readonly transport: GroupTransport;
     readonly storage?: string;
     readonly f?: number;
+    readonly unanimous?: boolean;
     readonly payloadBytes?: number;
     readonly packetBytes?: number;
     readonly retentionBytes?: number;
@@ -171,6 +175,11 @@ interface GroupStatus {
         readonly messages: number;
         readonly bytes: number;
     };
+    readonly tolerates?: {
+        readonly absent: number;
+        readonly liars: number;
+    };
+    readonly unanimous?: true;
     readonly quota?: {
         readonly totalBytes: number;
         readonly leftBytes: number;
