@@ -88,9 +88,10 @@ export async function takeSeat<Own>(place: Place, terms: Terms, invitation: stri
       const group = await lobby.group;
       // A reload may have brought other rules since this player accepted.
       if (objection() !== undefined) throw new Error(objection());
-      group.addEventListener('warning', ({ detail }) =>
-        console.warn(`${detail.code}: ${detail.message}\n${detail.hint}`),
-      );
+      // Warnings point to mistakes in the rules, and to liars. That players are away, the page says itself.
+      group.addEventListener('warning', ({ detail: { code, message, hint } }) => {
+        if (code !== 'quorum-lost') console.warn(`${code}: ${message}\n${hint}`);
+      });
       update({ group, accept: undefined });
       collectFarewells(group).catch(fail);
       await play(group);
