@@ -7,6 +7,7 @@
 //                       computing  the processor time of one move, with the cipher and the hash of browsers, in virtual time
 //                       rounds     gather, random and agree on bytes, likewise
 //                       ask        open and sealed questions, with answers 300 ms apart and at once, in virtual time
+//                       same       a turn of the dice game with and without assertSame, in virtual time
 //                       sealing    what a member computes in a sealed round, in Chromium with native and with portable X25519
 //                       life       how many moves or draws a lobby's quota holds, in virtual time
 //                       liars      a move and a draw while f liars try to slow them down, in virtual time
@@ -20,7 +21,7 @@
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
-//   --members N,...     only these sizes in moves, computing, rounds, ask, sealing, life, liars, long, downlink and members
+//   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
@@ -120,6 +121,11 @@ const PARTS = {
     ]),
   rounds: () => roundRows(ROUND_CALLS, ['wide', 'absent', '1000']),
   ask: () => roundRows(ASK_CALLS, ['wide', '1000']),
+  same: () =>
+    forMembers([2, 3, 4, 7], (n) => {
+      const trial = (isChecked) => (seed) => inProcess({ n, seed, isChecked }, 'same.mjs');
+      return [[`a turn of dice among ${n}`, { checked: trial(true), unchecked: trial(false) }]];
+    }),
   sealing: () =>
     forMembers([16], (n) => [
       [
