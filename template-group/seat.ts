@@ -91,6 +91,7 @@ export async function takeSeat<Own>(place: Place, terms: Terms, invitation: stri
       // Warnings point to mistakes in the rules, and to liars. That players are away, the page says itself.
       group.addEventListener('warning', ({ detail: { code, message, hint } }) => {
         if (code !== 'quorum-lost') console.warn(`${code}: ${message}\n${hint}`);
+        if (code === 'stream-conflict') update({ isDisputed: true });
       });
       update({ group, accept: undefined });
       collectFarewells(group).catch(fail);

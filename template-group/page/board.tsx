@@ -27,7 +27,8 @@ export function Board({ table, goTo }: { table: Table; goTo: GoTo }) {
   return (
     <>
       {game.turn ? (
-        isOpen(table) && <Turn table={table} game={game} />
+        // Also if too many have left: a liar could return once this player's time is up.
+        !table.state.isClosed && <Turn table={table} game={game} />
       ) : (
         <Ending table={table} game={game} goTo={goTo} />
       )}

@@ -1,4 +1,5 @@
 // What the page says when a table cannot go on as usual, and the ways to a new one.
+import { useState } from 'react';
 import type { Seat } from '../seat.ts';
 import { Action, listOf, useHasLasted } from './parts.tsx';
 
@@ -12,12 +13,16 @@ interface Props {
 
 /** A reload or a change of network takes less than this. */
 const PAUSE_MS = 15_000;
+/** Players connect only once they have checked the list, which takes longer. */
+const ARRIVAL_MS = 90_000;
 
 /** `isOver` says that the latest game has a result. */
 export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
   const { isDisputed, isClosed } = seat.state;
   const { away, left, isPaused, isDeserted } = seat.missing();
-  const isLongPause = useHasLasted(isPaused, PAUSE_MS);
+  const [haveArrived, setArrived] = useState(false);
+  if (!isPaused && !haveArrived) setArrived(true);
+  const isLongPause = useHasLasted(isPaused, haveArrived ? PAUSE_MS : ARRIVAL_MS);
   let halt: string | undefined;
   if (isDeserted) {
     const outcome = isOver ? 'for another game' : 'to finish this game';

@@ -195,6 +195,7 @@ test.each(
     await host.reload();
     await host.see('#notices', 'has left');
     await host.see('#scores', 'has left');
+    await host.see('.turn .row');
     await look(host, 'deserted');
     await host.click('button', 'Open a new table');
     await sit(host, NAMES[0]);
