@@ -1,4 +1,5 @@
 import Proof.Accepts
+import Spec.Unanimous
 
 /-!
 The assumptions can be met, and the numbers matter. Each control is a run that Lean's kernel
@@ -189,3 +190,90 @@ example : let c := four united fun r => { r with copy := r.copy - 1 }
   ⟨shown, by decide⟩
 
 end Epoch
+
+namespace Unanimous
+
+section
+open Broadcast (Instance Rules State Settled echo ready deliver)
+
+/-- Member 0 sends `true`, if it is correct. -/
+def among (n : Nat) (faulty : List Nat) (change : Rules → Rules := id) : Instance Bool :=
+  { n, f := 0, faulty, rules := change (rulesOf n), sender := 0, sent := true }
+
+def Possible (c : Instance Bool) (P : State Bool → Prop) := ∃ s, Broadcast.Reachable c s ∧ P s
+
+theorem shown {c P} (steps) (h : ∃ s ∈ Broadcast.play c {} steps, P s := by decide +kernel) : Possible c P :=
+  h.imp fun _ => And.imp_left (Broadcast.play_reachable c .start)
+
+def votes (ps : List Nat) (d := true) := echo ps d ++ ready ps d ++ deliver ps d
+
+/-- Our numbers: nobody lies, and the run settles. -/
+example : Possible (among 3 []) (Settled (among 3 [])) := shown (votes [0, 1, 2])
+/-- Our numbers: a member delivers although all others are faulty. -/
+example : Possible (among 4 [0, 1, 2]) (·.delivered 3 = some false) := shown (votes [3] false)
+
+/-! Our numbers, and their price: one liar can keep a correct sender's message from all, or from one member. -/
+example : Possible (among 3 [2]) fun s => Settled (among 3 [2]) s ∧ s.delivered 0 = none ∧ s.delivered 1 = none :=
+  shown (echo [0, 1])
+example : Possible (among 3 [2]) fun s => Settled (among 3 [2]) s ∧ s.delivered 0 = some true ∧ s.delivered 1 = none :=
+  shown (echo [1] ++ votes [0])
+
+/-- The correct member 0 delivers a message in its own name that it has not sent. All others are faulty. -/
+abbrev Forges (change) := Possible (among 3 [1, 2] change) (·.delivered 0 = some false)
+
+def overruled := echo [0] ++ ready [0] ++ deliver [0] false
+
+/-! With any number one lower, integrity is lost. -/
+example : Forges fun r => { r with echo := r.echo - 1 } := shown (votes [0] false)
+example : Forges fun r => { r with amplify := r.amplify - 1 } := shown (votes [0] false)
+example : Forges fun r => { r with deliverEarly := r.deliverEarly.map (· - 1) } := shown overruled
+example : Forges fun r => { r with deliver := r.deliver - 1 } := shown overruled
+example : Forges fun r => { r with adopt := r.adopt - 1 } := shown overruled
+
+/-! With the ordinary numbers, one liar among three breaks agreement, and so do two among four. -/
+example : Possible (among 3 [0] fun _ => Broadcast.rulesOf 3 0 true)
+    fun s => s.delivered 1 = some true ∧ s.delivered 2 = some false := shown (votes [1] ++ votes [2] false)
+example : Possible (among 4 [0, 3] fun _ => Broadcast.rulesOf 4 1 true)
+    fun s => s.delivered 1 = some true ∧ s.delivered 2 = some false := shown (votes [1] ++ votes [2] false)
+
+end
+
+section
+open Order (Cut Mark Quorums Run mark states)
+
+/-- Two members take turns. Member 1 is faulty, and leads first. -/
+def duel (marks : List Mark) (change : Quorums → Quorums := id) : Run :=
+  { n := 2, f := 0, faulty := [1], quorums := change (quorumsOf 2), marks, leader := fun _ round => round % 2 }
+
+/-- A lawful run in which a correct member can make each of these sequences of cuts. -/
+def Cuts (c : Run) (all : List (List Cut)) := c.HasCorrect ∧ Order.Lawful c ∧
+  ∀ cuts ∈ all, ∃ s, Order.Reachable c s ∧ s.cuts.reverse = cuts
+
+theorem played {c : Run} {all} (lives) (h : c.HasCorrect ∧ Order.explains c (states c lives) ∧
+    ∀ cuts ∈ all, ∃ s ∈ states c lives, s.cuts.reverse = cuts := by decide +kernel) : Cuts c all :=
+  ⟨h.1, Order.lawful_of_explains c h.2.1, fun r hr => (h.2.2 r hr).imp fun _ => And.imp_left (Order.states_reachable c)⟩
+
+/-- Our numbers: the liar's own mark decides round 1, and the correct member leads round 2. -/
+example : Cuts (duel [mark 1 1 [0, 1], mark 1 0 [1, 0], mark 2 0 [2, 1]]) [[⟨1, [0, 1]⟩, ⟨2, [2, 1]⟩]] :=
+  played [[.take [0, 1], .decide ⟨1, [0, 1]⟩, .take [1, 1], .advance, .take [2, 1], .decide ⟨2, [2, 1]⟩]]
+
+/-- If a round ends with one mark fewer, the first cut can be that of round 1 or of round 2. -/
+example : Cuts (duel [mark 1 1 [0, 1], mark 1 0 [1, 0], mark 2 0 [2, 0]] fun q => { q with correct := q.correct - 1 })
+    [[⟨1, [0, 1]⟩], [⟨2, [2, 0]⟩]] :=
+  played [[.take [0, 1], .decide ⟨1, [0, 1]⟩], [.take [1, 0], .advance, .take [2, 0], .decide ⟨2, [2, 0]⟩]]
+
+/-- The liar's proposal expects a message that no mark has seen, and the first cut can include it or not. -/
+abbrev Forks (change) :=
+  Cuts (duel [{ mark 1 1 [0, 1] with expected := [0, 2] }, mark 1 0 [1, 0], mark 2 0 [2, 1]] change)
+    [[⟨1, [0, 2]⟩], [⟨1, [0, 1]⟩]]
+
+def fork : List (List Order.Step) :=
+  [[.take [0, 2], .decide ⟨1, [0, 2]⟩], [.take [1, 1], .advance, .take [2, 1], .decide ⟨1, [0, 1]⟩]]
+
+/-! That happens if a proposal needs no support, or if the INITIALs of the peers decide. -/
+example : Forks fun q => { q with amplify := q.amplify - 1 } := played fork
+example : Forks fun q => { q with deliver := 1 } := played fork
+
+end
+
+end Unanimous

@@ -1,5 +1,6 @@
 import Lean.Data.Json
 import Proof.Accepts
+import Spec.Unanimous
 
 /-!
 Checks runs of the real code, which `test/proofs/` records, with the definitions in `Spec/`.
@@ -29,14 +30,26 @@ structure Act where
   content : String
   deriving FromJson
 
+/-- The members of a run, and their mode. -/
+structure Members extends Committee where
+  unanimous : Option Bool
+  deriving FromJson
+
+def Members.isUnanimous (c : Members) := c.unanimous.getD false
+
+/-- Checks what the theorems of this mode assume of the faulty members. -/
+def Members.check (c : Members) : Except String Unit :=
+  unless (if c.isUnanimous then c.HasCorrect else c.Tolerates) do throw "too many members are faulty"
+
 inductive Recorded
   | thresholds (n f : Nat) (early classic : Broadcast.Rules) (consensus : Consensus.Quorums) (order : Order.Quorums)
       (switch : Nat)
+  | unanimousThresholds (n : Nat) (broadcast : Broadcast.Rules) (order : Order.Quorums)
   /-- The digest `true` is that of the payload which a correct sender broadcasts. -/
-  | broadcast (committee : Committee) (early : Bool) (sender : Nat) (steps : List (Broadcast.Step Bool))
+  | broadcast (committee : Members) (early : Bool) (sender : Nat) (steps : List (Broadcast.Step Bool))
   | consensus (committee : Committee) (steps : List Consensus.Step)
   /-- `members`: the steps of each life of a correct member. `isScripted`: a test has made up the marks. -/
-  | order (committee : Committee) (marks : List Order.Mark) (derived : List Derived)
+  | order (committee : Members) (marks : List Order.Mark) (derived : List Derived)
       (members : List (List Order.Step)) (isScripted : Bool) (acts : List Act)
   deriving FromJson
 
@@ -63,10 +76,13 @@ def check : Recorded → Except String Unit
     unless early = Broadcast.rulesOf n f true ∧ classic = Broadcast.rulesOf n f false ∧
         consensus = Consensus.quorumsOf n f ∧ order = Order.quorumsOf n f ∧ switch = (Epoch.rulesOf n f).switch do
       throw "the code has other thresholds"
+  | .unanimousThresholds n broadcast order => do
+    unless broadcast = Unanimous.rulesOf n ∧ order = Unanimous.quorumsOf n do throw "the code has other thresholds"
   | .broadcast committee early sender steps => do
-    let c : Broadcast.Instance Bool :=
-      { committee with rules := Broadcast.rulesOf committee.n committee.f early, sender, sent := true }
-    unless c.Tolerates do throw "too many members are faulty"
+    committee.check
+    let ⟨n, f, _⟩ := committee.toCommittee
+    let rules := if committee.isUnanimous then Unanimous.rulesOf n else Broadcast.rulesOf n f early
+    let c : Broadcast.Instance Bool := { committee.toCommittee with rules, sender, sent := true }
     let s ← follow (Broadcast.allows c) Broadcast.after {} steps
     unless Broadcast.Settled c s do throw "a member has not acted on all votes"
   | .consensus committee steps => do
@@ -77,9 +93,12 @@ def check : Recorded → Except String Unit
     let leader (cuts : List Order.Cut) (round : Nat) :=
       let leaders := (derived.find? (·.cuts = cuts.length)).elim [] (·.leaders)
       Order.Vec.of leaders (round % leaders.length)
-    let ⟨n, f, _⟩ := committee
-    let c : Epoch.Run := { committee with quorums := Order.quorumsOf n f, rules := Epoch.rulesOf n f, marks, leader }
-    unless c.Tolerates do throw "too many members are faulty"
+    committee.check
+    let ⟨n, f, _⟩ := committee.toCommittee
+    let quorums := if committee.isUnanimous then Unanimous.quorumsOf n else Order.quorumsOf n f
+    -- In a unanimous group the liars' marks must not end the order, whatever they name.
+    let rules := Epoch.rulesOf n (if committee.isUnanimous then n - 1 else f)
+    let c : Epoch.Run := { committee.toCommittee with quorums, rules, marks, leader }
     let lives := members.map (Epoch.play c {})
     for ((steps, life), member) in (members.zip lives).zipIdx do
       if life.length ≤ steps.length then throw s!"members[{member}][{life.length - 1}] is not allowed"

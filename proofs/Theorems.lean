@@ -1,12 +1,13 @@
 import Proof.Broadcast
 import Proof.Consensus
 import Proof.Epoch
+import Proof.Unanimous
 
 /-!
 # What is proved
 
-Every theorem holds for all n and f with 3f < n, and for runs of any length. A reader has to judge only
-this file and `Spec/`; Lean checks `Proof/`.
+The theorems hold for runs of any length, and for all n and f with 3f < n. Those of unanimous groups hold
+for all n, with up to n−1 faulty members. A reader has to judge only this file and `Spec/`; Lean checks `Proof/`.
 
 In `theorem name (h : A) : B := …`, A is an assumption, B is the claim, and the rest is the proof. The
 assumptions after `variable` belong to every theorem of their section. Names in `{…}` stand for anything.
@@ -125,13 +126,54 @@ theorem next_cut_ends (hs : Reachable c s) (first : 0 < r) (later : r < s.order.
 
 end Epoch
 
+namespace Unanimous
+
+/-! The broadcast of a unanimous group. Nothing is assumed of how many members are faulty. -/
+section
+variable {Digest : Type} [DecidableEq Digest] {c : Broadcast.Instance Digest} {s : Broadcast.State Digest}
+  {p q : Nat} {d e : Digest} (ours : c.rules = rulesOf c.n) (run : Broadcast.Reachable c s)
+include ours run
+
+/-- A correct member delivers only what every correct member has echoed, itself included. -/
+theorem echoed_by_all (hp : s.delivered p = some d) (hq : c.Correct q) : s.echo q = some d :=
+  (invariant ours run).delivered p d hp q hq
+
+/-- No two correct members deliver different digests. -/
+theorem agreement (hp : s.delivered p = some d) (hq : s.delivered q = some e) : d = e :=
+  have correct := ((invariant ours run).said p d hp).1
+  Option.some.inj ((echoed_by_all ours run hp correct).symm.trans (echoed_by_all ours run hq correct))
+
+/-- Of a correct sender, a correct member delivers only what was sent. -/
+theorem integrity (correct : c.sender ∉ c.faulty) (hp : s.delivered p = some d) : d = c.sent :=
+  have inv := invariant ours run
+  inv.echo p d (echoed_by_all ours run hp (inv.said p d hp).1) correct
+
+/-- If nobody is faulty, in the end every member has delivered what was sent. One faulty member can prevent that. -/
+theorem validity (nobody : c.faulty = []) (settled : Broadcast.Settled c s) (member : p < c.n) :
+    s.delivered p = some c.sent :=
+  all_deliver ours (invariant ours run) nobody settled member
+
+end
+
+/-- Of the cuts of two correct members, one sequence is a prefix of the other. They may be the same member, before and
+after a restart, so this says something even if all others are faulty. -/
+theorem one_order {c : Order.Run} {s t : Order.Member}
+    (one : c.HasCorrect) (ours : c.quorums = quorumsOf c.n) (lawful : Order.Lawful c)
+    (hs : Order.Reachable c s) (ht : Order.Reachable c t) :
+    s.cuts.reverse <+: t.cuts.reverse ∨ t.cuts.reverse <+: s.cuts.reverse := by
+  simpa using Order.comparable (order_sound one lawful ours) hs ht
+
+end Unanimous
+
 /-! The build fails if a proof has a gap, or uses any axiom but the three of Lean itself. -/
 abbrev everything :=
   And.intro @Broadcast.agreement <| And.intro @Broadcast.integrity <| And.intro @Broadcast.validity <|
     And.intro @Broadcast.totality <| And.intro @Consensus.agreement <| And.intro @Consensus.validity <|
     And.intro @Order.one_order <| And.intro @Epoch.same_end <| And.intro @Epoch.nothing_past_end <|
     And.intro @Epoch.end_noticed <| And.intro @Epoch.successor_named <| And.intro @Epoch.true_handover <|
-    And.intro @Epoch.all_may_sign <| And.intro @Epoch.basis_names @Epoch.next_cut_ends
+    And.intro @Epoch.all_may_sign <| And.intro @Epoch.basis_names <| And.intro @Epoch.next_cut_ends <|
+    And.intro @Unanimous.echoed_by_all <| And.intro @Unanimous.agreement <| And.intro @Unanimous.integrity <|
+    And.intro @Unanimous.validity @Unanimous.one_order
 
 /-- info: 'everything' depends on axioms: [propext, Classical.choice, Quot.sound] -/
 #guard_msgs in #print axioms everything

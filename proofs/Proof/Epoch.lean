@@ -35,6 +35,7 @@ variable {c : Run} {s t : Member} {v : Vec} {p : Mark} {d e q r : Nat} {h : Hand
 
 /-- All that the proofs need of the numbers and of the run. -/
 structure Sound (c : Run) : Prop where
+  tolerates : c.Tolerates
   order : Order.Sound c.toRun
   ending : c.f < c.rules.ending
   basis : c.rules.ending + c.f ≤ c.quorums.correct
@@ -46,7 +47,7 @@ theorem Sound.switch (ok : Sound c) : c.f < c.rules.switch := by have := ok.copy
 theorem sound (t : c.Tolerates) (law : Order.Lawful c.toRun)
     (ours : c.quorums = Order.quorumsOf c.n c.f ∧ c.rules = rulesOf c.n c.f) : Sound c := by
   have := t.1
-  refine ⟨Order.sound t law ours.1, ?_, ?_, ?_, ?_⟩ <;> simp only [ours.1, ours.2, Order.quorumsOf, rulesOf] <;> omega
+  refine ⟨t, Order.sound t law ours.1, ?_, ?_, ?_, ?_⟩ <;> simp only [ours.1, ours.2, Order.quorumsOf, rulesOf] <;> omega
 
 theorem order_allows {a} (h : allows c s a) : Order.allows c.toRun s.order a := by
   cases a <;> first | exact h | exact (of_decide_eq_true h).2
@@ -120,7 +121,7 @@ theorem basis_some {m} (h : Order.basis c.toRun v p q = some m) : m ∈ c.marks 
 theorem correct_of_winner (ok : Sound c) (h : winner c v p = some d) :
     ∃ m ∈ c.marks, m.round = p.round - 1 ∧ c.Correct m.author ∧ m.names = some d := by
   have enough := of_decide_eq_true (List.mem_filter.1 (List.min?_mem h)).2
-  obtain ⟨q, member, hq, correct⟩ := exists_correct ok.order.tolerates (Nat.lt_of_lt_of_le ok.ending enough)
+  obtain ⟨q, member, hq, correct⟩ := exists_correct ok.tolerates (Nat.lt_of_lt_of_le ok.ending enough)
   obtain ⟨m, hm, names⟩ := Option.bind_eq_some_iff.1 hq
   obtain ⟨among, round, rfl⟩ := basis_some hm
   exact ⟨m, among, round, ⟨member, correct⟩, names⟩
@@ -143,13 +144,13 @@ theorem united_basis (ok : Sound c) (valid : isValid c.toRun v p) (later : 1 < p
       by_cases faulty : q ∈ c.faulty
       · exact .inr faulty
       · exact .inl (Option.bind_eq_some_iff.2 ⟨m, hm, united m among round (author ▸ faulty)⟩)
-    have := ok.basis; have := ok.order.tolerates.2
+    have := ok.basis; have := ok.tolerates.2
     omega
   have many := Nat.lt_of_lt_of_le ok.ending enough
   refine ⟨many, ?_⟩
   cases h : winner c v p with
   | none =>
-    obtain ⟨q, member, hq, _⟩ := exists_correct ok.order.tolerates many
+    obtain ⟨q, member, hq, _⟩ := exists_correct ok.tolerates many
     exact absurd (decide_eq_true enough) <|
       List.filter_eq_nil_iff.1 (List.min?_eq_none_iff.1 h) d (List.mem_filterMap.2 ⟨q, List.mem_range.2 member, hq⟩)
   | some e =>
@@ -171,7 +172,7 @@ theorem one_handover {g} (ok : Sound c) (hs : Reachable c s) (ht : Reachable c t
   rw [Order.same_decided same]
 
 theorem correct_signer (ok : Sound c) (many : c.f < signers c all h) : ∃ q, ⟨q, h⟩ ∈ all :=
-  have ⟨q, _, signed, correct⟩ := exists_correct ok.order.tolerates many
+  have ⟨q, _, signed, correct⟩ := exists_correct ok.tolerates many
   ⟨q, signed.resolve_left correct⟩
 
 theorem reached_of_signed (ok : Sound c) (run : Signed c all) :
@@ -192,7 +193,7 @@ theorem enough_to_copy (ok : Sound c) (quorum : Certified c all h) :
     c.rules.copy ≤ count c.n fun q => q ∉ c.faulty ∧ ⟨q, h⟩ ∈ all := by
   have : _ ≤ count c.n (fun q => q ∉ c.faulty ∧ ⟨q, h⟩ ∈ all) + count c.n (· ∈ c.faulty) :=
     Nat.le_trans quorum (count_split (by grind))
-  have := ok.quorum; have := ok.order.tolerates.2
+  have := ok.quorum; have := ok.tolerates.2
   omega
 
 end Epoch
