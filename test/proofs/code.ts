@@ -2,12 +2,14 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { type Thresholds, UnanimousCommittee } from '../../src/base/committee/thresholds.ts';
 import { mutate } from '../../src/cli/sim/mutant.ts';
 import type { Mutant } from '../../src/simulator.ts';
 import type { Recording } from './checker.ts';
 
 /** The modules that the specification describes. */
 export type Code = typeof import('../../src/base/committee/committee.ts') &
+  typeof import('../../src/base/committee/thresholds.ts') &
   typeof import('../../src/protocol/broadcast/bracha.ts') &
   typeof import('../../src/protocol/broadcast/rules.ts') &
   typeof import('../../src/protocol/agreement/bracha87/consensus.ts') &
@@ -18,6 +20,7 @@ export const ORDER = 'protocol/order/total-order.js';
 
 const MODULES = [
   'base/committee/committee.js',
+  'base/committee/thresholds.js',
   'protocol/broadcast/bracha.js',
   'protocol/broadcast/rules.js',
   'protocol/agreement/bracha87/consensus.js',
@@ -66,7 +69,7 @@ async function loadOrderMutant(mutant: Mutant, folder: string): Promise<Code> {
 }
 
 /** The thresholds of every committee with at most `nMax` members. */
-export function recordThresholds({ Committee, rulesOf }: Code, nMax: number): Recording[] {
+export function recordThresholds({ Committee, rulesOf, thresholdsOf }: Code, nMax: number): Recording[] {
   const recordings: Recording[] = [];
   for (let n = 1; n <= nMax; n += 1)
     for (let f = 0; 3 * f < n; f += 1) {
@@ -79,10 +82,31 @@ export function recordThresholds({ Committee, rulesOf }: Code, nMax: number): Re
         early,
         classic,
         consensus: quorums,
-        order: quorums,
+        order: orderQuorumsOf(n, thresholdsOf(committee)),
         switch: quorums.approve,
       };
       recordings.push({ label: `n=${n}, f=${f}`, run: { thresholds } });
     }
   return recordings;
+}
+
+/** The entries that the order reads, under the names of the specification. No count reaches n+1. */
+function orderQuorumsOf(n: number, table: Thresholds): object {
+  const deliver = table.hasEarlyResults ? table.heardMarksToDecide : n + 1;
+  return { correct: table.marksToEndRound, amplify: table.marksToDecide, deliver };
+}
+
+export type UnanimousMembers = ReturnType<typeof unanimousMembers>;
+
+/** A unanimous committee whose first members lie. `weakened` replaces entries of its table. */
+export function unanimousMembers(n: number, liars: number, weakened: Partial<Thresholds> = {}) {
+  const committee = new UnanimousCommittee(n);
+  Object.assign(committee.thresholds, weakened);
+  return { committee, faulty: committee.ids.slice(0, liars), weakened };
+}
+
+export function recordUnanimousThresholds({ rulesOf }: Code, { committee }: UnanimousMembers): Recording {
+  const { n, thresholds } = committee;
+  const [broadcast, order] = [rulesOf(committee, 'early'), orderQuorumsOf(n, thresholds)];
+  return { label: `n=${n}`, run: { unanimousThresholds: { n, broadcast, order } } };
 }

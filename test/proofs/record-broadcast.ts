@@ -5,7 +5,7 @@ import { asDigest } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
 import type { Bracha } from '../../src/protocol/broadcast/bracha.ts';
 import type { Recording } from './checker.ts';
-import type { Code } from './code.ts';
+import type { Code, UnanimousMembers } from './code.ts';
 
 /** What a correct sender broadcasts, and the other payload that liars offer. */
 const [SENT, OTHER] = [Uint8Array.of(1), Uint8Array.of(0)];
@@ -21,15 +21,23 @@ interface Packet {
 /**
  * Runs one instance of `Bracha` among 4 to 10 members until no message is left. Messages arrive in any order, links break, and
  * members restart. Liars send any message to any member, also repeatedly, and answer requests with the wrong payload or not at all.
+ * With `unanimous`, those are the members.
  */
-export function recordBroadcast({ Committee, Bracha, rulesOf }: Code, seed: number): Recording {
+export function recordBroadcast(
+  { Committee, Bracha, rulesOf }: Code,
+  seed: number,
+  unanimous?: UnanimousMembers,
+): Recording {
   const prng = new Prng(seed);
-  const n = 4 + prng.below(7);
-  const committee = new Committee(n, Math.floor((n - 1) / 3));
+  const n = unanimous?.committee.n ?? 4 + prng.below(7);
+  const committee = unanimous?.committee ?? new Committee(n, Math.floor((n - 1) / 3));
   const { f, ids } = committee;
-  const [faulty, correct] = [ids.slice(0, f), ids.slice(f)];
-  const sender = prng.pick([faulty[0], correct[0]]);
-  const early = prng.chance(2, 3);
+  const faulty = unanimous?.faulty ?? ids.slice(0, f);
+  const correct = ids.filter((id) => !faulty.includes(id));
+  const sender = prng.pick([...faulty.slice(0, 1), correct[0]]);
+  const early = unanimous !== undefined || prng.chance(2, 3);
+  // Liars achieve something in a unanimous group only if all of them vote alike.
+  const plan = unanimous !== undefined && prng.chance(3, 4) ? new Map<string, boolean>() : undefined;
   const rules = rulesOf(committee, early ? 'early' : 'classic');
   const start = (self: NodeId) =>
     new Bracha({ committee, self, sender, rules, digestOf, valid: () => true, payloadBytesMax: 1 });
@@ -81,14 +89,16 @@ export function recordBroadcast({ Committee, Bracha, rulesOf }: Code, seed: numb
   }
 
   function lie(from: NodeId, to: NodeId, kind: 'initial' | 'echo' | 'ready' | 'done'): void {
-    const [payload, digest] = prng.chance(3, 4) ? [SENT, SENT_DIGEST] : [OTHER, OTHER_DIGEST];
+    const isTrue = plan?.get(`${kind} ${to}`) ?? prng.chance(3, 4);
+    plan?.set(`${kind} ${to}`, isTrue);
+    const [payload, digest] = isTrue ? [SENT, SENT_DIGEST] : [OTHER, OTHER_DIGEST];
     const message = kind === 'initial' ? { kind, payload } : { kind, digest };
-    for (let copies = prng.pick([0, 1, 1, 1, 3]); copies > 0; copies -= 1)
+    for (let copies = plan === undefined ? prng.pick([0, 1, 1, 1, 3]) : 1; copies > 0; copies -= 1)
       network.push({ from, to, message });
   }
 
   carryOut(sender, members.get(sender)?.propose(SENT) ?? []);
-  const isSilent = sender >= f && prng.chance(1, 4);
+  const isSilent = correct.includes(sender) && prng.chance(1, 4);
   for (const from of isSilent ? [] : faulty)
     for (const to of correct)
       for (const kind of ['initial', 'initial', 'echo', 'ready', 'done'] as const) lie(from, to, kind);
@@ -110,5 +120,6 @@ export function recordBroadcast({ Committee, Bracha, rulesOf }: Code, seed: numb
       else reconnect(a, b);
     }
   }
-  return { label: `seed ${seed}`, run: { broadcast: { committee: { n, f, faulty }, early, sender, steps } } };
+  const recorded = { n, f, faulty, unanimous: unanimous !== undefined };
+  return { label: `seed ${seed}`, run: { broadcast: { committee: recorded, early, sender, steps } } };
 }

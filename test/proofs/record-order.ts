@@ -1,11 +1,12 @@
 import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import { UnanimousCommittee } from '../../src/base/committee/thresholds.ts';
 import { type NodesOptions, runNodes } from '../../src/lab/virtual/run.ts';
 import type { Mark, OrderOptions, TotalOrder } from '../../src/protocol/order/total-order.ts';
 import type { OrderVersion } from '../../src/protocol/order/versions.ts';
 import { playOrder } from '../protocol/order/ideal-streams.ts';
 import { PLOTS } from '../protocol/order/plots.ts';
 import type { Recording } from './checker.ts';
-import type { Code } from './code.ts';
+import type { Code, UnanimousMembers } from './code.ts';
 
 /** The versions that the specification describes. */
 export const PROVED_VERSIONS: readonly OrderVersion[] = [1, 2, 5, 6, 7];
@@ -155,7 +156,8 @@ export class OrderRecorder {
       }
       return steps;
     });
-    const committee = { n: this.#committee?.n, f: this.#committee?.f, faulty };
+    const unanimous = this.#committee instanceof UnanimousCommittee;
+    const committee = { n: this.#committee?.n, f: this.#committee?.f, faulty, unanimous };
     const order = {
       committee,
       marks,
@@ -216,9 +218,14 @@ function marksOf(lives: readonly Life[], faulty: readonly number[]): PlacedMark[
 }
 
 /** Runs the order alone, with liars and with members that continue from checkpoints. */
-export function recordOrder(code: Code, seed: number, version: OrderVersion): Recording {
+export function recordOrder(
+  code: Code,
+  seed: number,
+  version: OrderVersion,
+  unanimous?: UnanimousMembers,
+): Recording {
   const recorder = new OrderRecorder(code);
-  const { liars } = playOrder(seed, { version, make: recorder.make });
+  const { liars } = playOrder(seed, { version, unanimous, make: recorder.make });
   return recorder.recording(`seed ${seed}, version ${version}`, liars);
 }
 

@@ -17,9 +17,9 @@ import { type Lie, PLANS } from './plans.ts';
  */
 export function playOrder(
   seed: number,
-  { sizes = SIZES, make = correctOrder, version = ORDER_VERSION }: Play = {},
+  { sizes = SIZES, make = correctOrder, version = ORDER_VERSION, unanimous }: Play = {},
 ): Verdict {
-  const world = new World(seed, sizes, make, version);
+  const world = new World(seed, sizes, make, version, unanimous);
   world.run();
   return { wrong: world.judge(), story: world.story, cuts: world.cuts, liars: world.liars };
 }
@@ -29,6 +29,8 @@ export interface Play {
   readonly version?: OrderVersion;
   /** Numbers of members to draw from. */
   readonly sizes?: readonly number[];
+  /** A unanimous committee and its liars, in place of drawn ones. Its members go on only from their own checkpoints. */
+  readonly unanimous?: { readonly committee: Committee; readonly faulty: readonly NodeId[] };
   /** Makes the order, which may have a bug in it. */
   readonly make?: (options: OrderOptions) => TotalOrder;
 }
@@ -83,6 +85,7 @@ class World {
   readonly #delays: readonly number[];
   readonly #patience: number;
   readonly #early: boolean;
+  readonly #isUnanimous: boolean;
   readonly #silent: boolean;
   /** What the liars have agreed on; undefined: everybody lies by chance. */
   readonly #plan: keyof typeof PLANS | undefined;
@@ -100,13 +103,15 @@ class World {
     sizes: readonly number[],
     make: (options: OrderOptions) => TotalOrder,
     version: OrderVersion,
+    unanimous: Play['unanimous'],
   ) {
+    this.#isUnanimous = unanimous !== undefined;
     this.#make = (options) => make({ ...options, version });
     this.#expects = !quirksOf(version).expectsNothing;
     this.#prng = new Prng(seed);
-    const n = this.#prng.pick(sizes);
-    this.#committee = new Committee(n, Math.floor((n - 1) / 3));
-    const liars = new Set<NodeId>();
+    const n = unanimous?.committee.n ?? this.#prng.pick(sizes);
+    this.#committee = unanimous?.committee ?? new Committee(n, Math.floor((n - 1) / 3));
+    const liars = new Set<NodeId>(unanimous?.faulty);
     while (liars.size < this.#committee.f) liars.add(this.#prng.pick(this.#committee.ids));
     const slow = this.#prng.below(5);
     this.#delays = Array.from({ length: n * n }, () => (this.#prng.chance(slow, 12) ? 10 : 1));
@@ -379,7 +384,7 @@ class World {
   /** A correct member loses its log and goes on from a checkpoint that f+1 others have alike: the newest one, or any. */
   #lose(): void {
     const member = this.#prng.pick(this.#correct);
-    const others = this.#members.filter((other) => other !== member);
+    const others = this.#isUnanimous ? [member] : this.#members.filter((other) => other !== member);
     const rounds = [...new Set(others.flatMap(({ checkpoints }) => [...checkpoints.keys()]))].sort(
       (a, b) => b - a,
     );
