@@ -1,6 +1,7 @@
 // The client's cryptography. It uses the platform's Ed25519, which is many times faster than the portable code: WebCrypto
 // in browsers, and in Node the synchronous functions, which cost a third less than its WebCrypto. The portable code takes
 // over where the platform has no Ed25519, as on pages without HTTPS.
+import { toBase64 } from '../base/base64.ts';
 import { concatBytes, fromHex, toHex } from '../base/bytes.ts';
 import { portableSha256, type Sha256, type Sign } from '../base/crypto/digest.ts';
 import { isWeakKey, isWeakSignature, portableCrypto } from '../base/crypto/ed25519.ts';
@@ -75,6 +76,24 @@ export async function importSeed(seed: Uint8Array): Promise<SigningKey> {
 
 export async function signWithKey(key: SigningKey, message: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await crypto.subtle.sign('Ed25519', key, message.slice()));
+}
+
+/** Node's X25519. Undefined elsewhere, and for keys that it refuses or should refuse: the portable code decides on those. */
+export function nativeX25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
+  if (node === undefined) return undefined;
+  const textOf = (bytes: Uint8Array): string =>
+    toBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  try {
+    // Reading PKCS#8 takes many times as long as the exchange. Of a private JWK, Node reads only `d`.
+    const curve = { kty: 'OKP', crv: 'X25519' };
+    const shared = node.diffieHellman({
+      privateKey: node.createPrivateKey({ key: { ...curve, d: textOf(secret), x: '' }, format: 'jwk' }),
+      publicKey: node.createPublicKey({ key: { ...curve, x: textOf(publicKey) }, format: 'jwk' }),
+    });
+    return shared.reduce((bits, byte) => bits | byte, 0) === 0 ? undefined : new Uint8Array(shared);
+  } catch {
+    return undefined;
+  }
 }
 
 async function importVerifier(der: Uint8Array<ArrayBuffer>): Promise<Verifier> {

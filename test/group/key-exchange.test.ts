@@ -1,9 +1,12 @@
 // Native X25519 may be missing or refuse keys, and must give the results of the portable code all the same.
 import { expect, test } from 'vitest';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { compute, portableExchange } from '../../src/group/books/key-exchange.ts';
+import { exchangeKeyOf, portableSharedSecret, sharedSecret } from '../../src/group/links/noise.ts';
 import { nodeExchange } from '../../src/group/platforms/node-ciphers.ts';
 import { webExchange } from '../../src/group/platforms/x25519.ts';
+import { nativeX25519 } from '../../src/keys/platform-crypto.ts';
 
 const secret = new Uint8Array(32).fill(7);
 const low = (byte) => fromHex(byte.padEnd(64, '0'));
@@ -41,6 +44,24 @@ test.each([
   ['gives too few bytes', async () => () => new Uint8Array(31)],
 ])('the portable code decides where native X25519 %s', async (_, exchange) => {
   expect(await resultsWith(exchange)).toEqual(expected);
+});
+
+test('handshakes in Node get the portable results, also for small orders, unreduced points and wrong lengths', () => {
+  const prng = new Prng(1);
+  const small = [
+    'e0eb7a7c3b41b8ae1656e3faf19fc46ada098deb9c32b1fd866205165f49b800',
+    '5f9c95bca3508c24b1d0b1559c83ef5b04445cc4581c8e86d8224eddd09f1157',
+    `ed${'ff'.repeat(30)}7f`,
+    `ee${'ff'.repeat(30)}7f`,
+  ].map(fromHex);
+  const points = [...keys, ...small, fromHex(`${'ff'.repeat(31)}7f`), prng.bytes(32), prng.bytes(33)];
+  for (const key of [...points, ...points.map((point) => point.with(31, point[31] ^ 0x80)), prng.bytes(31)]) {
+    const own = prng.bytes(32);
+    const portable = portableSharedSecret(own, key);
+    expect([nativeX25519(own, key), sharedSecret({ secret: own }, key)]).toEqual([portable, portable]);
+  }
+  expect(small.flatMap((key) => sharedSecret({ secret }, key) ?? [])).toEqual([]);
+  expect(toHex(exchangeKeyOf(secret).publicKey)).toBe(expected[0]);
 });
 
 test('a native result is used as it is', async () => {

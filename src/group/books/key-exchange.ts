@@ -2,14 +2,14 @@
 
 import { copyBytes } from '../../base/bytes.ts';
 import type { Computation, Exchange } from '../../protocol/ask/sealing.ts';
-import { EXCHANGE_KEY_BYTES, sharedSecret } from '../links/noise.ts';
+import { EXCHANGE_KEY_BYTES, portableSharedSecret } from '../links/noise.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 
 type Platform = Pick<GroupPlatform, 'exchange'> & { readonly clock: Pick<GroupPlatform['clock'], 'soon'> };
 
 /** X25519, with zeros for a public key of small order. It defines the result on every platform. */
 export function portableExchange(secret: Uint8Array, key: Uint8Array): Uint8Array {
-  return sharedSecret({ secret }, key) ?? new Uint8Array(EXCHANGE_KEY_BYTES);
+  return portableSharedSecret(secret, key) ?? new Uint8Array(EXCHANGE_KEY_BYTES);
 }
 
 export async function compute<Result>(computation: Computation<Result>, platform: Platform): Promise<Result> {

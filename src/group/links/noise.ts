@@ -13,6 +13,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes } from '../../base/bytes.ts';
 import { portableSha256 } from '../../base/crypto/digest.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
+import { nativeX25519 } from '../../keys/platform-crypto.ts';
 import { type Cipher, TAG_BYTES } from './cipher.ts';
 
 /** The name has exactly the length of a hash, so it is the first handshake hash as it stands. */
@@ -32,7 +33,7 @@ export interface ExchangeKey {
 
 /** Derives the key pair of 32 random bytes. */
 export function exchangeKeyOf(secret: Uint8Array): ExchangeKey {
-  return { secret, publicKey: x25519.getPublicKey(secret) };
+  return { secret, publicKey: nativeX25519(secret, x25519.GuBytes) ?? x25519.getPublicKey(secret) };
 }
 
 /** X25519. Returns undefined for a public key of small order, with which the result would be no secret. */
@@ -40,6 +41,11 @@ export function sharedSecret(
   { secret }: Pick<ExchangeKey, 'secret'>,
   publicKey: Uint8Array,
 ): Uint8Array | undefined {
+  return nativeX25519(secret, publicKey) ?? portableSharedSecret(secret, publicKey);
+}
+
+/** Defines the result of `sharedSecret` on every platform. */
+export function portableSharedSecret(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
   try {
     return x25519.getSharedSecret(secret, publicKey);
   } catch {
