@@ -37,7 +37,7 @@ function standing({ returned, thrown, end, waits, process }: Life): string {
   if (returned !== undefined) return `returned ${returned.snapshot.text}`;
   if (end !== undefined) return end;
   if (process === undefined) return 'is starting';
-  const open = [...new Set(Array.from(waits, ({ what }) => what))].join(' and ');
+  const open = [...new Set(Array.from(waits.keys(), ({ what }) => what))].join(' and ');
   return `waits for ${shortened(open) || 'something outside the group'}`;
 }
 

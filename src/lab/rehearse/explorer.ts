@@ -12,6 +12,8 @@ import { withAsk } from './watched-group.ts';
 
 /** The time between a member and the relay. */
 const LINES_MS = [1, 3, 10, 25, 60];
+/** Packets arrive at multiples of this, so that a member handles several at once. That saves processor time. */
+const GRID_MS = 25;
 
 export interface ExplorerOptions {
   readonly setup: Setup;
@@ -60,7 +62,10 @@ export class Explorer {
     const { nowMs } = this.#options.world;
     const usualMs = (this.#linesMs.get(from) ?? 0) + (this.#linesMs.get(to) ?? 0);
     const link = `${from} ${to}`;
-    const arrivalMs = Math.max(this.#arrivalsMs.get(link) ?? 0, nowMs + usualMs + this.#prng.below(usualMs));
+    const arrivalMs = Math.max(
+      this.#arrivalsMs.get(link) ?? 0,
+      Math.ceil((nowMs + usualMs + this.#prng.below(usualMs)) / GRID_MS) * GRID_MS,
+    );
     this.#arrivalsMs.set(link, arrivalMs);
     return arrivalMs - nowMs;
   }

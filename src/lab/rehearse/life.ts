@@ -48,7 +48,8 @@ export class Life {
   readonly isLiar: boolean;
   /** By call and topic, in the order of the calls. */
   readonly steps = new Map<string, Step>();
-  readonly waits = new Set<Wait>();
+  /** The open calls, each with the time before which it is not overdue. */
+  readonly waits = new Map<Wait, number>();
   /** Undefined until the storage is open. */
   process: GroupProcess | undefined;
   returned: { readonly value: unknown; readonly snapshot: Snapshot } | undefined;
@@ -87,7 +88,9 @@ export class Life {
 
   /** Whether an `onChange` seems to. It might also await a round, or another member of the test. */
   get hasCallbackOutside(): boolean {
-    return this.callbacks > 0 && this.isRunning && ![...this.waits].some(({ kind }) => kind === 'other');
+    return (
+      this.callbacks > 0 && this.isRunning && ![...this.waits.keys()].some(({ kind }) => kind === 'other')
+    );
   }
 
   report(code: string, message: string, cause?: unknown): void {
@@ -107,7 +110,7 @@ export class Life {
     if (this.#callsAtOnce > CALLS_AT_ONCE_MAX)
       this.stopEndless(`calls ${wait.what} in a loop in which no time passes`);
     if (this.end !== undefined) return never();
-    this.waits.add(wait);
+    this.waits.set(wait, this.activeMs + (wait.ms ?? 0));
     const started = this.#context.isHeld
       ? new Promise<void>((resolve) => this.#postponed.push(resolve)).then(start)
       : start();

@@ -10,7 +10,7 @@ import type { Rehearsal, RehearsalWarning } from './types.ts';
 
 /** Rules are stuck if no call begins or ends for this long, beyond the time-outs and pauses that are running. */
 const STUCK_MS = 60_000;
-const STUCK_CHECK_MS = 5_000;
+const CHECK_MS = 1_000;
 /** After an exception the others go on for this long, to show whether they have it too. */
 const AFTERMATH_MS = 2_000;
 /** With `seeds`, the time-outs of this many questions are added to `withinMs`, since the run itself may cause them. */
@@ -18,6 +18,7 @@ const GRANTED_TIME_OUTS = 100;
 /** After this many events the process's event loop gets a turn. */
 const EVENTS_IN_A_TASK = 5_000;
 const EVENTS_SHOWN = 10;
+const READER_HINT = '. A reader has no time-out, and a rehearsal does not advance `AbortSignal.timeout`';
 
 export class Run implements StageContext {
   isHeld = false;
@@ -109,7 +110,7 @@ export class Run implements StageContext {
       for (const life of lives) life.startPostponed();
     }
     if (this.#aborted !== undefined) throw this.#aborted.error;
-    const stayed = lives.filter(({ isLiar, returned }) => !isLiar && returned !== undefined);
+    const stayed = lives.filter(({ isLiar, end }) => !isLiar && end === undefined);
     if (stayed.length === 0)
       this.#fail({ code: 'stuck', message: 'the rules have no result, since every correct member has left' });
     this.#checkTime();
@@ -126,7 +127,7 @@ export class Run implements StageContext {
       if (life.isLiar) continue;
       isRunning ||= life.isRunning;
       if (life.returned === undefined) continue;
-      for (const { what, kind } of life.waits)
+      for (const { what, kind } of life.waits.keys())
         if (kind === 'round')
           life.report(
             'open-call',
@@ -139,12 +140,13 @@ export class Run implements StageContext {
 
   #watchProgress(): void {
     const { world, lives, onlineAtMs } = this.#stage;
-    const expectedMs = lives.map(({ activeMs, waits, end }) =>
-      end === undefined ? activeMs + [...waits].reduce((longest, { ms = 0 }) => Math.max(longest, ms), 0) : 0,
+    const expectedMs = lives.flatMap(({ activeMs, waits, end }) =>
+      end === undefined ? [activeMs, ...waits.values()] : [],
     );
     if (world.nowMs > Math.max(...expectedMs, ...onlineAtMs.values()) + STUCK_MS) this.#failAsStuck();
     this.#checkTime();
-    world.after(STUCK_CHECK_MS, () => this.#watchProgress());
+    this.#stage.paceTimers();
+    world.after(CHECK_MS, () => this.#watchProgress());
   }
 
   #failAsStuck(): void {
@@ -154,9 +156,10 @@ export class Run implements StageContext {
       end === undefined && (isRunning || !isLiar) && process?.parts.node.state !== 'closed';
     const gone = members.filter((name) => !lives.some((life) => life.name === name && takesPart(life)));
     this.lackedMembers = this.#failure === undefined && gone.length > spare;
+    const isReading = lives.some(({ waits }) => [...waits.keys()].some(({ kind }) => kind === 'reader'));
     const reason = this.lackedMembers
       ? `this group can do without ${spare} of its members, and lacks ${gone.join(', ')}`
-      : `no call has ended for ${STUCK_MS / 1_000} s beyond its time-out. A rehearsal does not advance \`setTimeout\` or \`AbortSignal.timeout\``;
+      : `no call has ended for ${STUCK_MS / 1_000} s after all time-outs${isReading ? READER_HINT : ''}`;
     this.#fail({ code: 'stuck', message: `the rules are stuck: ${reason}` });
   }
 

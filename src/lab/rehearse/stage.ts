@@ -18,6 +18,10 @@ import { watchedGroup } from './watched-group.ts';
 
 const DELAY_MS = 5;
 const RELOAD_MS = 100;
+/** How long after the last call or disturbance members count as idle, and how long before the next time-out they no longer do. */
+const IDLE_MS = 5_000;
+/** Idle members run their timers only this often. With a longer step their clocks would make up for the missed ticks. */
+const IDLE_TIMER_STEP_MS = 250;
 /** This many reloads of a member without a new step of the game are an endless loop. */
 const RELOADS_IN_A_ROW_MAX = 30;
 
@@ -52,6 +56,7 @@ export class Stage {
   readonly #reloadsInARow = new Map<string, number>();
   /** Undoes what members that are closing have changed in the process. */
   readonly #cleanUps = new Set<() => void>();
+  #notedMs = 0;
 
   /** @throws QuorumcastError ERR_CONFIG or ERR_USAGE for names and options that a group refuses */
   constructor(setup: Setup, seed: number, isGentle: boolean, context: StageContext) {
@@ -112,6 +117,20 @@ export class Stage {
     }
   }
 
+  /** Most of what a time-out costs is the ticks of idle members, so those are thinned out. Call it every virtual second. */
+  paceTimers(): void {
+    const { nowMs } = this.world;
+    const lives = this.lives.filter(({ end }) => end === undefined);
+    const busyMs = [this.#notedMs, ...this.onlineAtMs.values(), ...lives.map(({ activeMs }) => activeMs)];
+    const isFarOff = ([{ ms }, dueMs]: [Wait, number]): boolean =>
+      ms === undefined || dueMs > nowMs + IDLE_MS;
+    const isIdle =
+      busyMs.every((ms) => Math.abs(nowMs - ms) > IDLE_MS) &&
+      lives.every(({ waits }) => [...waits].every(isFarOff));
+    for (const { process } of lives)
+      if (process !== undefined) process.timerStepMs = isIdle ? IDLE_TIMER_STEP_MS : 0;
+  }
+
   /** Stops all rules. The members have only virtual timers and files, which nobody runs from now on. */
   close(): void {
     for (const life of this.lives) life.end ??= 'stopped';
@@ -170,7 +189,7 @@ export class Stage {
       if (life.end === undefined) life.returned = { value, snapshot: snapshotOf(value) };
     } catch (error) {
       if (life.end === undefined) life.thrown = { error };
-      const open = [...life.waits].find(({ kind }) => kind === 'round');
+      const open = [...life.waits.keys()].find(({ kind }) => kind === 'round');
       const aside =
         open === undefined ? '' : `\n${open.what} was still open, so an \`await\` may be missing.`;
       life.report('threw', `the rules threw at ${life.label}: ${reasonOf(error)}${aside}`, error);
@@ -222,6 +241,7 @@ export class Stage {
   }
 
   #note(text: string): void {
+    this.#notedMs = this.world.nowMs;
     this.events.push(`${(this.world.nowMs / 1_000).toFixed(1)} s: ${text}`);
   }
 }
