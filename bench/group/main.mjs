@@ -21,6 +21,7 @@
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
+//                       rehearse   a test of a time-out beside real time, ten times the turns, and games of dice
 //   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
@@ -209,6 +210,17 @@ const PARTS = {
         memory: () => inProcess({ bytes, clock: 'elapsed' }),
       },
     ]),
+  rehearse() {
+    const run = (trial, turns) => (seed) => inProcess({ trial, turns, seed }, 'rehearse.mjs');
+    return [
+      ['a test with a time-out of 60 s, seconds', { real: run('real'), rehearsed: run('rehearsed') }],
+      [
+        'rehearsed turns, seconds of processor time',
+        { '500 turns': run('turns', 500), '50 turns': run('turns', 50) },
+      ],
+      ['rehearsed games of dice, per second of processor time', { games: run('dice') }],
+    ];
+  },
   reload: () => reloadRows(rounds),
   browser: () =>
     forSizes((bytes) => [

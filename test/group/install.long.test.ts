@@ -1,5 +1,5 @@
 // The package for groups, installed by npm outside the checkout. `system/browser/dice.test.ts` runs the template on it.
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { quorumcast, temporaryFolder } from '../kit/cli.ts';
@@ -89,4 +89,17 @@ test('a project of `new --template group` depends on this very file', async () =
   expect(
     readFileSync(join(project, 'dice/vendor', archive)).equals(readFileSync(join(project, archive))),
   ).toBe(true);
+});
+
+test('it runs the tests of the guide to rehearsals under node:test, and leaves nothing running', async () => {
+  await installed();
+  write(project, {
+    'guide/auction.js': /```javascript\n(.*?)```/s.exec(read('docs/guides/groups.md'))[1],
+    'guide/auction.test.js': /```js\n(.*?)```/s.exec(read('docs/guides/rehearse.md'))[1],
+  });
+  cpSync(join(ROOT, 'node_modules/valibot'), join(project, 'guide/node_modules/valibot'), {
+    recursive: true,
+  });
+  const finished = runNode(project, ['--test', '--test-reporter=tap', 'guide/auction.test.js']);
+  expect(finished).toEqual({ status: 0, text: expect.stringContaining('# pass 3') });
 });

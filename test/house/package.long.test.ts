@@ -21,7 +21,7 @@ const entries = Object.keys(manifest.exports)
   .filter((subpath) => typeof manifest.exports[subpath] === 'object')
   .map((subpath) => `quorumcast${subpath.slice(1)}`);
 /** The entry points whose types must not need those of Node. */
-const NODE_ONLY = ['quorumcast', 'quorumcast/postgres', 'quorumcast/relay'];
+const NODE_ONLY = ['quorumcast', 'quorumcast/postgres', 'quorumcast/rehearse', 'quorumcast/relay'];
 const portable = entries.filter((entry) => !NODE_ONLY.includes(entry));
 
 /** What `attw` brings along. */

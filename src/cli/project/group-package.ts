@@ -17,7 +17,7 @@ const DOCUMENTS = [
   'SECURITY.md',
   'dist/bundled/LICENSES.md',
   'dist/bundled/ws.LICENSES.md',
-  ...['groups', 'lobby', 'ask', 'rounds', 'same-state', 'online', 'relay', 'transports'].map(
+  ...['groups', 'lobby', 'ask', 'rounds', 'same-state', 'rehearse', 'online', 'relay', 'transports'].map(
     (name) => `docs/guides/${name}.md`,
   ),
   ...['errors', 'group-limits'].map((name) => `docs/reference/${name}.md`),
