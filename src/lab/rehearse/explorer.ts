@@ -3,7 +3,7 @@
 import { Prng } from '../../base/prng.ts';
 import { ask } from '../../group/ask/ask.ts';
 import type { JoinedGroup } from '../../group/member/types.ts';
-import type { GroupWorld } from '../campaigns/groups/world.ts';
+import type { GroupWorld } from '../virtual/group-world.ts';
 import { intercepting, lyingGroup } from './liar.ts';
 import { asJson } from './odd-values.ts';
 import type { Setup } from './options.ts';

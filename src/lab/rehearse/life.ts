@@ -1,5 +1,5 @@
 import { codeOf } from '../../base/realm.ts';
-import type { GroupProcess } from '../campaigns/groups/world.ts';
+import type { GroupProcess } from '../virtual/group-world.ts';
 import type { Snapshot } from './snapshot.ts';
 
 /** This many calls in one virtual instant are an endless loop. */

@@ -7,7 +7,7 @@ import type { GroupPlatform } from '../../group/platforms/platform.ts';
 import { PROCESS_PLATFORM } from '../../host/ports/process.ts';
 import type { ClientKey } from '../../keys/key.ts';
 import type { NodePlatform } from '../../node/ports.ts';
-import { type GroupProcess, GroupWorld, NODE_CODE } from '../campaigns/groups/world.ts';
+import { type GroupProcess, GroupWorld, NODE_CODE } from '../virtual/group-world.ts';
 import { Draws } from './draws.ts';
 import { Explorer } from './explorer.ts';
 import { Life, type LifeContext, never, type Wait } from './life.ts';
