@@ -157,7 +157,7 @@ export class Stage {
       ...NODE_CODE.PLATFORM,
       listenerThrew: (message, error) => life.report('threw', `at ${life.label}, ${message}`, error),
       tolerateClosed: () => {
-        const cleanUp = PROCESS_PLATFORM.tolerateClosed();
+        const cleanUp = PROCESS_PLATFORM.tolerateClosed?.() ?? (() => undefined);
         this.#cleanUps.add(cleanUp);
         return () => void (this.#cleanUps.delete(cleanUp) && cleanUp());
       },
