@@ -1,9 +1,10 @@
 // Fixed vectors of docs/reference/formats/ask.md. Members of different releases must compute the same, so never change them.
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
+import { fromHex, toHex } from '../../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../../src/base/utf8.ts';
 import { AskNotes } from '../../../src/group/ask/ask-notes.ts';
 import { ASK_MARKER } from '../../../src/group/ask/ask-runner.ts';
+import { decodeTime, encodeTime } from '../../../src/group/ask/time-messages.ts';
 import { decodeAsk } from '../../../src/protocol/ask/codec.ts';
 import { sha256 } from '../rounds/scene.ts';
 import { AskScene } from './scene.ts';
@@ -73,6 +74,29 @@ test('the file `ask-notes`', async () => {
   notes.save();
   await notes.close();
   expect(written).toEqual([['ask-notes', content]]);
+});
+
+test('a fixed deadline, and the file `ask-texts-0`', async () => {
+  const stored = {
+    'ask-notes': `{"deadlines":[["${ID}",1800000030000,true]],"texts":[],"textFiles":1}`,
+    'ask-texts-0': `{"texts":[["${ID}",[[1,{"base64":"InJvY2si"}]]]]}`,
+  };
+  const written = [];
+  const write = async (...file) => written.push(file);
+  const notes = await AskNotes.open({ isDurable: true, read: async (name) => stored[name], write });
+  expect([notes.deadlines.get(ID).isFixed, notes.textsOf(ID)]).toEqual([true, [[1, encodeUtf8('"rock"')]]]);
+  notes.save();
+  await notes.close();
+  expect(written).toEqual([['ask-notes', stored['ask-notes']]]);
+});
+
+test.each([
+  ['query', { id: ID, serial: 7 }, `0107${ID}`],
+  ['reply', { id: ID, serial: 7, leftMs: 30_000 }, `0107${ID}00007530`],
+])('a %s about the time left', (_, message, hex) => {
+  expect([toHex(encodeTime(message)), decodeTime(fromHex(hex))]).toEqual([hex, message]);
+  for (const other of [`02${hex.slice(2)}`, `${hex}00`, hex.slice(0, -2)])
+    expect(decodeTime(fromHex(other))).toBeUndefined();
 });
 
 test.each([
