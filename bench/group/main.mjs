@@ -10,7 +10,8 @@
 //                       same       a turn of the dice game with and without assertSame, in virtual time
 //                       sealing    what a member computes in a sealed round, in Chromium with native and with portable X25519
 //                       life       how many moves or draws a lobby's quota holds, in virtual time
-//                       liars      a move and a draw while f liars try to slow them down, in virtual time
+//                       writes     the bytes written for each of 2,000 sealed questions, in virtual time. It takes minutes
+//                       liars      a move, a draw and a question while f liars try to slow them down, in virtual time
 //                       long       1 MiB, whole and in shards, in virtual time
 //                       downlink   1 MiB, where one member has a downlink of 1 Mbit/s and all other lines are wide, in virtual time
 //                       sockets    moves and 1 MiB among 16 members, over WebSockets behind a throttle
@@ -22,7 +23,7 @@
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
 //                       rehearse   a test of a time-out beside real time, ten times the turns, and games of dice
-//   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, liars, long, downlink and members
+//   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
@@ -137,6 +138,10 @@ const PARTS = {
   life: () =>
     forMembers([4, 7, 12, 16, 31], (n) => [
       [`a lobby of ${n}`, { group: (seed) => inProcess({ n, seed }, 'life.mjs') }],
+    ]),
+  writes: () =>
+    forMembers([4], (n) => [
+      [`sealed answers of ${n}`, { group: (seed) => inProcess({ n, seed }, 'writes.mjs') }],
     ]),
   liars: () =>
     forMembers([4, 7, 10], (n) => [

@@ -198,9 +198,10 @@ export class OrderFollower {
       // The last save may have come before long messages were ordered, and a quiet group would keep them for good.
       if (holdsCounted(this.#savedIndex) && !holdsCounted(this.#index)) this.save();
     } else if (this.save()) {
+      // That second save must not write more than the messages that it lets the log drop.
+      if (this.#unsavedBytes >= this.#fileBytes) this.#countedNumber = node.store.deliveredCount;
       this.#unsavedBytes = 0;
       this.#savedRecords = node.store.stats.records;
-      this.#countedNumber = node.store.deliveredCount;
     }
   }
 }
