@@ -14,11 +14,12 @@ for (const tactic of Object.keys(TACTICS)) {
     tactic,
     moves: 2 * n,
     draws: 3,
+    questions: 7,
     longBytes: 0,
     pauseMs: 400,
     isLobby: true,
   });
-  if (run.draw === undefined) throw new Error(`with the tactic ${tactic}, ${run.violations.join('; ')}`);
+  if (run.question === undefined) throw new Error(`with the tactic ${tactic}, ${run.violations.join('; ')}`);
   console.error(`${tactic}: a move takes ${run.move.medianMs} ms, and a draw ${run.draw.medianMs}`);
   runs.push(run);
 }
@@ -30,6 +31,8 @@ console.log(
     'the slowest move, ms': worst(({ move }) => move.slowestMs),
     'a draw without lies, ms': worst(({ draw }) => draw.usualMs),
     'a draw under the worst liar, ms': worst(({ draw }) => draw.medianMs),
+    'a question without lies, ms': worst(({ question }) => question.usualMs),
+    'a question under the worst liar, ms': worst(({ question }) => question.medianMs),
   }),
 );
 process.exit();

@@ -2,9 +2,9 @@
 // npm run lab -- groups [FIRST_SEED] [RUNS] [--only PART] [--tactic NAME] [--members N] [--code CODE] [--minutes N] [--json]
 //   FIRST_SEED RUNS  default: 1 and 200, or with --minutes as many as fit. Each seed gives one run of each part
 //   --only PART      faults: a hostile relay, crashes and the simulator's liars
-//                    times: honest links, and liars that try to slow moves and draws down
+//                    times: honest links, and liars that try to slow moves, draws and questions down
 //                    asks: a game on ask, with liars, reloads, trimmed logs, used-up quotas and members that leave
-//   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead or mixed. Default: the seed decides
+//   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead, block or mixed. Default: the seed decides
 //   --members N      4 to 31. Default: the seed decides
 //   --code CODE      what correct members run in the parts faults and asks: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
@@ -25,7 +25,7 @@ const SIZES = [4, 4, 4, 4, 5, 6, 7, 4, 4, 4, 7, 8, 4, 4, 4, 9, 4, 4, 10];
 const LIARS = [undefined, ...COMMON_STRATEGIES];
 /** The lengths of these two lists have no common divisor, so all combinations occur. */
 const TIMED_SIZES = [4, 7, 4, 10, 4, 7, 4];
-const TIMED_LIARS = [...Object.keys(TACTICS), ...new Array(15).fill('mixed')];
+const TIMED_LIARS = [...Object.keys(TACTICS), ...new Array(14).fill('mixed')];
 
 async function onChosenCode(runOne, scenario) {
   const code = flags.code ?? (isBrowserSeed(scenario.seed) ? 'browser' : 'node');
@@ -49,10 +49,11 @@ async function times(seed) {
   const n = members ?? TIMED_SIZES[seed % TIMED_SIZES.length];
   const liar = flags.tactic ?? TIMED_LIARS[seed % TIMED_LIARS.length];
   const run = await runTimed({ seed, n, tactic: liar === 'mixed' ? undefined : liar });
-  const { move, draw, afterLongMs, drawn } = run;
+  const { move, draw, question, afterLongMs, drawn } = run;
   const summary = [
     move && `a move ${move.medianMs} ms (${move.usualMs} without lies), the slowest ${move.slowestMs}`,
     draw && `a draw ${draw.medianMs} (${draw.usualMs})`,
+    question && `a question ${question.medianMs} (${question.usualMs})`,
     afterLongMs && `a move after ${drawn.longBytes} bytes ${afterLongMs}`,
   ];
   return { n, liar, run, summary: summary.filter(Boolean).join(', ') };

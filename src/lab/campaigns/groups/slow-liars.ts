@@ -22,6 +22,8 @@ import type { GroupProcess, GroupWorld, ProcessOptions } from './world.ts';
 const OVERLAP_MS = 100;
 /** How many instances more than it has delivered a false status or proposal claims. */
 const AHEAD_INSTANCES = 5_000;
+/** The same for a blocking mark. */
+const BLOCKING_INSTANCES = 3;
 /** How long liars wait for the end of a round that they use up. */
 const ROUND_MS = 300;
 /** A stalling leader checks this often, and at most this many times, whether the move is delivered. */
@@ -67,7 +69,8 @@ export class SlowLiars {
   begin(tactic: Tactic): void {
     this.#tactic = tactic;
     if (tactic.packets !== 'sent') this.#disturbPackets();
-    const { rotation } = tactic;
+    const { rotation, dripMs } = tactic;
+    if (dripMs !== undefined) this.#drip(dripMs);
     if (typeof rotation !== 'number') return;
     const rotate = (): void => {
       this.#rotate();
@@ -113,6 +116,11 @@ export class SlowLiars {
       else if (packets === 'late') world.after(prng.below(lateMs + 1), () => relay(sent));
       else if (prng.chance(4, 5)) relay(sent);
     };
+  }
+
+  #drip(intervalMs: number): void {
+    this.#broadcastBytes();
+    this.#world.after(intervalMs, () => this.#drip(intervalMs));
   }
 
   #broadcastBytes(): void {
@@ -167,6 +175,11 @@ export class SlowLiars {
             );
             honest.mark(hasAccused ? mark : { ...mark, expected });
             hasAccused = true;
+          } else if (marks === 'blocking') {
+            const seen = mark.seen.map(
+              (instance, id) => instance + (id === liar.id ? 0 : BLOCKING_INSTANCES),
+            );
+            honest.mark({ ...mark, seen });
           } else if (marks !== 'withheld') (marks === 'false' ? falsifying : honest).mark(mark);
         });
       },

@@ -22,9 +22,10 @@ export interface Tactic {
   /**
    * What everybody gets of a liar's marks. With `stalling` it marks only the rounds that it leads. During a move it then leaves the
    * move out if it can, and sends the mark `lateMs` after the others have begun to wait for it. With `accusing` its first proposal
-   * expects an instance that the first player has never sent, and it too marks only the rounds that it leads.
+   * expects an instance that the first player has never sent, and it too marks only the rounds that it leads. With
+   * `blocking` each mark names instances that will exist only a little later, so that its own stream waits to be ordered.
    */
-  readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling' | 'accusing';
+  readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling' | 'accusing' | 'blocking';
   /** Before each move, liars send up to this many messages, each in a round of its own, until it is their turn to lead. */
   readonly steeringMax: number;
   /**
@@ -46,9 +47,11 @@ export interface Tactic {
   readonly burst: number;
   /** How long before a move they do that. If it is negative, they do it that long after the move has begun. */
   readonly leadMs: number;
+  /** If given, they also broadcast all the time, at this interval. */
+  readonly dripMs?: number;
   /** Whether liars end their links to victims before each move, which then need a new handshake. */
   readonly dropsLinks: boolean;
-  /** Whether liars take part in draws. */
+  /** Whether liars take part in draws and questions. */
   readonly draws: boolean;
 }
 
@@ -107,6 +110,19 @@ export const TACTICS = {
   rotate: { ...WITHHOLDING, decoyBytes: 8_000, victims: 'f', sharesVictims: false, rotation: 'each-move' },
   /** Uses up rounds until the liars lead, and then proposes just before the deadline. */
   lead: { ...HONEST, votes: 'withheld', victims: 'all', marks: 'stalling', steeringMax: 10, lateMs: 70 },
+  /** Keeps a victim slightly behind in a stream whose messages are ordered late, so that it catches up before each question. */
+  block: {
+    ...HONEST,
+    payloads: 'late',
+    responses: 'withheld',
+    votes: 'withheld',
+    statuses: 'ahead',
+    marks: 'blocking',
+    lateMs: 95,
+    senders: 'one',
+    dripMs: 20,
+    draws: false,
+  },
 } satisfies Record<string, Tactic>;
 
 /** Draws a mixture. The times lie around the deadline of a round, and around the waits for a response. */

@@ -1,11 +1,13 @@
 /**
  * One seeded run of a group on honest, wide links, which measures how much f liars slow it down. The same members first play
  * without lies. A *move* lasts from a correct member's broadcast until all correct members have it in the order, and a *draw*
- * from their calls of `random` until all have the result.
+ * from their calls of `random` until all have the result. A *question* lasts likewise from their calls of `ask`, and goes to one
+ * player, who answers at once.
  */
 
 import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
+import { type AskOptions, ask } from '../../../group/ask/ask.ts';
 import { planOf } from '../../../group/member/definition.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { drawTactic, HONEST, TACTICS, type Tactic } from './tactics.ts';
@@ -14,7 +16,7 @@ import { type GroupProcess, GroupWorld } from './world.ts';
 const MIB = 2 ** 20;
 const LINK_MS = 25;
 
-/** With liars, the median move and the median draw may take this many times as long as without. */
+/** With liars, the median move, draw and question may take this many times as long as without. */
 const RATIO_MAX = 3;
 const SLOWEST_MOVE_MS = 2_000;
 /** What a liar's long message may add to a move: a fixed time, and a time for each MiB. */
@@ -23,9 +25,10 @@ const LONG_MS_PER_MIB = 20_000;
 
 /** A run ends at the first move or draw that takes longer. */
 const PATIENCE_MS = 60_000;
-/** How many moves and draws are timed without lies, and how many moves after a long message. */
+/** How many moves, draws and questions are timed without lies, and how many moves after a long message. */
 const USUAL_MOVES = 5;
 const USUAL_DRAWS = 3;
+const USUAL_QUESTIONS = 5;
 const LONG_MOVES = 3;
 
 /** What decides a run. The seed draws what is not given. */
@@ -40,6 +43,8 @@ export interface TimedScenario {
   readonly players?: number;
   /** How many draws are timed with liars. */
   readonly draws?: number;
+  /** How many questions are timed with liars. Default: as many as draws. */
+  readonly questions?: number;
   /** The length of the message that a liar sends at the end. With 0 it sends none. */
   readonly longBytes?: number;
   /** The time between the end of a move and what liars do before the next. */
@@ -48,7 +53,7 @@ export interface TimedScenario {
   readonly isLobby?: boolean;
 }
 
-/** The times of moves or draws, in milliseconds. */
+/** The times of moves, draws or questions, in milliseconds. */
 export interface Times {
   /** The median without lies. */
   readonly usualMs: number;
@@ -62,6 +67,7 @@ export interface TimedRun {
   readonly drawn: Required<Pick<TimedScenario, 'longBytes' | 'pauseMs' | 'isLobby'>> & Tactic;
   readonly move: Times | undefined;
   readonly draw: Times | undefined;
+  readonly question: Times | undefined;
   /** The slowest move after the liar's long message. */
   readonly afterLongMs: number | undefined;
   readonly violations: readonly string[];
@@ -101,18 +107,22 @@ export async function runTimed(given: TimedScenario): Promise<TimedRun> {
   const game = new TimedGame(world, members, liars, pauseMs);
   const usualMoves = await game.moves(USUAL_MOVES);
   const usualDraws = await game.draws(Math.min(draws, USUAL_DRAWS));
+  const { questions = draws } = given;
+  const usualQuestions = await game.questions(Math.min(questions, USUAL_QUESTIONS));
   game.beginLies(tactic, given.players ?? members.length);
   const move = timesOf(usualMoves, await game.moves(moves));
   const draw = timesOf(usualDraws, await game.draws(draws));
+  const question = timesOf(usualQuestions, await game.questions(questions));
   const afterLong = longBytes === 0 ? [] : await game.moves(LONG_MOVES, prng.bytes(longBytes));
   const afterLongMs = afterLong.length === 0 ? undefined : Math.max(...afterLong);
   for (const life of [...members, ...liars.running]) life.kill();
-  const run = { drawn: { ...tactic, longBytes, pauseMs, isLobby }, move, draw, afterLongMs };
+  const run = { drawn: { ...tactic, longBytes, pauseMs, isLobby }, move, draw, question, afterLongMs };
   return { ...run, violations: [...exceededBounds(run), ...game.violations] };
 }
 
 /** Describes each time of a run that is above its bound. */
-export function exceededBounds({ drawn, move, draw, afterLongMs }: Omit<TimedRun, 'violations'>): string[] {
+export function exceededBounds(run: Omit<TimedRun, 'violations'>): string[] {
+  const { drawn, move, draw, question, afterLongMs } = run;
   const exceeded: string[] = [];
   const check = (what: string, ms: number, boundMs: number): void => {
     if (ms > boundMs) exceeded.push(`${what} takes ${ms} ms, more than ${Math.round(boundMs)}`);
@@ -121,6 +131,7 @@ export function exceededBounds({ drawn, move, draw, afterLongMs }: Omit<TimedRun
   check('the median move', move.medianMs, RATIO_MAX * move.usualMs);
   check('the slowest move', move.slowestMs, SLOWEST_MOVE_MS);
   if (draw !== undefined) check('the median draw', draw.medianMs, RATIO_MAX * draw.usualMs);
+  if (question !== undefined) check('the median question', question.medianMs, RATIO_MAX * question.usualMs);
   const shortMs = Math.max(move.slowestMs, RATIO_MAX * move.usualMs);
   const addedMs = LONG_MS + (LONG_MS_PER_MIB * drawn.longBytes) / MIB;
   if (afterLongMs !== undefined)
@@ -138,7 +149,7 @@ function timesOf(usual: readonly number[], withLiars: readonly number[]): Times 
   return { usualMs: median(usual), medianMs: median(withLiars), slowestMs: Math.max(...withLiars) };
 }
 
-/** The programs of the correct members: they move in turn, and draw together. */
+/** The programs of the correct members: they move and answer in turn, and draw together. */
 class TimedGame {
   /** What has gone wrong, other than a time. The game ends with the first entry. */
   readonly violations: string[] = [];
@@ -150,7 +161,7 @@ class TimedGame {
   #tactic = HONEST;
   /** One without lies: a move is faster if its sender leads, and players that take turns can keep step with the leaders. */
   #players = 1;
-  /** The number of moves and draws so far. */
+  /** The number of moves, draws and questions so far. */
   #steps = 0;
 
   constructor(world: GroupWorld, members: readonly GroupProcess[], liars: SlowLiars, pauseMs: number) {
@@ -190,6 +201,26 @@ class TimedGame {
       if (this.#tactic.draws)
         for (const { group } of this.#liars.running) group.random(name).catch(() => undefined);
       return Promise.all(this.#members.map(async ({ group }) => toHex(await group.random(name))));
+    });
+  }
+
+  /** Returns the time of each question. */
+  questions(count: number): Promise<number[]> {
+    return this.#time('question', count, (name) => {
+      const options: AskOptions = {
+        from: [at(this.#members, this.#steps % this.#players).name],
+        timeoutMs: PATIENCE_MS / 2,
+        onChange: ({ answer }) => void answer?.(name),
+      };
+      if (this.#tactic.draws)
+        for (const { group } of this.#liars.running) ask(group, name, options).catch(() => undefined);
+      return Promise.all(
+        this.#members.map(async ({ group }) => {
+          const { answers, index } = await ask(group, name, options);
+          if (answers.size === 0) throw new Error('the player has lost its turn');
+          return index;
+        }),
+      );
     });
   }
 
