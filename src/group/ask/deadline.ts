@@ -162,6 +162,9 @@ export class Deadline {
   advance(): void {
     const now = this.#ports.time.now();
     for (let next = this.#nextStage(now); next !== undefined; next = this.#nextStage(now)) this.#stage = next;
+    // On a narrow line the first query would delay the own answer, after which the countdown matters less.
+    if (now >= this.#queryAt && this.#serial === 0 && this.#ports.isAnswering())
+      this.#queryAt = now + UNDER_WAY_MS;
     if (now >= this.#queryAt && !this.isOverdue) this.#query();
     if (now >= this.#storeAt || this.#stored !== undefined) this.#store();
     this.#reply(now);

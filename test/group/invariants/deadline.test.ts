@@ -182,6 +182,13 @@ describe("4: a member shows its peers' time", () => {
     expect(script.reply(1, 7_000).reply(2, 7_000).dueAt).toBe(16_000);
   });
 
+  test('its first query gives way to its own answer', () => {
+    const script = Object.assign(new Script(), { isAnswering: true });
+    expect(script.until(1_000).sent).toEqual([]);
+    script.isAnswering = false;
+    expect(script.until(3_000).sent).toHaveLength(3);
+  });
+
   test('its own reply includes the grace that is to come', () => {
     const script = new Script().until(20_000);
     const times = [script.query(), script.until(28_000, []).query(), script.until(29_000).query()];
