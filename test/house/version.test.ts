@@ -69,7 +69,10 @@ test("this version's section of the changelog opens with the three things that m
 });
 
 test('only the table of releases names their commits', () => {
-  const table = sections(read('docs/upgrading.md') ?? '').get('Releases') ?? '';
+  const table =
+    sections(read('docs/upgrading.md') ?? '')
+      .get('Releases')
+      ?.trim() ?? '';
   const commits = [...table.matchAll(/`([0-9a-f]{7})[0-9a-f]*`/g)].map(([, commit = '']) => commit);
   expect(commits.length).toBeGreaterThanOrEqual(5);
   const naming = tree()
