@@ -9,7 +9,7 @@ import { isToken } from '../token.ts';
 import type { RelayLimits } from './limits.ts';
 import type { Refusal, RefusalCounts } from './refusals.ts';
 
-/** How many of the spare connections, which exceed a limit and are about to be told so, one address may have. */
+/** How many of the spare connections, which exceed a limit and are about to be told so, one address may have. It never gets more than half. */
 const SPARE_PER_ADDRESS_MAX = 32;
 /** What a desktop app sends for a page that it has loaded from a file. */
 const FILE_ORIGIN = 'file://';
@@ -89,8 +89,8 @@ export class Admission {
     const isFull = this.#admitted.total >= this.#limits.connections;
     const verdict = this.#addressVerdict(address) ?? (isFull ? 'connections' : undefined);
     this.#verdicts.set(stream, verdict);
-    const hasSpare =
-      this.#spare.total < this.#spareMax && this.#spare.of(address ?? '') < SPARE_PER_ADDRESS_MAX;
+    const ownSpareMax = Math.min(SPARE_PER_ADDRESS_MAX, this.#spareMax / 2);
+    const hasSpare = this.#spare.total < this.#spareMax && this.#spare.of(address ?? '') < ownSpareMax;
     if (verdict !== undefined && !hasSpare) {
       this.#refused[verdict] += 1;
       stream.destroy();

@@ -35,15 +35,20 @@ export const RELAY_LIMITS: RelayLimits = {
 /** A longer timer would fire at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** The files that the process needs besides connections. */
-const OWN_FILES = 64;
+/** The files that the process needs besides connections. Node itself has about 20. */
+const OWN_FILES = 32;
 /** So many connections beyond a limit stay open until they are told which. They also keep the metrics of a full relay readable. */
 const SPARE_MAX = 256;
+/** Where files are scarce, only so many are withheld from clients that could be admitted. */
+const SPARE_MIN = 16;
 
 /** Divides the files that the process may open between admitted connections and spare ones. */
-export function connectionRoom(filesMax: number): { readonly admitted: number; readonly spare: number } {
+export function connectionRoom(
+  filesMax: number,
+  wanted: number = RELAY_LIMITS.connections,
+): { readonly admitted: number; readonly spare: number } {
   const room = Math.max(2, filesMax - OWN_FILES);
-  const spare = Math.min(SPARE_MAX, Math.ceil(room / 4));
+  const spare = Math.min(SPARE_MAX, Math.ceil(room / 4), Math.max(SPARE_MIN, room - wanted));
   return { admitted: room - spare, spare };
 }
 
@@ -52,7 +57,7 @@ export function openFilesWarning(
   { connections }: Partial<RelayLimits>,
   filesMax: number,
 ): string | undefined {
-  const { admitted } = connectionRoom(filesMax);
+  const { admitted } = connectionRoom(filesMax, connections);
   if ((connections ?? RELAY_LIMITS.connections) <= admitted) return undefined;
   const effect =
     connections === undefined

@@ -14,9 +14,6 @@ const GAUGES = [
 /** The figures of the process are collected once, however many relays it runs. */
 const processMetrics = new Registry();
 collectDefaultMetrics({ register: processMetrics });
-// Prometheus reserves the ending `_total` for counters. These gauges are sums of others, which remain.
-for (const kind of ['handles', 'requests', 'resources'])
-  processMetrics.removeSingleMetric(`nodejs_active_${kind}_total`);
 
 /** Returns the metrics in the text format of Prometheus. They name no room and no address. */
 export async function metricsOf(

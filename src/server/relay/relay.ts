@@ -51,7 +51,12 @@ export async function startRelay(options: RelayOptions = {}): Promise<Relay> {
   const filesMax = openFilesMax();
   const limits = limitsOf(options.limits ?? {}, filesMax);
   const refused = noRefusals();
-  const admission = new Admission(options, limits, connectionRoom(filesMax).spare, refused);
+  const admission = new Admission(
+    options,
+    limits,
+    connectionRoom(filesMax, limits.connections).spare,
+    refused,
+  );
   const rooms = new Rooms(limits, refused);
   const upgrader = createUpgrader(ENVELOPE_BYTES_MAX + limits.packetBytes);
   const stats = (): RelayStats => ({

@@ -166,7 +166,7 @@ test.each([
 test.each([
   ['connectionsPerAddress', 32, []],
   // A proxy's connections have no address yet, so only the limit on all spare ones applies.
-  ['connections', connectionRoom(openFilesMax()).spare, ['127.0.0.1']],
+  ['connections', connectionRoom(openFilesMax(), 1).spare, ['127.0.0.1']],
 ])(
   'connections that never send a request count towards %s, and beyond %i spare ones they are cut',
   async (limit, spare, proxies) => {
