@@ -6,6 +6,7 @@ import { type CommandSet, runCommandLine } from './command-line.ts';
 import { EXIT } from './shell/exit.ts';
 import { endDespiteForeignCode } from './shell/foreign-code.ts';
 import { unexpectedErrorText } from './shell/unexpected.ts';
+import { endDespiteUnreadOutput } from './shell/unread-output.ts';
 
 let done = false;
 
@@ -44,6 +45,7 @@ export function runProcess(commands: CommandSet): void {
     done = true;
     process.exitCode = code;
     endDespiteForeignCode();
+    endDespiteUnreadOutput();
   });
 }
 

@@ -9,6 +9,7 @@ import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { aborted, interruptSignal } from '../shell/interrupt.ts';
+import { noteService } from '../shell/unread-output.ts';
 
 interface Options {
   readonly host?: string;
@@ -21,6 +22,7 @@ interface Options {
 
 /** Runs `quorumcast relay`, until SIGINT, SIGTERM or SIGHUP. */
 export async function run({ terminal, cwd }: Cli, _: readonly string[], options: Options): Promise<ExitCode> {
+  noteService();
   const signal = interruptSignal();
   const {
     host = '127.0.0.1',

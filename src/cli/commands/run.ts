@@ -38,6 +38,7 @@ import { CommandError, describeError, usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from '../shell/exit.ts';
 import { aborted, interruptSignal, unlessAborted } from '../shell/interrupt.ts';
 import { count, formatDuration } from '../shell/terminal.ts';
+import { noteService } from '../shell/unread-output.ts';
 import { quorumText } from '../text/cluster-text.ts';
 
 /** Options of `run`. */
@@ -58,6 +59,7 @@ const DRAIN_MS = 2_000;
 export async function run(cli: Cli, _args: readonly string[], options: RunCommandOptions): Promise<ExitCode> {
   const { terminal } = cli;
   giveHeapRoom();
+  noteService();
   const signal = options.exitWithParent === true ? superviseByParent() : interruptSignal();
   try {
     const { env, cwd } = cli;

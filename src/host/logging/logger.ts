@@ -2,6 +2,7 @@ import { destination as fileDestination, pino } from 'pino';
 import { isBytes, isError } from '../../base/realm.ts';
 import { visible } from '../../base/visible.ts';
 import type { Logger } from '../options/api.ts';
+import { stderrPipe } from './log-pipe.ts';
 import { Repeats } from './repeats.ts';
 
 /**
@@ -20,7 +21,7 @@ export interface LoggerOptions {
   readonly format?: LogFormat;
   /** Fields of every line, such as node and epoch. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** Where lines are written. Default: standard error, synchronously, so that the last line before a crash is not lost. */
+  /** Where lines are written. Default: standard error, at once unless it is a full pipe, so that the last line before a crash is not lost. */
   readonly destination?: LineDestination & { readonly isTTY?: boolean };
   /** Equal events within this time become one line, unless they are changes of state. Default 60,000; 0: never. */
   readonly repeatsWindowMs?: number;
@@ -74,7 +75,7 @@ function isChange(event: string, fields: Readonly<Record<string, unknown>>): boo
 /** Creates a logger that writes JSON lines, or lines for people. Never collapses `debug` lines. */
 export function createLogger(options: LoggerOptions = {}): ClosableLogger {
   const { level = 'info', repeatsWindowMs = 60_000 } = options;
-  const out = target(options);
+  const out = target(options, (count): void => lines.error(line(shared, 'log.dropped', { lines: count })));
   const lines = pino(
     {
       level,
@@ -129,9 +130,19 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
   };
 }
 
-function target({ format = 'auto', destination, colour }: LoggerOptions): LineDestination {
+function standardError(onDropped: (lines: number) => void): LineDestination {
+  const pipe = stderrPipe();
+  return pipe === undefined
+    ? fileDestination({ fd: 2, sync: true })
+    : { write: (line) => pipe.write(line, onDropped) };
+}
+
+function target(
+  { format = 'auto', destination, colour }: LoggerOptions,
+  onDropped: (lines: number) => void,
+): LineDestination {
   const isTerminal = destination === undefined ? process.stderr.isTTY : destination.isTTY === true;
-  const out = destination ?? fileDestination({ fd: 2, sync: true });
+  const out = destination ?? standardError(onDropped);
   if (format === 'json' || (format === 'auto' && !isTerminal))
     return { write: (line) => out.write(`${visible(line.trimEnd())}\n`) };
   const paints = colour ?? (isTerminal && (process.env['NO_COLOR'] ?? '') === '');
