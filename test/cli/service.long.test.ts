@@ -187,6 +187,48 @@ test('a survivor is told which of its messages a recovery makes void, and can st
   expect(await here.paste('p1', `cd later && ${right}`)).toContain(`kept: all up to index ${ordered + 2}`);
 });
 
+test('a recovery that loses more than it regains asks at a terminal, and nowhere else', {
+  timeout: 300_000,
+}, async () => {
+  const here = await founded();
+  const sendAndStop = async (...texts: string[]) => {
+    for (const text of texts) await here.look('p1', 'send', text, '--wait', 'ordered');
+    await here.until('p1', async () => {
+      const { order, record } = await here.get('p1', '/v1/status');
+      return record.certified === order.ordered;
+    });
+    await here.paste('p1', `quorumcast service stop && quorumcast keygen p1 --address ${here.peer('p1')}`);
+  };
+  await here.paste(
+    'p1',
+    'quorumcast service start cluster.json --found && quorumcast send kept --wait certified && quorumcast backup backup',
+  );
+  await sendAndStop('dropped');
+  const stale = 'cluster recover p1.card.json --from backup';
+  expect(await here.answer('p1', stale, '\n')).toMatchObject({
+    code: 130,
+    stderr: expect.stringContaining('make 1 message VOID, and regain none. Continue?'),
+  });
+  await here.paste('p1', `quorumcast ${stale} && quorumcast cluster sign recovered.json`);
+  await here.paste('p1', 'quorumcast service start recovered.json --from-backup backup');
+  await sendAndStop('one', 'two', 'three');
+
+  const habit = 'cluster recover p1.card.json --from ../data --cluster cluster.json --out';
+  const before = readdirSync(here.path('p1', 'work'));
+  const declined = await here.answer('p1', `${habit} right.json`, 'n\n');
+  expect(declined).toMatchObject({
+    code: 130,
+    stderr: expect.stringContaining('make 3 messages VOID, and regain 1. Continue?'),
+  });
+  expect(readdirSync(here.path('p1', 'work'))).toEqual(before);
+  const [, right] = /`(quorumcast cluster recover .*?)`/.exec(declined.stderr);
+  expect(await here.paste('p1', `${right} && rm -r backup-of-data`)).toContain('kept: all up to index 4');
+
+  expect(await here.paste('p1', `quorumcast ${habit} script.json`)).toContain('kept: all up to index 2');
+  expect((await here.answer('p1', `${habit} confirmed.json`, 'yes\n')).code).toBe(0);
+  expect((await here.answer('p1', `${habit} unasked.json --yes`, '')).code).toBe(0);
+});
+
 test('a new member checks its backup and its settings before it signs, and keeps its log when the request is repeated', {
   timeout: 300_000,
 }, async () => {

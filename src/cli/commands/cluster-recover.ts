@@ -18,20 +18,21 @@ import { withProgress } from '../backup/report.ts';
 import { interrupted } from '../http/http-client.ts';
 import { remarkOnMembers } from '../input/addresses.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
-import { type EarlierLog, earlierLogIn, lostInVain, unreadText } from '../member/earlier-log.ts';
-import { warnOfVoidedMessages } from '../member/voided-messages.ts';
+import { type EarlierLog, earlierLogIn, type Trade, tradeOf, unreadText } from '../member/earlier-log.ts';
+import { voidedMessages } from '../member/voided-messages.ts';
 import { refuseRecord, timeText } from '../record/passes.ts';
 import { definitionFileOf } from '../service/logs.ts';
 import { settingsIfUsable } from '../service/own-keys.ts';
 import { definitionIn, memberSettings, newestLogIn } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
+import { type ConfirmOptions, confirm } from '../shell/confirm.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import { count, type Terminal, table } from '../shell/terminal.ts';
 import { clusterObject, describeCluster, loadCards } from '../text/cluster-text.ts';
 
-interface ClusterRecoverOptions {
+interface ClusterRecoverOptions extends ConfirmOptions {
   readonly cluster?: string;
   readonly from: readonly string[];
   readonly faulty?: number;
@@ -102,23 +103,35 @@ export async function run(
     return refuseRecord(cli, error);
   }
   const { definition, source, index, mayBeLost, begunAnew, missingPayloads } = result;
+  // The right command writes the later log to the same folders.
+  const removeNewFolders = (): Promise<unknown> =>
+    Promise.all(newFolders.map((folder) => rm(folder, { recursive: true, force: true })));
+  const losses: Loss[] = [];
   for (const earlier of earlierLogs) {
-    const lost = await lostInVain(earlier, definition);
-    if (lost === 0) continue;
-    // The right command writes the later log to the same folders.
-    for (const folder of newFolders) await rm(folder, { recursive: true, force: true });
+    const trade = await tradeOf(earlier, definition);
+    if (trade.lost <= trade.regained) continue;
     const file = await definitionFileOf(earlier.newest, {
       cluster: pathFrom(cwd, trustedPath),
       dataDir: earlier.root,
     });
-    const message = `${unreadText(earlier)}. That would make ${count(lost, 'message')} VOID, and regain none`;
     const hint = `name the recovered definition or a later one: \`${commandWith(args, options, file ?? 'FILE')}\``;
-    return refuseRecord(cli, new ProofError('recovered', message, hint));
+    if (trade.regained === 0 && trade.regainsMachine !== true) {
+      await removeNewFolders();
+      const message = `${unreadText(earlier)}. That would ${tradeText(trade)}`;
+      return refuseRecord(cli, new ProofError('recovered', message, hint));
+    }
+    losses.push({ ...trade, hint });
   }
+  const voided = await voidedMessages(cli, definition, logs);
+  if (voided?.trade !== undefined) losses.push({ ...voided.trade, hint: voided.warning });
   for (const earlier of earlierLogs)
     terminal.warn(
       `${unreadText(earlier)}. All that was ordered since that recovery would be VOID. To keep it, name the recovered definition or a later one`,
     );
+  await confirmLosses(terminal, options, losses).catch(async (error: unknown) => {
+    await removeNewFolders();
+    throw error;
+  });
   await replaceFile(path, serializeClusterDefinition(definition));
   terminal.emit(
     {
@@ -149,7 +162,7 @@ export async function run(
     terminal.warn(
       `no source reaches epoch ${trusted.epoch} of ${trustedPath}: all from epoch ${definition.epoch} on is lost`,
     );
-  await warnOfVoidedMessages(cli, definition, logs);
+  if (voided !== undefined) terminal.warn(voided.warning);
   const isSupervised = (await settingsIfUsable(cli))?.config.supervised === true;
   const file = shellWord(options.out);
   terminal.talk(
@@ -163,6 +176,25 @@ export async function run(
       `      once all have signed, this member runs \`quorumcast service start ${file} --from-backup ${shellWord(source.dir)}\``,
     );
   return EXIT.ok;
+}
+
+/** A trade, with the way to avoid it. */
+type Loss = Trade & { readonly hint: string };
+
+/** Asks at a terminal if a log loses more than it regains. @throws CommandError ERR_ABORTED */
+async function confirmLosses(
+  terminal: Terminal,
+  options: ConfirmOptions,
+  losses: readonly Loss[],
+): Promise<void> {
+  const [worst] = losses.filter(({ lost, regained }) => lost > regained).sort((a, b) => b.lost - a.lost);
+  if (worst !== undefined)
+    await confirm(terminal, options, `This recovery would ${tradeText(worst)}. Continue?`, worst.hint);
+}
+
+function tradeText({ lost, regained, regainsMachine }: Trade): string {
+  const machine = regainsMachine === true ? ', but restore a state machine' : '';
+  return `make ${count(lost, 'message')} VOID, and regain ${regained || 'none'}${machine}`;
 }
 
 /**

@@ -32,15 +32,29 @@ export async function earlierLogIn(root: string, chosen: ClusterDefinition): Pro
   return { root, log, newest, recovery: last ?? recoveries[0] };
 }
 
-/**
- * Returns how many messages of the newest log `next` makes void without a gain. That is 0 if `next` keeps a message or a
- * machine that the earlier recovery has dropped. @throws QuorumcastError
- */
-export async function lostInVain({ newest, recovery }: EarlierLog, next: ClusterDefinition): Promise<number> {
+/** What a recovery changes, compared with the log in which a member has run last. */
+export interface Trade {
+  /** The messages of that log that become void. */
+  readonly lost: number;
+  /** The messages that the recovery keeps, and that log lacks. */
+  readonly regained: number;
+  /** Whether it keeps a machine that an earlier recovery has dropped. */
+  readonly regainsMachine?: boolean;
+}
+
+/** @throws QuorumcastError */
+export async function tradeOf({ newest, recovery }: EarlierLog, next: ClusterDefinition): Promise<Trade> {
   const [before, now] = [recovery?.recovered, next.recovered];
-  if (before === undefined || now === undefined || now.ordered > before.ordered) return 0;
-  if (now.machines.some(({ name }) => before.machines.every((kept) => kept.name !== name))) return 0;
-  return Math.max(0, (await reachOfLog(newest.dir)).index - now.ordered);
+  if (before === undefined || now === undefined) return { lost: 0, regained: 0 };
+  const common = Math.min(before.ordered, now.ordered);
+  const regained = now.ordered - common;
+  const regainsMachine = now.machines.some(({ name }) => before.machines.every((kept) => kept.name !== name));
+  const { index } = await reachOfLog(newest.dir).catch((error: unknown) => {
+    // A correction needs nothing from the log that it replaces.
+    if (regained > 0 || regainsMachine) return { index: common };
+    throw error;
+  });
+  return { lost: Math.max(0, index - common), regained, regainsMachine };
 }
 
 export function unreadText({ root, newest }: EarlierLog): string {

@@ -10,16 +10,35 @@ import { definitionFileOf, logsIn, type MemberLog } from '../service/logs.ts';
 import { settingsIfUsable } from '../service/own-keys.ts';
 import type { Cli } from '../shell/cli.ts';
 import { count } from '../shell/terminal.ts';
+import type { Trade } from './earlier-log.ts';
 
-/**
- * Warns if `definition` comes from a recovery that omits messages in the log of this folder's member. Returns the last
- * index of that log if so. `sources`: the logs that the recovery has read, about which it warns by itself.
- */
+/** What a recovery omits of a member's log. If the log cannot be read, there is only the warning. */
+export interface VoidedMessages {
+  readonly warning: string;
+  /** The last index of the log. */
+  readonly index?: number;
+  readonly trade?: Trade;
+}
+
+/** Prints the warning of `voidedMessages`, if there is one, and returns its index. */
 export async function warnOfVoidedMessages(
   cli: Cli,
   definition: ClusterDefinition,
-  sources: readonly string[] = [],
 ): Promise<number | undefined> {
+  const voided = await voidedMessages(cli, definition);
+  if (voided !== undefined) cli.terminal.warn(voided.warning);
+  return voided?.index;
+}
+
+/**
+ * Undefined unless `definition` comes from a recovery that omits messages in the log of this folder's member.
+ * `sources`: the logs that the recovery has read, about which it warns by itself.
+ */
+export async function voidedMessages(
+  cli: Cli,
+  definition: ClusterDefinition,
+  sources: readonly string[] = [],
+): Promise<VoidedMessages | undefined> {
   const { recovered } = definition;
   const config = recovered && (await settingsIfUsable(cli))?.config;
   if (recovered === undefined || config === undefined || config.dataDir === false) return undefined;
@@ -40,15 +59,15 @@ export async function warnOfVoidedMessages(
       signedIndex > kept
         ? `A quorum has signed them up to index ${signedIndex}. To keep them, stop this member and use the result of \`${again}\` instead`
         : `No quorum has signed them in the record. If all trust this member, stop it and use the result of \`${again} --trust-unsigned\` instead`;
-    cli.terminal.warn(
-      `this member's log reaches index ${index}, and this recovery keeps it only up to ${kept}: ${count(index - kept, 'message')} here would be VOID, even if confirmed. ${remedy}`,
-    );
-    return index;
+    return {
+      warning: `this member's log reaches index ${index}, and this recovery keeps it only up to ${kept}: ${count(index - kept, 'message')} here would be VOID, even if confirmed. ${remedy}`,
+      index,
+      trade: { lost: index - kept, regained: recovered.ordered - kept },
+    };
   } catch (error) {
-    cli.terminal.warn(
-      `${root} may have later messages than this recovery, and cannot be read: ${reasonOf(error)}`,
-    );
-    return undefined;
+    return {
+      warning: `${root} may have later messages than this recovery, and cannot be read: ${reasonOf(error)}`,
+    };
   }
 }
 

@@ -99,13 +99,13 @@ export class Terminal {
     if (!this.json && !this.quiet) this.#options.stderr.write(`${this.#harmless('stderr', text)}\n`);
   }
 
-  /** Asks a question and returns the answer, which may be empty; undefined without a terminal. */
-  async ask(question: string): Promise<string | undefined> {
+  /** Asks a question and returns the answer, which may be empty; undefined without a terminal. `signal` ends it as empty. */
+  async ask(question: string, signal?: AbortSignal): Promise<string | undefined> {
     const { stdin, stderr } = this.#options;
     if (!this.watched || stdin?.isTTY !== true) return undefined;
     stderr.write(question);
     // `terminal: false` leaves echo and line editing to the terminal itself.
-    const lines = createInterface({ input: stdin, terminal: false });
+    const lines = createInterface({ input: stdin, terminal: false, signal });
     try {
       for await (const line of lines) return line.trim();
       return '';

@@ -185,11 +185,12 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
       'the one after that in force, if the rules before have failed or were functions',
       integer(1, 65_535),
     )
+    .option('--yes', 'do not ask about a `migrate` without `stateVersion`')
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',
       jsonHelp(
-        `with --out {"event":"proposed","file","changes":[],"missingRecordKeys":[],… as \`cluster show\`}; else the definition`,
+        `with --out {"event":"proposed","file","changes":[],"missingRecordKeys":[],"warnings":[],… as \`cluster show\`}; else the definition`,
       ),
     )
     .action(lazily(() => import('../commands/cluster-next.ts')));
@@ -220,6 +221,7 @@ function clusterRecover(group: Command, lazily: LoadCommand): void {
     )
     .option('--trust-unsigned', "trust a survivor's states and last messages without quorum signatures")
     .option('--begin-anew <machine>', 'accept that this machine loses its state; repeatable', collect)
+    .option('--yes', 'do not ask if more messages are lost than regained')
     .option('-o, --out <file>', 'the new definition', 'recovered.json')
     .addHelpText(
       'after',

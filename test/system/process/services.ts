@@ -135,6 +135,11 @@ export class Services {
     return quorumcast(args, { cwd: this.path(name, 'work'), env: this.#env(name) });
   }
 
+  /** Like `look`, at a terminal whose user types `typed`. */
+  answer(name: string, line: string, typed: string): ReturnType<typeof quorumcast> {
+    return quorumcast(line.split(' '), { cwd: this.path(name, 'work'), env: this.#env(name), typed });
+  }
+
   /** Undefined if nothing answers. */
   get(name: string, path: string): Promise<Record<string, unknown> | undefined> {
     return fetch(`http://127.0.0.1:${this.#hosts.get(name).ports[1]}${path}`)
