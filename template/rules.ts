@@ -22,6 +22,8 @@ const recentOf = (view: StateView, name: string) => view.get<Payment[]>(['recent
 
 export default defineRules({
   name: 'ledger',
+  // When the shape of keys or values changes, raise this by one and add a `migrate`. It then runs exactly once.
+  stateVersion: 1,
   // Users sign their commands. `client` is the signer's public key, or undefined for a command of a member.
   clients: true,
   // No keys and no events are public, so users see only what `clientQueries` return. Tests, `dev` and production all obey this.

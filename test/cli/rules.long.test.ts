@@ -20,8 +20,8 @@ import { bank } from '../kit/scene.ts';
 /** Writes files into a folder, and returns a function that runs command lines there. */
 function folderWith(files: Record<string, string | Uint8Array>, cwd = temporaryFolder()) {
   for (const [name, contents] of Object.entries(files)) writeFileSync(join(cwd, name), contents);
-  return async (line: string) => {
-    const result = await quorumcast(line.split(' '), { cwd });
+  return async (line: string, answer?: string) => {
+    const result = await quorumcast(line.split(' '), { cwd, typed: answer });
     return { ...result, json: line.includes('--json') ? jsonLines(result.stdout).at(-1) : undefined };
   };
 }
@@ -115,7 +115,7 @@ describe('at a node', () => {
     const { port } = await serve(node);
     await writeIdentity(stage.key(name), join(stage.folder, `${name}.key`));
     const typed = folderWith(files, stage.folder);
-    return { node, port, typed: (line: string) => typed(`${line} --http ${port}`) };
+    return { node, port, typed: (line: string, answer?: string) => typed(`${line} --http ${port}`, answer) };
   }
 
   test('a voter reads proposed rules, and learns whether they have taken effect', async () => {
@@ -183,6 +183,46 @@ describe('at a node', () => {
 
     const misnamed = await p0.typed('rules propose misnamed.rules --key p0.key');
     expect(misnamed.stderr).toContain('a NEW machine "stat" with an empty state, beside state');
+  });
+
+  test('a `migrate` without `stateVersion` warns all who take part, and asks those at a terminal', async () => {
+    const stage = await EpochCluster.make(['p0', 'p1'], true);
+    const files = {
+      'cents.rules': bankRules(100, toCents()),
+      'numbered.rules': bankRules(100, `stateVersion: 2, ${toCents()}`),
+      'cluster.json': serializeClusterDefinition(stage.before),
+    };
+    const [p0, p1] = await Promise.all(['p0', 'p1'].map((name) => member(stage, name, files)));
+    await Promise.all([p0, p1].map(async ({ node }) => (await replicate(node, bank())).sync()));
+    const warning = 'a `migrate` and no `stateVersion`';
+    const seen = ({ code, stderr }) =>
+      [code, stderr.includes(warning) && 'warned', stderr.includes('[y/N]') && 'asked']
+        .filter((one) => one !== false)
+        .join(' ');
+
+    const local = folderWith({}, stage.folder);
+    const next = 'cluster next --rules cents.rules --rules-version 2 --out next.json';
+    expect(seen(await local(next, 'n\n'))).toBe('130 warned asked');
+    expect(seen(await local(next))).toBe('0 warned');
+    await writeIdentity(stage.key('p0'), join(stage.folder, 'signer.key'));
+    expect(seen(await local('cluster sign next.json --key signer.key'))).toBe('0 warned');
+
+    const propose = 'rules propose cents.rules --key p0.key';
+    for (const answer of ['', '\n', 'no\n'])
+      expect(seen(await p0.typed(propose, answer))).toBe('130 warned asked');
+    expect(p0.node.proposals().proposals).toEqual([]);
+    expect(seen(await p0.typed('rules propose numbered.rules --key p0.key', ''))).toBe('0');
+    expect(seen(await p0.typed(propose, 'Y\n'))).toBe('0 warned asked');
+    expect(seen(await p0.typed(`${propose} --yes`, ''))).toBe('0 warned');
+    expect(seen(await p0.typed(propose))).toBe('0 warned');
+    const { digest, warnings } = (await p0.typed(`${propose} --json`, '')).json;
+    expect(warnings).toMatchObject([{ message: expect.stringContaining(warning) }]);
+
+    const vote = `cluster vote ${digest} --key p1.key --wait`;
+    expect(seen(await p1.typed(vote, '\n'))).toBe('130 warned asked');
+    expect((await p1.typed('cluster proposals')).stdout).toContain(warning);
+    expect(seen(await p1.typed(`rules show ${digest}`))).toBe('0 warned');
+    expect(seen(await p1.typed(vote))).toBe('0 warned');
   });
 
   test('a machine of functions moves over with its state', async () => {

@@ -8,6 +8,7 @@ import { missingRecordKeys, nextCluster } from '../../host/membership/definition
 import { remarkOnMembers } from '../input/addresses.ts';
 import { type ChangeOptions, readChange } from '../input/definition-options.ts';
 import { readAllRules } from '../rules/input.ts';
+import { confirmUnnumbered, warnOfUnnumbered } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import type { ExitCode } from '../shell/exit.ts';
@@ -24,6 +25,8 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
   const { terminal, cwd } = cli;
   const change = await readChange(cwd, args, options);
   const given = await readAllRules(cli, options.rules);
+  const warnings = warnOfUnnumbered(terminal, given);
+  if (warnings.length > 0) await confirmUnnumbered(terminal, options);
   const voter = await Voter.of(cli, options);
   const rules = await voter.nextVersions(cli, given);
   const { present, recordKeys, formerMembers } = voter;
@@ -75,7 +78,7 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
       ? `next: other members run ${vote}`
       : `next: other members read the rules with \`quorumcast rules show ${digest} --diff\`,\n      and run ${vote}`;
   if (options.wait === true) terminal.talk(advice);
-  const code = await voter.report(cli, options, 'proposed', digest, answer);
+  const code = await voter.report(cli, options, 'proposed', digest, answer, warnings);
   if (options.wait !== true && answer.votesNeeded > 1) terminal.talk(advice);
   return code;
 }

@@ -17,6 +17,7 @@ import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { requireConsentToBeginAnew } from '../member/begin-anew.ts';
 import { remarkIfSuperseded } from '../member/member-here.ts';
 import { warnOfVoidedMessages } from '../member/voided-messages.ts';
+import { warnOfUnnumberedIn } from '../rules/unnumbered.ts';
 import { ownKeys } from '../service/own-keys.ts';
 import { keyIn } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
@@ -62,6 +63,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
     terminal.talk(
       `You also sign for its rules: \`quorumcast rules show ${shellWord(args[0] ?? 'cluster.json')}\` prints them.\n`,
     );
+  const warnings = await warnOfUnnumberedIn(terminal, definition);
   tellReaders(terminal, name, definition, before);
   const ownIndex = await warnOfVoidedMessages(cli, definition);
   if (signs && before === undefined)
@@ -88,6 +90,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
       member: name,
       file: out,
       ownIndex,
+      ...(warnings.length > 0 && { warnings }),
       ...clusterObject(signed, before),
     },
     `${done}  digest ${signed.shortDigest}  ${state.join(';  ')}`,

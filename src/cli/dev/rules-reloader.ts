@@ -2,6 +2,7 @@ import { codeOf } from '../../base/realm.ts';
 import type { MemberProcess } from '../local/cluster-processes.ts';
 import { awaitRules } from '../rules/await-rules.ts';
 import { type RulesInput, readAllRules } from '../rules/input.ts';
+import { warnOfUnnumbered } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { describeError } from '../shell/command-error.ts';
 import { EXIT } from '../shell/exit.ts';
@@ -106,6 +107,7 @@ export class RulesReloader {
     const changed = await this.#changedAmong(members, rules);
     if (changed.length === 0) return 'unchanged';
     let deployment: Deployment = 'reloaded';
+    warnOfUnnumbered(terminal, changed);
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
     for (const agreed of await voteFor(this.#cli, members, changed, newWait())) {
       const untilMs = performance.now() + DEPLOY_MS;
@@ -130,8 +132,6 @@ export class RulesReloader {
         { event: 'reloaded', machine, version, digest, state },
         terminal.style('green', `${machine} runs version ${version} of its rules; ${STATE_TEXT[state]}`),
       );
-      if (state === 'migrated' && changed.some((one) => one.machine === machine && !one.stateVersion))
-        terminal.warn('without a `stateVersion`, `migrate` may run again: remove it before your next save');
     }
     return deployment;
   }
@@ -212,7 +212,7 @@ function voteFailed(members: readonly MemberProcess[]): string {
 function keptText(machine: string): string {
   return (
     `${machine} keeps the rules in force: the sources now build to another file, as they do after an upgrade, and a vote would run their \`migrate\` again\n` +
-    '  -> the next edit is voted on: remove `migrate` if it has run; if it is new, make any other edit'
+    '  -> the next edit is voted on: give the rules `stateVersion: 1` if `migrate` has run, or `stateVersion: 2` if it is new'
   );
 }
 

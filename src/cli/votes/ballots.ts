@@ -4,6 +4,7 @@ import type { ProposalsView, ProposalView } from '../../cluster/epochs/changing-
 import type { FormerMember } from '../../cluster/votes/former-members.ts';
 import type { KnownMachines } from '../../cluster/votes/machine-list.ts';
 import { nextVersionOf } from '../../cluster/votes/proposed-rules.ts';
+import type { RulesEffect } from '../../cluster/votes/rules-effect.ts';
 import { type Ballot, signBallot } from '../../host/membership/definition/ballot.ts';
 import { type ClusterDefinition, shortDigest } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
@@ -19,10 +20,12 @@ import { effectLines, effectsAt } from '../rules/effects.ts';
 import { type RulesInput, rulesOption } from '../rules/input.ts';
 import { download } from '../rules/lookup.ts';
 import { withOriginals } from '../rules/originals.ts';
+import type { MigrationWarning } from '../rules/unnumbered.ts';
 import { ownKeys } from '../service/own-keys.ts';
 import { keyIn } from '../service/settings.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
+import type { ConfirmOptions } from '../shell/confirm.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -30,7 +33,7 @@ import { listMachines } from '../state/client.ts';
 import { describeProposal } from '../text/proposal-text.ts';
 
 /** The options of `cluster propose` and `cluster vote`. */
-export interface BallotOptions extends ReachOptions {
+export interface BallotOptions extends ReachOptions, ConfirmOptions {
   readonly key?: string;
   readonly instead?: boolean;
   readonly wait?: boolean;
@@ -131,8 +134,10 @@ export class Voter {
   }
 
   /** Tells the operator whether the rules of an open proposal would migrate the state. */
-  async tellEffects({ terminal }: Cli, digest: string): Promise<void> {
-    for (const line of effectLines(await effectsAt(this.#client, digest))) terminal.talk(line);
+  async tellEffects({ terminal }: Cli, digest: string): Promise<readonly RulesEffect[]> {
+    const effects = await effectsAt(this.#client, digest);
+    for (const line of effectLines(effects)) terminal.talk(line);
+    return effects;
   }
 
   /** Prints the proposal that was just voted for. With `--wait`, first waits until the proposal and its rules are in force. */
@@ -142,6 +147,7 @@ export class Voter {
     event: string,
     digest: string,
     answer: ProposalsView,
+    warnings: readonly MigrationWarning[] = [],
   ): Promise<ExitCode> {
     const short = shortDigest(fromHex(digest) ?? new Uint8Array(0));
     const find = (view: ProposalsView): ProposalView | undefined =>
@@ -165,7 +171,7 @@ export class Voter {
     }
     const open = hasLeft ? undefined : find(view);
     if (open !== undefined) {
-      terminal.emit({ event, ...open, votesNeeded }, describeProposal(open, votesNeeded));
+      terminal.emit({ event, ...open, votesNeeded, warnings }, describeProposal(open, votesNeeded));
       return options.wait === true ? EXIT.unknown : EXIT.ok;
     }
     if (!hasLeft && view.digest !== digest) {
@@ -186,7 +192,7 @@ export class Voter {
     const troubles = progress.filter(({ code }) => code !== EXIT.ok);
     const reasons = troubles.map((one) => one.text);
     terminal.emit(
-      { event, ...voted, digest, shortDigest: short, epoch, state, reasons, votesNeeded },
+      { event, ...voted, digest, shortDigest: short, epoch, state, reasons, votesNeeded, warnings },
       [text, ...progress.map((one) => one.text)].join('\n'),
     );
     return troubles[0]?.code ?? EXIT.ok;

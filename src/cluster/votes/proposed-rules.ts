@@ -4,6 +4,7 @@ import { WIRE_VERSION_REVISION_4 } from '../../base/codec/frame.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
+import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
@@ -43,7 +44,11 @@ export function nextVersionOf(status: MachineStatus | undefined): number | undef
  * does.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_NOT_READY, ERR_NOT_FOUND, ERR_USAGE, ERR_STORAGE_FAILED
  */
-export async function checkAndStoreProposedRules(node: Node, next: ClusterDefinition): Promise<void> {
+export async function checkAndStoreProposedRules(
+  node: Node,
+  next: ClusterDefinition,
+  logger: Logger | undefined,
+): Promise<void> {
   const refusal = unupgradedError(node, next);
   if (refusal !== undefined) throw refusal;
   requireNewMachines(node, next);
@@ -56,10 +61,17 @@ export async function checkAndStoreProposedRules(node: Node, next: ClusterDefini
     const file = next.rulesFiles.get(digest) ?? (await rulesStoreOf(node).find(digest));
     if (file === undefined) throw notGiven(digest);
     const rules = await loadRunnable(node, agreed, file, next.limits.payloadBytes);
-    const { kind, text, hint = '', revision } = await checkedEffectOf(node, next, agreed, file, rules);
+    const {
+      kind,
+      text,
+      hint = '',
+      revision,
+      unnumbered,
+    } = await checkedEffectOf(node, next, agreed, file, rules);
     if (kind === 'refuse')
       throw mismatch(`the rules do not fit the state of "${agreed.machine}": ${text}`, hint);
     if (revision === FOURTH_REVISION.number) requireFourthRevision(node, next, agreed.machine);
+    if (unnumbered === true) logger?.warn('proposal.unnumbered', { machine: agreed.machine, text, hint });
     files.set(digest, file);
   }
   await rulesStoreOf(node).keep(files);
@@ -89,7 +101,7 @@ function requireFourthRevision(node: Node, next: ClusterDefinition, machine: str
   if (names.length === 0) return;
   throw mismatch(
     `earlier rules of "${machine}" had the same \`migrate\`, and ${names.join(', ')} may run a release that cannot skip it`,
-    'remove `migrate`, or upgrade and start all members',
+    'give the rules `stateVersion: 1`, or upgrade and start all members',
   );
 }
 

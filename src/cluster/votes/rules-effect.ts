@@ -1,10 +1,15 @@
 // What proposed rules would do to the state of their machine: docs/design/rules.md#migrations.
 
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { EARLIER_REVISION } from '../../machine/deployment/repeated-migration.ts';
+import {
+  EARLIER_REVISION,
+  SAY_WHETHER_HINT,
+  UNNUMBERED_TEXT,
+} from '../../machine/deployment/repeated-migration.ts';
 import { repeated } from '../../machine/executor/agreed/migration-plan.ts';
 import { revisionFor } from '../../machine/executor/model/revision.ts';
 import { type Access, newlyPublic } from '../../machine/executor/rules/public-access.ts';
+import { hasUnnumberedMigration } from '../../machine/rebuilds/original.ts';
 import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
 import type { Node } from '../../node/node.ts';
 import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
@@ -21,6 +26,8 @@ export interface RulesEffect {
    * absent if it keeps its own.
    */
   readonly revision?: number | undefined;
+  /** Set if the rules have a `migrate` and no `stateVersion`, and are not refused. `text` then warns of that. */
+  readonly unnumbered?: boolean | undefined;
   /** The keys and topics that the rules declare as public, and the rules in force do not; absent if there are none. */
   readonly makesPublic?: Pick<Access, 'values' | 'topics'> | undefined;
 }
@@ -43,7 +50,14 @@ export function effectOf(
 ): RulesEffect {
   const present = agreed.version === 1 ? undefined : node.machines.get(agreed.machine)?.publicAccess;
   const makesPublic = newlyPublic(present, rules.publicAccess);
-  return { ...effectOnState(node, next, agreed, rules), ...(makesPublic && { makesPublic }) };
+  const effect = { ...effectOnState(node, next, agreed, rules), ...(makesPublic && { makesPublic }) };
+  if (effect.kind === 'refuse' || !hasUnnumberedMigration(rules)) return effect;
+  return {
+    ...effect,
+    text: `${effect.text}. WARNING: ${UNNUMBERED_TEXT}`,
+    hint: SAY_WHETHER_HINT,
+    unnumbered: true,
+  };
 }
 
 function effectOnState(

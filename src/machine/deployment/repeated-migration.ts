@@ -4,7 +4,7 @@
 // for a file, and before it puts one into the order.
 import type { LoadedRules } from '../../node/loaded-rules.ts';
 import type { Node } from '../../node/node.ts';
-import { repeated } from '../executor/agreed/migration-plan.ts';
+import { isStateVersion, migrationFields, repeated } from '../executor/agreed/migration-plan.ts';
 import type { Machine } from '../executor/machine.ts';
 import {
   deployedDigests,
@@ -14,6 +14,8 @@ import {
   repeatText,
   searchOriginal,
 } from '../rebuilds/original.ts';
+import { compareFunctions } from '../rebuilds/same-function.ts';
+import { decodeRulesFile } from '../sandbox/rules-file.ts';
 import { namedRules } from './deployed-rules.ts';
 import { rulesStoreOf } from './rules-store.ts';
 
@@ -33,11 +35,15 @@ export const EARLIER_REVISION: Objection = {
   hint: 'first vote for `quorumcast cluster propose --ordered`, or remove `migrate`',
 };
 
-const SAY_WHETHER_HINT =
-  'if `migrate` has run, remove it or give the rules `stateVersion: 1`; if it is new, give them `stateVersion: 2`';
+/** The warning that every `migrate` without a `stateVersion` gets, since no comparison of code finds all repeats. */
+export const UNNUMBERED_TEXT =
+  'the rules have a `migrate` and no `stateVersion`, so an edit or another build can make it run a second time';
+
+export const SAY_WHETHER_HINT =
+  'if `migrate` has run, give the rules `stateVersion: 1`; if it is new, give them `stateVersion: 2`';
 
 /**
- * Checks rules whose `migrate` the machine would run. Returns undefined if a `stateVersion` asks for the migration, or if the
+ * Checks rules whose `migrate` the machine would run. Returns undefined if a new `stateVersion` asks for the migration, or if the
  * rules differ from all earlier ones.
  */
 export async function objectionToMigration(
@@ -46,11 +52,8 @@ export async function objectionToMigration(
   machine: Machine,
   { file, rules }: { readonly file: Uint8Array; readonly rules: LoadedRules },
 ): Promise<Objection | undefined> {
-  if (!hasUnnumberedMigration(rules)) return undefined;
-  if (machine.hasMigratedFunctions)
-    return unknown(
-      'the rules in force are functions with a `migrate` of their own, which cannot be compared',
-    );
+  const fromFunctions = objectionFromFunctions(machine, file, rules);
+  if (fromFunctions !== undefined || !hasUnnumberedMigration(rules)) return fromFunctions;
   const candidates = candidatesOf(node, name, machine);
   if (candidates.includes(rules.digest)) {
     const { text, hint = '' } = repeated();
@@ -72,6 +75,35 @@ export async function objectionToMigration(
   return firstKnown > 2
     ? unknown(`this member does not know the rules before version ${firstKnown}`)
     : undefined;
+}
+
+/** Compares `migrate` with those that ran as functions, of which the machine remembers neither the code nor the `stateVersion`. */
+function objectionFromFunctions(
+  { migratedFunctions, agreed }: Machine,
+  file: Uint8Array,
+  rules: LoadedRules,
+): Objection | undefined {
+  if (migratedFunctions.length === 0) return undefined;
+  const { stateVersion: wanted, source } = migrationFields(rules);
+  if (typeof source !== 'string') return undefined;
+  const { code } = decodeRulesFile(file);
+  for (const { version, source: own, stateVersion = 1 } of migratedFunctions) {
+    if (isStateVersion(wanted) && wanted > stateVersion) continue;
+    const likeness = compareFunctions(own, source, code);
+    if (likeness === 'different') continue;
+    const text = `version ${version} has run the same \`migrate\` as a function, and it would convert the state a second time`;
+    if (isStateVersion(wanted))
+      return {
+        text,
+        hint: `propose the rules once with \`stateVersion: ${wanted}\` and without \`migrate\`, which gives the state that number`,
+      };
+    if (likeness === 'same') return { text, hint: SAY_WHETHER_HINT };
+    if (agreed === undefined)
+      return unknown(
+        `version ${version} has run a function that differs at most by the values from which it was made`,
+      );
+  }
+  return undefined;
 }
 
 export function objectionToRebuild(original: NamedFile): Objection {

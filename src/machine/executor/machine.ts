@@ -295,12 +295,17 @@ export class Machine {
     return this.#deployer.history;
   }
 
-  /** Whether the current rules are functions, and a version that the program still has has run a `migrate`. */
-  get hasMigratedFunctions(): boolean {
-    if (this.agreed !== undefined) return false;
-    return [...this.#options.rules.versions].some(
-      ([number, version]) =>
-        number > 1 && number <= this.version && version.form === 'transact' && Boolean(version.rules.migrate),
+  /** The migrations that have run as functions, as far as the program still passes their versions. */
+  get migratedFunctions(): {
+    readonly version: number;
+    readonly source: string;
+    readonly stateVersion: number | undefined;
+  }[] {
+    const last = this.version - this.formerRules.length;
+    return [...this.#options.rules.versions].flatMap(([version, { form, rules }]) =>
+      version > 1 && version <= last && form === 'transact' && rules.migrate
+        ? { version, source: String(rules.migrate), stateVersion: rules.stateVersion }
+        : [],
     );
   }
 

@@ -74,6 +74,31 @@ export function authoredCode(code: string): AuthoredCode | undefined {
   }
 }
 
+/** One function, without the names of its variables. */
+export interface FunctionForm {
+  readonly form: string;
+  /** The variables that it uses and does not declare, once for each use. */
+  readonly outerNames: readonly string[];
+}
+
+/** A method, an arrow and a named function have one form if their parameters and bodies do. Undefined if it is nested too deeply. */
+export function functionForm({
+  id,
+  params,
+  body,
+}: Extract<AnyNode, { params: unknown }>): FunctionForm | undefined {
+  const statement = { type: 'FunctionExpression', id, params, body } as AnyNode;
+  const block = { type: 'BlockStatement', body: [statement] } as Block;
+  const outerNames: string[] = [];
+  try {
+    const form = formOf(block, [{ statement, marker: ' source:' }], (name) => `^${outerNames.push(name)}`);
+    return { form, outerNames };
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
 type Block = Extract<AnyNode, { type: 'BlockStatement' }>;
 
 /** Returns the body of the function in `var quorumcastRules = (() => {…})()`. */
@@ -107,7 +132,11 @@ function textsOf(code: string, bundle: Block, placed: readonly Placed[]): Omit<A
   };
 }
 
-function formOf(bundle: Block, placed: readonly Placed[]): string {
+function formOf(
+  bundle: Block,
+  placed: readonly Placed[],
+  labelOuter = (name: string): string => name,
+): string {
   fullAncestor(bundle, (node) => restoreAsync(node as AnyNode));
   const scopes = scopesIn(bundle);
   const top = scopes.get(bundle);
@@ -120,7 +149,7 @@ function formOf(bundle: Block, placed: readonly Placed[]): string {
 
   const labelOf = (name: string): string => {
     const scope = open.findLast((one) => one.has(name));
-    if (scope === undefined) return name;
+    if (scope === undefined) return name === 'undefined' ? name : labelOuter(name);
     if (scope.get(name) === undefined) scope.set(name, `#${count++}`);
     return scope.get(name) ?? name;
   };
@@ -133,6 +162,9 @@ function formOf(bundle: Block, placed: readonly Placed[]): string {
     if (typeof value !== 'object' || value === null) return value;
     const node = value as AnyNode;
     if (node.type === 'Identifier') return [labelOf(node.name)];
+    // The bundler prints `undefined` as `void 0`.
+    if (node.type === 'UnaryExpression' && node.operator === 'void' && node.argument.type === 'Literal')
+      return ['undefined'];
     if (node.type === 'Literal' && node.bigint !== undefined) return { bigint: node.bigint };
     if (node.type === 'Literal')
       return typeof node.value === 'string' ? node.value : { literal: node.regex ?? `${node.value}` };

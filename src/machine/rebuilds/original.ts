@@ -13,8 +13,7 @@ import { type AuthoredCode, authoredCode, isBuilt } from './authored-code.ts';
 const BATCH = 32;
 
 /** What to do in order to deploy a rebuilt file after all. */
-export const NEW_BUILD_HINT =
-  'to deploy the new build, remove `migrate`, or give the rules `stateVersion: 1`';
+export const NEW_BUILD_HINT = 'to deploy the new build, give the rules `stateVersion: 1`';
 
 /** A rules file with its digest. */
 export interface NamedFile {
@@ -51,7 +50,7 @@ type FindFile = (digest: string) => Promise<Uint8Array | undefined>;
 
 /** The result of comparing a file with earlier ones. It is empty if the file differs from all of them. */
 export interface Search {
-  /** The first earlier file that differs only by what the build supplies. */
+  /** The first earlier file that differs only by what the build supplies, or by its limits. */
   readonly original?: NamedFile;
   /** Whether a machine that remembers the original skips the `migrate` anyway, and the build has changed nothing. */
   readonly isHarmless?: boolean;
@@ -59,11 +58,12 @@ export interface Search {
   readonly missing?: string;
 }
 
-/** Compares a file with the `earlier` ones, in their order. */
+/** Compares a file with the `earlier` ones, in their order. `isRepeat` decides which counts as its original. */
 export async function searchOriginal(
   built: Uint8Array,
   earlier: readonly string[],
   find: FindFile,
+  isRepeat: (a: Description, b: Description) => boolean = hasSameCode,
 ): Promise<Search> {
   const fresh = earlier.length === 0 ? 'handmade' : describe(built);
   if (fresh === 'handmade') return {};
@@ -74,7 +74,7 @@ export async function searchOriginal(
       const other = file === undefined ? 'unreadable' : describe(file);
       if (other === 'handmade') continue;
       if (file === undefined || other === 'unreadable' || fresh === 'unreadable') missing ??= digest;
-      else if (hasSameCode(other, fresh))
+      else if (isRepeat(other, fresh))
         return { original: { digest, file }, isHarmless: isHarmlessEdit(other, fresh) };
     }
   }
@@ -91,7 +91,12 @@ export async function originalOf(
   find: FindFile,
 ): Promise<NamedFile | undefined> {
   if (deployed.includes(built.digest)) return undefined;
-  const { original, isHarmless } = await searchOriginal(built.file, deployed.slice(0, BATCH), find);
+  const { original, isHarmless } = await searchOriginal(
+    built.file,
+    deployed.slice(0, BATCH),
+    find,
+    canStandIn,
+  );
   return isHarmless === true ? undefined : original;
 }
 
@@ -116,7 +121,12 @@ function describe(file: Uint8Array): Description | 'handmade' | 'unreadable' {
 
 function hasSameCode(a: Description, b: Description): boolean {
   const hasSameNames = a.names === undefined || b.names === undefined || a.names === b.names;
-  return a.header === b.header && a.form === b.form && hasSameNames;
+  return a.form === b.form && hasSameNames;
+}
+
+/** A proposer who has changed a limit does not want the earlier file, although the migration is the same. */
+function canStandIn(a: Description, b: Description): boolean {
+  return a.header === b.header && hasSameCode(a, b);
 }
 
 /** Whether the author has changed only comments, layout or variables, beside an inline `migrate` that the machine knows by its text. */

@@ -15,7 +15,7 @@ const EUROS = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 100),`);
 const UNKNOWN = /unknown whether their `migrate` has run/;
 
 /** Rules with a `migrate` that is not written in place, as the build of some release makes them. */
-function built(release: number, { factor = 100, more = '' } = {}): Uint8Array {
+function built(release: number, { factor = 100, more = '', limits = undefined } = {}): Uint8Array {
   const code = `"use strict"; var quorumcastRules = (() => {
   // engine:helpers
   var release = ${release};
@@ -27,7 +27,7 @@ function built(release: number, { factor = 100, more = '' } = {}): Uint8Array {
     queries: { balance: (view, name) => view.get(['balance', name]) },
   } };
 })();`;
-  return encodeRulesFile({ code }, nativeSha256);
+  return encodeRulesFile({ code, limits }, nativeSha256);
 }
 
 async function deployed(files: Uint8Array[], { orderVersion = undefined } = {}) {
@@ -141,14 +141,53 @@ test('members recognise a rebuilt file however many files have followed it', asy
   expect(original.digest).toBe(digestOf(built(6)));
 });
 
-test('rules do not take over from functions with a `migrate` until they say whether theirs is new', async () => {
+test('another limit does not run a migration again, by a vote or by a change with files', async () => {
+  const bank = await deployed([built(6)]);
+  const limits = { commandFuel: 123_000_000 };
+  expect(await refusal(bank, built(6, { limits }))).toMatchObject({
+    message: expect.stringContaining('a second time'),
+    hint: expect.stringContaining('stateVersion: 1'),
+  });
+  await bank.propose({ rules: { state: built(6, { limits }) } });
+  expect(await bank.failure()).toContain('a second time');
+  await bank.agree(built(6, { limits, more: 'stateVersion: 1,' }));
+  await bank.inVersion(3);
+  expect(await balance(bank)).toBe(10_000);
+});
+
+/** A machine whose version 2 has turned 100 euros into cents as a function. `deploy` returns the balance under the given file. */
+async function afterFunctions(more = {}) {
   const cluster = await createTestCluster({ n: 1, ordered: true });
   onTestFinished(() => cluster.close());
   const first = { ...functions(), initial: (tx) => void tx.put(['balance', 'ann'], 100) };
-  const migrate = (tx) => void tx.put(['balance', 'ann'], tx.get(['balance', 'ann']) * 100);
-  const ledger = await replicate(cluster.node(0), { versions: { 1: first, 2: { ...functions(), migrate } } });
+  const migrate = (state) => {
+    state.put(['balance', 'ann'], state.get(['balance', 'ann']) * 100);
+  };
+  const ledger = await replicate(cluster.node(0), {
+    versions: { 1: first, 2: { ...functions(), migrate, ...more } },
+  });
   while (ledger.status().version < 2) await ledger.sync();
-  await expect(cluster.agreeOnRules({ state: built(7) })).rejects.toThrow(UNKNOWN);
-  await cluster.agreeOnRules({ state: built(7, { more: 'stateVersion: 1,' }) });
-  expect(ledger.query('balance', 'ann')).toBe(10_000);
+  return { deploy: (state) => cluster.agreeOnRules({ state }).then(() => ledger.query('balance', 'ann')) };
+}
+
+test('a `migrate` that has run as a function is refused, also after other agreed rules', async () => {
+  const { deploy } = await afterFunctions();
+  await expect(deploy(built(7))).rejects.toThrow('a second time');
+  await deploy(bankRules());
+  await expect(deploy(built(7))).rejects.toThrow('a second time');
+  expect(await deploy(built(7, { more: 'stateVersion: 1,' }))).toBe(10_000);
+  expect(await deploy(built(7, { more: 'stateVersion: 2,' }))).toBe(1_000_000);
+});
+
+test('a new `migrate` runs after functions', async () => {
+  const { deploy } = await afterFunctions();
+  expect(await deploy(built(7, { factor: 2 }))).toBe(20_000);
+});
+
+test('a source with a `stateVersion` does not migrate as functions and again as a file', async () => {
+  const { deploy } = await afterFunctions({ stateVersion: 2 });
+  const file = built(7, { more: 'stateVersion: 2,' });
+  await expect(deploy(file)).rejects.toThrow('a second time');
+  await deploy(bankRules(1, 'stateVersion: 2,'));
+  expect(await deploy(file)).toBe(10_000);
 });

@@ -7,7 +7,6 @@ const CENTS = { digest: 'cents', migration: 'times 100', migrated: true };
 test.each([
   ['is the first', [EUROS], { migration: 'times 100' }, undefined],
   ['is new and numbered', [EUROS, CENTS], { migration: 'other', stateVersion: 2 }, undefined],
-  ['may be an edited one', [EUROS, CENTS], { migration: 'other' }, 'an edited copy'],
   ['has run, and is now numbered', [EUROS, CENTS], { migration: 'times 100', stateVersion: 2 }, 'same text'],
   ['follows rules that are functions', [], { migration: 'times 100' }, 'are functions'],
 ])('voters are warned as needed of a migration that %s', (_, history, facts, warning) => {

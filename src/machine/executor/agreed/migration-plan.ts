@@ -34,14 +34,7 @@ export function isStateVersion(value: unknown): value is number {
  * is the same at every member.
  */
 export function factsOf(rules: LoadedRules, { hexDigest }: Pick<MachinePlatform, 'hexDigest'>): RulesFacts {
-  const call = { isQuery: true, text: '["outline"]', fuel: OUTLINE_FUEL, idPrefix: '' };
-  const { ending, output } = rules.execute(call, { get: () => undefined, range: () => [] });
-  // Rules can alter the summary of their fields through `toJSON`, so its shape cannot be trusted.
-  const fields = ending === 'returned' && output !== '' ? Object(parseJson(output))[0] : undefined;
-  const outlineOf = (name: string): { readonly value?: unknown; readonly source?: unknown } =>
-    Object(Array.isArray(fields) ? fields.find((field) => field?.[0] === name)?.[1] : undefined);
-  const { value } = outlineOf('stateVersion');
-  const { source } = outlineOf('migrate');
+  const { stateVersion: value, source } = migrationFields(rules);
   const { digest, hasMigrate } = rules;
   return {
     digest,
@@ -49,6 +42,20 @@ export function factsOf(rules: LoadedRules, { hexDigest }: Pick<MachinePlatform,
     ...(isStateVersion(value) && { stateVersion: value }),
     ...(hasMigrate && { migration: typeof source === 'string' ? hexDigest(JSON.stringify(source)) : digest }),
   };
+}
+
+/** Reads `stateVersion`, and the source text of `migrate`. */
+export function migrationFields(rules: LoadedRules): {
+  readonly stateVersion: unknown;
+  readonly source: unknown;
+} {
+  const call = { isQuery: true, text: '["outline"]', fuel: OUTLINE_FUEL, idPrefix: '' };
+  const { ending, output } = rules.execute(call, { get: () => undefined, range: () => [] });
+  // Rules can alter the summary of their fields through `toJSON`, so its shape cannot be trusted.
+  const fields = ending === 'returned' && output !== '' ? Object(parseJson(output))[0] : undefined;
+  const outlineOf = (name: string): { readonly value?: unknown; readonly source?: unknown } =>
+    Object(Array.isArray(fields) ? fields.find((field) => field?.[0] === name)?.[1] : undefined);
+  return { stateVersion: outlineOf('stateVersion').value, source: outlineOf('migrate').source };
 }
 
 /**
@@ -123,13 +130,11 @@ function isLeftover(history: readonly FormerRules[], { migration }: RulesFacts):
 }
 
 /** Warns voters of a migration that may have run already, although the machine cannot be sure of that. */
-function cautionFor(history: readonly FormerRules[], { migration, stateVersion }: RulesFacts): string {
+function cautionFor(history: readonly FormerRules[], { migration }: RulesFacts): string {
   if (history.length === 0)
     return '. WARNING: the rules in force are functions, so check that they have not run this `migrate` already';
   if (history.some((former) => former.migration === migration))
     return '. WARNING: earlier rules had a `migrate` with the same text';
-  if (stateVersion === undefined && history.some(({ migrated }) => migrated))
-    return '. WARNING: the rules have no `stateVersion`, so check that this is not an edited copy of a `migrate` that has run';
   return '';
 }
 
@@ -137,7 +142,7 @@ function cautionFor(history: readonly FormerRules[], { migration, stateVersion }
 export function repeated(): MigrationPlan {
   return refused(
     'earlier rules had the same `migrate`, which would now convert the state a second time',
-    'remove `migrate`; only if it is meant for the present state, give the rules `stateVersion: 2`',
+    'give the rules `stateVersion: 1` to keep the state, or `stateVersion: 2` only if `migrate` is meant for the present state',
   );
 }
 

@@ -200,7 +200,7 @@ export interface TransactRules<
   readonly fractions?: boolean;
   /**
    * Converts the state of the previous version, a part at each call. `cursor` is undefined at first, and then what the last
-   * call returned. Undefined or null ends the migration.
+   * call returned. Undefined or null ends the migration. In agreed rules, raise `stateVersion` with each new one.
    */
   migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
   /**

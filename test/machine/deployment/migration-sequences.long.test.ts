@@ -1,0 +1,168 @@
+// An operator plays random sequences of functions, files, builds, limits, edits, returns to old rules and recoveries. Each migration
+// appends its number to a list in the state, so a repeat shows there. In virtual time.
+import { expect, test } from 'vitest';
+import { Prng } from '../../../src/base/prng.ts';
+import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
+import { encodeRulesFile } from '../../../src/machine/sandbox/rules-file.ts';
+import { AgreedBank } from '../../kit/deployment.ts';
+import { FULL_SIZE, seeds } from '../../kit/runs.ts';
+
+const STEPS = 12;
+
+/** The body of a function that returns rules. `layout` is 1 for the first rules, and rises with each new migration. */
+function sourceOf({ layout, isNumbered, isInline, hasMigrate, edit }) {
+  const migration = `(tx) { tx.put(['runs'], [...(tx.get(['runs']) ?? []), ${layout}]); }`;
+  const migrate = isInline ? `migrate${migration},` : 'migrate: convert,';
+  return `function convert${migration}
+  return { default: {
+    ${isNumbered ? `stateVersion: ${layout},` : ''} ${hasMigrate ? migrate : ''}
+    transact: () => ${edit},
+    queries: { runs: (view) => view.get(['runs']) ?? [] },
+  } };`;
+}
+
+const functionsOf = (rules) => new Function(sourceOf(rules))().default;
+
+function fileOf(rules) {
+  const code = `"use strict"; var quorumcastRules = (() => {
+  // engine:helpers
+  var release = ${rules.release};
+  // source:rules.ts
+  ${sourceOf(rules)}
+})();`;
+  return encodeRulesFile({ code, limits: { commandFuel: rules.fuel } }, nativeSha256);
+}
+
+class Operator {
+  /** The rules that have taken effect, oldest first. */
+  deployed = [];
+  story = [];
+
+  constructor(seed, isNumbered) {
+    this.prng = new Prng(seed);
+    this.deployed.push({ layout: 1, isNumbered, hasMigrate: false, edit: 0, release: 1, fuel: 1_000_000 });
+  }
+
+  async begin() {
+    const hasFunctions = this.prng.chance(1, 2);
+    this.bank = new AgreedBank(1, hasFunctions ? {} : { rules: { state: fileOf(this.deployed[0]) } });
+    if (hasFunctions) {
+      for (let left = 1 + this.prng.below(2); left > 0; left -= 1) this.deployed.push(this.newMigration());
+      this.bank.rules = {
+        versions: Object.fromEntries(this.deployed.map((rules, at) => [at + 1, functionsOf(rules)])),
+      };
+      this.bank.withFunctions.add('p0');
+    }
+    this.functions = hasFunctions ? this.deployed.length : 0;
+    this.story.push(`${this.functions} versions as functions`);
+    this.bank.killAtEnd();
+    await this.bank.run();
+    await this.bank.inVersion(this.deployed.length);
+  }
+
+  get layout() {
+    return Math.max(...this.deployed.map(({ layout }) => layout));
+  }
+
+  get runs() {
+    return this.bank.machine('p0').query('runs');
+  }
+
+  newMigration() {
+    return {
+      ...this.deployed.at(-1),
+      layout: this.layout + 1,
+      hasMigrate: true,
+      isInline: this.prng.chance(1, 3),
+    };
+  }
+
+  /** A new migration, or any earlier rules with at most one change. */
+  nextRules() {
+    if (this.prng.chance(1, 4)) return this.newMigration();
+    const old = this.prng.pick(this.deployed);
+    const changes = [
+      {},
+      { fuel: old.fuel + 1 },
+      { release: old.release + 1 },
+      { edit: old.edit + 1 },
+      { hasMigrate: false },
+    ];
+    return { ...old, ...this.prng.pick(changes) };
+  }
+
+  /** Returns `refused`, `warned` or `silent`. */
+  async propose(rules) {
+    this.story.push(JSON.stringify(rules));
+    const warnings = () => this.bank.events('proposal.unnumbered', 'p0').length;
+    const before = warnings();
+    try {
+      await this.bank.agree(fileOf(rules));
+    } catch (error) {
+      if (error.code !== 'ERR_CLUSTER_MISMATCH') throw error;
+      return 'refused';
+    }
+    await this.bank.inVersion(this.deployed.push(rules));
+    return warnings() > before ? 'warned' : 'silent';
+  }
+
+  async recover() {
+    const { bank, deployed } = this;
+    // As the guide says, the program may drop its functions once agreed rules have their `stateVersion`.
+    const { isNumbered, layout } = deployed.at(-1);
+    const mayDrop = deployed.length > this.functions && (!isNumbered || layout >= this.functions);
+    const keepsFunctions = bank.withFunctions.has('p0') && (!mayDrop || this.prng.chance(1, 2));
+    this.story.push(`a recovery ${keepsFunctions ? 'with' : 'without'} functions`);
+    await bank.pay('p0', 'nobody', 0);
+    const backups = [await bank.backUp('p0', await bank.snapshot('p0'))];
+    this.bank = (await bank.recover(1, this.story.length, { backups })).next;
+    if (keepsFunctions) this.bank.withFunctions.add('p0');
+    this.bank.killAtEnd();
+    this.bank.resume();
+    await this.bank.inVersion(deployed.length);
+  }
+}
+
+/** Returns how the proposals of all seeds have ended, each with the first sequence that led there. */
+async function play(isNumbered) {
+  const outcomes = new Map();
+  for (const seed of seeds(20)) {
+    const operator = new Operator(seed, isNumbered);
+    await operator.begin();
+    for (let step = 0; step < STEPS; step += 1) {
+      const before = operator.runs;
+      if (operator.prng.chance(1, 8)) await operator.recover();
+      expect(operator.runs).toEqual(before);
+      const rules = operator.nextRules();
+      const ranAs = (old, at) =>
+        sourceOf(old) === sourceOf(rules) &&
+        (at >= operator.functions || operator.bank.withFunctions.has('p0'));
+      const repeat = operator.deployed.some(ranAs) ? 'known repeat' : 'repeat';
+      const answer = await operator.propose(rules);
+      const effect =
+        operator.runs.length === before.length ? 'kept' : before.includes(rules.layout) ? repeat : 'migrated';
+      const outcome = `${answer}, ${effect}`;
+      if (!outcomes.has(outcome)) outcomes.set(outcome, [`seed ${seed}`, ...operator.story]);
+    }
+    operator.bank.kill('p0');
+  }
+  return outcomes;
+}
+
+test.each([
+  ['with `stateVersion` no migration repeats', true, ['silent, migrated']],
+  [
+    'without it every migration warns, and none repeats from a source that the member has',
+    false,
+    ['warned, kept', 'warned, migrated', 'warned, repeat'],
+  ],
+])(
+  '%s',
+  async (_, isNumbered, more) => {
+    const allowed = ['refused, kept', 'silent, kept', ...more];
+    const outcomes = await play(isNumbered);
+    expect([...outcomes].filter(([outcome]) => !allowed.includes(outcome))).toEqual([]);
+    if (FULL_SIZE) expect([...outcomes.keys()].sort()).toEqual(allowed);
+  },
+  600_000,
+);
