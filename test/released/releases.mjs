@@ -93,7 +93,7 @@ export const RELEASES = [
     commit: '9711ea046e022ff8c9df9168071dcb379eafa2e1',
     lanes: [
       ['data', 'lobby', 'relay', 'ceremony', 'topics', 'types'],
-      ['mixed', 'project', 'export'],
+      ['mixed', 'project', 'export', 'metrics'],
     ],
     stored: ['playing', 'waiting', 'trimmed', 'quota', 'topics', 'project', 'ceremony', 'export'],
     library: {
