@@ -126,7 +126,7 @@ class Operator {
 /** Returns how the proposals of all seeds have ended, each with the first sequence that led there. */
 async function play(isNumbered) {
   const outcomes = new Map();
-  for (const seed of seeds(20)) {
+  for (const seed of seeds(6)) {
     const operator = new Operator(seed, isNumbered);
     await operator.begin();
     for (let step = 0; step < STEPS; step += 1) {

@@ -89,7 +89,7 @@ test('dev follows every save, and says what becomes of rules, state and commands
   save('rules.ts', counter({ more: "migrate(tx) { tx.put(['sum'], -tx.get(['sum'])); }" }));
   await says('counter runs version 5 of its rules; `migrate` has converted the state');
   expect(await submit()).toBe('-211');
-  expect(output.stderr).toContain('remove it before your next save');
+  expect(output.stderr).toContain('a `migrate` and no `stateVersion`');
 
   child.kill('SIGINT');
   expect((await result).code).toBe(0);
