@@ -135,6 +135,33 @@ describe('a liar', () => {
     expect(results.map((result) => result.answers)).toEqual([answers, answers, answers]);
   });
 
+  test('that blocks its own stream does not make questions take three times as long', async () => {
+    const world = new GroupWorld(4, 1);
+    world.relay = ({ to, packet }) => world.deliver(to, packet, 25);
+    const { cluster } = planOf('test', { name: 'virtual', members: world.members, key: world.keys[0] });
+    const liars = new SlowLiars(world, cluster, [3, 2, 1]);
+    await liars.start(0, MEMORY);
+    const correct = [];
+    for (const id of [1, 2, 3]) correct.push(await world.start(id, MEMORY));
+    /** Each member goes on to the next turn as soon as it has a result. */
+    async function medianMs(game, members) {
+      const ends = [];
+      async function rules(member) {
+        for (let turn = 0; turn < 12; turn += 1) {
+          await asking(member, `${game} ${turn}`, { from: [correct[turn % 3].name], value: 1 }).result;
+          ends[turn] = world.nowMs;
+        }
+      }
+      await world.pass(1_000);
+      await world.wait(Promise.all(members.map(rules)));
+      const times = ends.slice(1).map((ms, turn) => ms - ends[turn]);
+      return times.sort((a, b) => a - b)[5];
+    }
+    const usualMs = await medianMs('usual', [...liars.running, ...correct]);
+    liars.begin(TACTICS.block);
+    expect(await medianMs('slowed', correct)).toBeLessThan(3 * usualMs);
+  });
+
   test('gives a valid answer or none, also if it makes the schema throw', async () => {
     const { world, members } = await started(6);
     const [liar, ...correct] = members;

@@ -49,8 +49,6 @@ export const ACCUSING = {
   isLobby: false,
 };
 
-export const BLOCKING = { tactic: 'block', moves: 3, draws: 0, questions: 7, longBytes: 0 };
-
 /** Bugs that let a liar slow a group down. Each has the scenario that exposes it, and the violation. */
 export const TIMED_MUTANTS = [
   {
@@ -92,14 +90,6 @@ export const TIMED_MUTANTS = [
     replace: 'const TICKS_PER_BYTE = 2 * ',
     scenario: { tactic: 'trickle' },
     checker: /^a move after 100000 bytes takes/,
-  },
-  {
-    name: "a member that is slightly behind waits until a liar's messages are ordered",
-    file: 'group/books/catch-up.js',
-    find: 'committee.ids, needed)',
-    replace: 'committee.ids)',
-    scenario: BLOCKING,
-    checker: /^the median question takes/,
   },
 ];
 

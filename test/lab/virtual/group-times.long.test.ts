@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { HONEST, TACTICS } from '../../../src/lab/campaigns/groups/tactics.ts';
 import { runTimed } from '../../../src/lab/campaigns/groups/timed-run.ts';
 import { FULL_SIZE, seeds, variants } from '../../kit/runs.ts';
-import { ACCUSING, BLOCKING, TIMED_MUTANTS } from './group-mutants.ts';
+import { ACCUSING, TIMED_MUTANTS } from './group-mutants.ts';
 import { loadPatched } from './patched.ts';
 
 const SHORT = { seed: 1, moves: 9, draws: 3, longBytes: 100_000, pauseMs: 150 };
@@ -55,10 +55,6 @@ test.each(variants([7, 10]))(
     expect((await runTimed({ ...ACCUSING, n })).violations).toEqual([]);
   },
 );
-
-test('so does a liar that blocks its own stream, and keeps a member behind in it', async () => {
-  expect((await runTimed({ ...SHORT, n: 4, ...BLOCKING })).violations).toEqual([]);
-});
 
 // CI runs the named tactics in the place of these.
 test.each(seeds(9))('so do mixtures: seed %i', { skip: !FULL_SIZE }, async (seed) => {

@@ -213,6 +213,7 @@ export class SlowLiars {
 
   #send(liar: Liar, peer: NodeId, message: MemberMessage): void {
     const { lateMs, bytesPerSecond, marks } = this.#tactic;
+    if (marks === 'blocking' && message.kind === 'instance' && message.sender !== liar.id) return;
     const part = partOf(message, liar.id);
     const isVictim = this.#victimsOf(liar).includes(peer);
     const treatment: Treatment = isVictim && part !== undefined ? this.#tactic[part] : 'sent';

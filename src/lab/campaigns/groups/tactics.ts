@@ -23,7 +23,8 @@ export interface Tactic {
    * What everybody gets of a liar's marks. With `stalling` it marks only the rounds that it leads. During a move it then leaves the
    * move out if it can, and sends the mark `lateMs` after the others have begun to wait for it. With `accusing` its first proposal
    * expects an instance that the first player has never sent, and it too marks only the rounds that it leads. With
-   * `blocking` each mark names instances that will exist only a little later, so that its own stream waits to be ordered.
+   * `blocking` each mark names instances that will exist only a little later, so that its own stream waits to be ordered. It
+   * then also votes for no other sender, so that the order needs the victims.
    */
   readonly marks: 'sent' | 'withheld' | 'late' | 'false' | 'stalling' | 'accusing' | 'blocking';
   /** Before each move, liars send up to this many messages, each in a round of its own, until it is their turn to lead. */
