@@ -124,7 +124,7 @@ const PARTS = {
   rounds: () => roundRows(ROUND_CALLS, ['wide', 'absent', '1000']),
   ask: () => roundRows(ASK_CALLS, ['wide', '1000']),
   same: () =>
-    forMembers([2, 3, 4, 7], (n) => {
+    forMembers([2, 3, 4], (n) => {
       const trial = (isChecked) => (seed) => inProcess({ n, seed, isChecked }, 'same.mjs');
       return [[`a turn of dice among ${n}`, { checked: trial(true), unchecked: trial(false) }]];
     }),

@@ -35,8 +35,7 @@ export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
     <section id="notices">
       {isDisputed && (
         <p role="alert">
-          The pages disagree about this game, and cannot tell which is right. This page shows what it has
-          counted.
+          The pages disagree, and cannot tell which is right. This page shows what it has counted.
         </p>
       )}
       {halt && <p role="status">{halt}</p>}
