@@ -63,6 +63,7 @@ const RUNS_IN_VIRTUAL_TIME = /^src\/(?:host|cluster|lab\/(?:virtual|campaigns))\
 const KNOWS_REAL_TIME = [
   'src/cluster/export/',
   'src/host/bundler/',
+  'src/host/logging/log-pipe.ts',
   'src/host/logging/repeats.ts',
   'src/host/platform/clock.ts',
   'src/host/platform/guard.ts',

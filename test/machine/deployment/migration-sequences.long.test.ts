@@ -162,7 +162,18 @@ test.each([
     const allowed = ['refused, kept', 'silent, kept', ...more];
     const outcomes = await play(isNumbered);
     expect([...outcomes].filter(([outcome]) => !allowed.includes(outcome))).toEqual([]);
-    if (FULL_SIZE) expect([...outcomes.keys()].sort()).toEqual(allowed);
+    // Few seeds reach a repeat, so the next test scripts one.
+    const common = allowed.filter((outcome) => outcome !== 'warned, repeat');
+    if (FULL_SIZE) expect([...outcomes.keys()]).toEqual(expect.arrayContaining(common));
   },
   600_000,
 );
+
+test('an edit can hide a repeat from every comparison, and the warning remains', async () => {
+  const operator = new Operator(1, false);
+  await operator.begin();
+  const rules = { ...operator.newMigration(), isInline: false };
+  await operator.propose(rules);
+  expect(await operator.propose({ ...rules, edit: 1 })).toBe('warned');
+  expect(operator.runs.slice(-2)).toEqual([rules.layout, rules.layout]);
+});
