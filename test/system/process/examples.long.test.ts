@@ -18,6 +18,7 @@ function commandOf(name: string): string[] {
 
 test('every example but the applications is one file of plain JavaScript, and the first ones are short', () => {
   expect(readdirSync(join(ROOT, 'examples')).filter((name) => !/\.(mjs|txt)$/.test(name))).toEqual([
+    'cards',
     'ceremony',
     'payments',
     'relay',
