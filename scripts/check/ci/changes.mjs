@@ -23,6 +23,10 @@ const ELSEWHERE = [
   [/^(docs|site)\/|^README\.md$/, /^docs$|^test\/system\/process\/(samples|.*-by-the-guide)\./],
   [/^examples\//, /^test\/system\/(examples\/|process\/examples\.)/],
   [/^template-group\//, /^test\/system\/browser\/(dice|group-auction)/],
+  [
+    /^(examples\/cards|template-group)\/|^docs\/guides\/secrets\./,
+    /^test\/system\/(browser\/cards|examples\/cards\/guide)\./,
+  ],
   [/^template\//, /^test\/system\/browser\/tutorial\./],
   [/^web\//, /^test\/system\/browser\//],
 ];

@@ -1,0 +1,119 @@
+// The table while the players move.
+import { type ReactNode, useState } from 'react';
+import { Action, delayOf, listOf, timeLeft } from '../../../template-group/page/parts.tsx';
+import { type Game, type Move, scoreOf, swap } from '../game.ts';
+import type { Back } from '../lib/cards.ts';
+import type { Table } from '../table.ts';
+import { Card, Fan, scoreText } from './card.tsx';
+
+interface Props {
+  readonly table: Table;
+  readonly game: Game;
+}
+
+function newsOf({ table, game: { last, knocker, number } }: Props): string {
+  if (last === undefined) return `Hand ${number} is dealt.`;
+  if (last.isRenewed) return 'All have passed, so the middle is new.';
+  const { player, move = 'late' } = last;
+  const knock = player === knocker ? 'knocked' : 'passed';
+  const deeds = { late: 'ran out of time', pass: 'passed', all: 'swapped all three', knock };
+  const who = player === table.lobby.member ? 'You' : listOf(table, [player]);
+  return `${who} ${typeof move === 'object' ? 'swapped a card' : deeds[move]}.`;
+}
+
+export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): ReactNode {
+  const { lobby, state } = table;
+  const { turn, knocker, player = '' } = game;
+  const answer = isOpen ? state.move?.answer : undefined;
+  const [picked, setPicked] = useState<{ turn: number; give?: number; take?: number }>({ turn });
+  const { give, take } = picked.turn === turn ? picked : {};
+  const chosen = give === undefined || take === undefined ? undefined : { give, take };
+  const valuesOf = (backs: readonly Back[] = []): number[] =>
+    backs.flatMap((back) => game.open.get(back) ?? state.dealt?.get(back) ?? []);
+  const hand = valuesOf(game.hands.get(lobby.member));
+  const middle = valuesOf(game.middle);
+
+  function scoreAfter(move: Move): string {
+    const changed = [...hand];
+    swap(changed, [...middle], move);
+    return scoreText(scoreOf(changed));
+  }
+  function cardsTo(use: 'give' | 'take', values: readonly number[]): ReactNode {
+    const current = { give, take }[use];
+    return values.map((value, at) => (
+      <button
+        key={value}
+        type="button"
+        aria-pressed={at === current}
+        disabled={!answer}
+        onClick={() => setPicked({ turn, give, take, [use]: at === current ? undefined : at })}
+      >
+        <Card value={value} />
+      </button>
+    ));
+  }
+
+  const isThinking = state.move !== undefined && state.move.awaited.length > 0;
+  return (
+    <>
+      <section className={answer ? 'felt own-turn' : 'felt'}>
+        <Opponents table={table} game={game} />
+        <fieldset id="middle" aria-label="The middle">
+          <span className="card back" role="img" aria-label={`${game.stock.length} cards in the stock`}>
+            <b>{game.stock.length}</b>
+          </span>
+          {cardsTo('take', middle)}
+        </fieldset>
+        <p role="status">
+          {newsOf({ table, game })} {knocker && <b>Last moves!</b>}
+        </p>
+        <fieldset id="hand" aria-label="Your hand">
+          {cardsTo('give', hand)}
+        </fieldset>
+        <p>
+          You have <b>{scoreAfter('pass')}</b> points
+        </p>
+      </section>
+      {isOpen && (
+        <div id="moves">
+          <header>
+            <h2 aria-live="polite">
+              {player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`}
+            </h2>
+            <small>{delayOf(table) ?? (isThinking && state.move && timeLeft(state.move))}</small>
+          </header>
+          <Action look="main" disabled={!answer || !chosen} run={() => chosen && answer?.(chosen)}>
+            {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Tap a card in each row to swap'}
+          </Action>
+          <Action disabled={!answer} run={() => answer?.('all')}>
+            Swap all
+          </Action>
+          <Action disabled={!answer} run={() => answer?.('pass')}>
+            Pass
+          </Action>
+          <Action disabled={!answer || knocker !== undefined} run={() => answer?.('knock')}>
+            Knock
+          </Action>
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The others, beginning with the one who moves after this player. */
+function Opponents({ table, game }: Props): ReactNode {
+  const members = [...game.hands.keys()];
+  const own = members.indexOf(table.lobby.member);
+  const { away } = table.missing();
+  return (
+    <div id="opponents">
+      {[...members.slice(own + 1), ...members.slice(0, own)].map((member) => (
+        <div key={member}>
+          <Fan />
+          <bdi aria-current={member === game.player}>{table.lobby.nameOf(member)}</bdi>
+          <small>{away.includes(member) ? 'away' : member === game.knocker && 'knocked'}</small>
+        </div>
+      ))}
+    </div>
+  );
+}

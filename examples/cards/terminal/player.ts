@@ -1,0 +1,115 @@
+// One player in a process of its own. It plays through the relay, and tells its parent only what to print.
+import { once } from 'node:events';
+import { generateKey, type JoinedGroup, joinGroup, webSocketTransport } from 'quorumcast/group';
+import { faceOf, type Game, type Move, playHand, scoreOf, swap, type View, voteOnAnother } from '../game.ts';
+import { type Back, CheatError, LIMITS, openCards } from '../lib/cards.ts';
+import { computeHere } from '../lib/jobs.ts';
+import { withAceUpTheSleeve } from './liar.ts';
+
+/** How the game has ended for one player. */
+export type Outcome =
+  | { readonly cheat: string }
+  | {
+      readonly hands: Record<string, string>;
+      readonly scores: Record<string, number>;
+      readonly votes: Record<string, number>;
+    };
+
+const SYMBOLS = { clubs: '♣', spades: '♠', hearts: '♥', diamonds: '♦' };
+const SWAPS: Move[] = ['all', ...[0, 1, 2].flatMap((give) => [0, 1, 2].map((take) => ({ give, take })))];
+
+const say = (line: string): void => void process.send?.({ line });
+const textOf = (values: readonly number[]): string =>
+  values
+    .map(faceOf)
+    .map(({ rank, suit }) => rank + SYMBOLS[suit])
+    .join(' ');
+
+/** Takes the best swap, and knocks when none helps. */
+function chooseMove(hand: readonly number[], middle: readonly number[], mayKnock: boolean): Move {
+  function scoreAfter(move: Move): number {
+    const changed = [...hand];
+    swap(changed, [...middle], move);
+    return scoreOf(changed);
+  }
+  return SWAPS.reduce(
+    (best, move) => (scoreAfter(move) > scoreAfter(best) ? move : best),
+    mayKnock ? 'knock' : 'pass',
+  );
+}
+
+async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
+  const me = group.name;
+  let game: Game;
+  let dealt = new Map<Back, number>();
+  const valuesOf = (backs: readonly Back[] = []): number[] =>
+    backs.flatMap((back) => game.open.get(back) ?? dealt.get(back) ?? []);
+  const answered = new Set<string>();
+  const view: View = {
+    turnMs: 60_000,
+    show(shown) {
+      game = shown;
+      if (game.result)
+        say(
+          `shows ${textOf(valuesOf(game.hands.get(me)))}: ${game.result.scores.get(me)} points${game.result.winners.includes(me) ? ', and wins' : ''}`,
+        );
+    },
+    onDealt(values) {
+      dealt = values;
+      say(`holds ${textOf([...values.values()])}, which no other player can read`);
+    },
+    onMove({ topic, answer }) {
+      if (answer === undefined || answered.has(topic)) return;
+      answered.add(topic);
+      const [hand, middle] = [game.hands.get(me), game.middle].map(valuesOf);
+      const move = chooseMove(hand, middle, game.knocker === undefined);
+      const deed =
+        typeof move === 'object'
+          ? `swaps ${textOf([hand[move.give]])} for ${textOf([middle[move.take]])}`
+          : { all: 'swaps all three', knock: 'knocks', pass: 'passes' }[move];
+      say(`sees ${textOf(middle)} in the middle, and ${deed}`);
+      void answer(move);
+    },
+    onVote({ topic, answer }) {
+      if (answer === undefined || answered.has(topic)) return;
+      answered.add(topic);
+      say('votes in secret on another hand');
+      void answer(Math.random() < 0.5 ? 'yes' : 'no');
+    },
+    onDecision() {},
+  };
+  const cards = await openCards(group, {
+    compute: isLiar ? withAceUpTheSleeve : computeHere,
+    onShuffle(member) {
+      const deed = isLiar ? 'slips in an A♥' : 'proves that none has changed';
+      if (member === me) say(`shuffles the ${game.result ? 'votes' : 'cards'}, and ${deed}`);
+    },
+  });
+  const { hands, result } = await playHand(group, cards, view, 1);
+  const { counts = [] } = await voteOnAnother(group, cards, view, 1);
+  return {
+    hands: Object.fromEntries([...hands].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
+    scores: Object.fromEntries(result?.scores ?? []),
+    votes: Object.fromEntries(counts),
+  };
+}
+
+// A unanimous group needs every member, so a player stays until the parent has heard from all.
+process.on('disconnect', () => process.exit());
+const key = generateKey();
+process.send?.({ publicKey: key.publicKey });
+const [{ members, url, isLiar }] = await once(process, 'message');
+const group = await joinGroup({
+  name: 'thirty-one',
+  members,
+  key,
+  transport: webSocketTransport(url),
+  unanimous: true,
+  ...LIMITS,
+});
+const outcome = await play(group, isLiar).catch((error: unknown): Outcome => {
+  if (!(error instanceof CheatError)) throw error;
+  say(`stops: ${error.message}`);
+  return { cheat: error.cheat };
+});
+process.send?.({ outcome });

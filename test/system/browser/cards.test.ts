@@ -1,0 +1,193 @@
+// The page of examples/cards at 360 pixels. With SCREENSHOTS=FOLDER the tests save a picture of each scene.
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { TERMS } from '../../../examples/cards/game.ts';
+import { computeHere } from '../../../examples/cards/lib/jobs.ts';
+import { openTable } from '../../../examples/cards/table.ts';
+import { withAceUpTheSleeve } from '../../../examples/cards/terminal/liar.ts';
+import { invite } from '../../../template-group/seat.ts';
+import { temporaryFolder } from '../../kit/cli.ts';
+import { serve } from '../../kit/dice.ts';
+import { missingEngines, openIn } from '../../kit/engines.ts';
+import { FULL_SIZE } from '../../kit/runs.ts';
+import { ROOT } from '../../kit/tree.ts';
+import { expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
+
+const PATIENT = { timeout: 600_000, interval: 200 };
+const SLOW = { timeout: 900_000 };
+const TMPDIR = temporaryFolder();
+const openTab = useBrowser();
+
+/** Serves the page, and seats a player in Chromium beside players in Node, which pass whenever they may. */
+async function openWith(names: string[], { compute = computeHere, colorScheme = 'light', vote = 'no' } = {}) {
+  const { url } = await serve(ROOT, ['node', 'examples/cards/main.mjs', '--serve'], { PORT: '0', TMPDIR });
+  const settings = {
+    relay: `${url.replace('http', 'ws')}relay/`,
+    storage: 'memory',
+    turnMs: 600_000,
+    compute,
+  };
+  const invitation = await invite(settings, TERMS);
+  const others = [];
+  function act() {
+    for (const { state } of others) {
+      state.accept?.();
+      void state.move?.answer?.('pass');
+      void state.vote?.answer?.(vote);
+    }
+  }
+  for (const name of names) {
+    const table = await openTable(settings, invitation, act);
+    onTestFinished(table.lobby.close);
+    await table.lobby.setName(name);
+    others.push(table);
+  }
+  const viewport = { width: 360, height: 700 };
+  const { page, complaints, strangers } = await openTab(url, {
+    viewport,
+    colorScheme,
+    reducedMotion: 'reduce',
+    deviceScaleFactor: 2,
+  });
+  page.setDefaultTimeout(PATIENT.timeout);
+  // A unanimous group warns whenever another player reloads.
+  onTestFinished(() =>
+    expect([...complaints.filter((text) => !text.startsWith('quorum-lost:')), ...strangers]).toEqual([]),
+  );
+  await page.addInitScript(recordJobs);
+  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+  await page.getByText('Cards without a dealer').waitFor();
+  await inspect(page, 'welcome');
+  const link = `${url}?player=1#${invitation}`;
+  await page.goto(link);
+  await page.fill('#name', 'Zoë');
+  await press('Sit down');
+
+  async function start(count = names.length + 1) {
+    await expect.poll(() => others[0].lobby.status().seats, PATIENT).toHaveLength(count);
+    await others[0].lobby.start();
+    await press('Yes to both: play');
+  }
+  return { page, press, link, others, start };
+}
+
+/** Runs in the page, and notes the jobs that it gives to its worker. */
+function recordJobs() {
+  window.jobs = new Set();
+  window.Worker = class extends Worker {
+    postMessage(job) {
+      window.jobs.add(job.name);
+      super.postMessage(job);
+    }
+  };
+}
+
+/** Runs in the page. */
+const cardsIn = (selector: string) =>
+  [...document.querySelectorAll(`${selector} svg`)].map((card) => card.getAttribute('aria-label'));
+
+async function inspect(page, scene: string) {
+  if (process.env.SCREENSHOTS)
+    await page.screenshot({ path: join(process.env.SCREENSHOTS, `${scene}.png`), fullPage: true });
+  await expectNoSidewaysScrolling(page);
+  expect(await seriousFindings(page)).toEqual([]);
+}
+
+test(
+  'Chromium, Firefox and Node play a hand and vote; a reload repeats no finished proof',
+  SLOW,
+  async () => {
+    let release: () => void;
+    const released = new Promise((resolve) => {
+      release = resolve;
+    });
+    const compute = (...job) =>
+      job[0] === 'shuffle' ? released.then(() => computeHere(...job)) : computeHere(...job);
+    const { page, press, link, others, start } = await openWith(['Ben'], { compute });
+    const second = await openIn(missingEngines().includes('firefox') ? 'chromium' : 'firefox', link, {
+      width: 360,
+    });
+    await second.fill('#name', 'Cleo');
+    await second.click('button', 'Sit down');
+    await start(3);
+    await second.click('button', 'Yes to both');
+    await second.evaluate(() => {
+      setInterval(
+        () =>
+          [...document.querySelectorAll('button')]
+            .find((button) => button.textContent === 'Swap all')
+            ?.click(),
+        200,
+      );
+    });
+    await page.getByText(/Ben. is shuffling/).waitFor();
+    await inspect(page, 'shuffling');
+    release();
+
+    await page.locator('.own-turn').waitFor();
+    const hand = await page.evaluate(cardsIn, '#hand');
+    const middle = await page.evaluate(cardsIn, '#middle');
+    expect(new Set([...hand, ...(await second.evaluate(cardsIn, 'main'))]).size).toBe(9);
+    expect(await page.evaluate('[...jobs]')).toEqual(
+      expect.arrayContaining(['shuffle', 'checkShuffle', 'giveShares', 'checkShares']),
+    );
+    await page.reload();
+    await page.locator('.own-turn').waitFor();
+    expect(await page.evaluate(cardsIn, '#hand')).toEqual(hand);
+    expect(await page.evaluate('[...jobs]')).toEqual(['announceKey', 'checkKey', 'faceUp', 'read']);
+
+    await press(hand[0]);
+    await press(middle[2]);
+    await inspect(page, 'turn');
+    if (process.env.SCREENSHOTS)
+      await second.screenshot(join(process.env.SCREENSHOTS, `${second.engine}.png`));
+    await press(/^Swap, for/);
+    await expect.poll(() => page.evaluate(cardsIn, '#hand'), PATIENT).toEqual(hand.with(0, middle[2]));
+    await press('Knock');
+    await page.locator('#vote button:enabled').first().waitFor();
+    await inspect(page, 'showdown');
+    await second.click('#vote button', 'No');
+    await second.reload();
+    await press('Yes');
+    const tally = '1 voted for another hand, and 2 against.';
+    await page.getByText(tally).waitFor();
+    await second.see('#vote', tally);
+    expect(await second.evaluate(cardsIn, '#showdown')).toEqual(await page.evaluate(cardsIn, '#showdown'));
+    await expect.poll(() => others[0].state.isSettled, PATIENT).toBe(true);
+    await inspect(page, 'end');
+    await press('Open a new table');
+    await second.see('button', 'Follow');
+  },
+);
+
+test('a cheat is named by its typed name, and nothing is dealt again', SLOW, async () => {
+  const { page, start } = await openWith(['<img src=x>'], { compute: withAceUpTheSleeve });
+  await start();
+  await page.getByText(/<img src=x>. has sent an invalid shuffle/).waitFor();
+  await page.getByRole('button', { name: 'Open a new table' }).waitFor();
+  expect(await page.evaluate('[...jobs]')).not.toContain('giveShares');
+  await inspect(page, 'cheat');
+});
+
+// CI runs the table of three in its place.
+test('six players fit the page, begin a second hand, and learn who has left', {
+  ...SLOW,
+  skip: !FULL_SIZE,
+}, async () => {
+  const names = ['Maximiliane von Hohenzollern-Sig', 'Ben', 'Cleo', 'שרה', 'Dan'];
+  const { page, press, others, start } = await openWith(names, { colorScheme: 'dark', vote: 'yes' });
+  await start();
+  await page.locator('.own-turn').waitFor();
+  await inspect(page, 'six');
+  await press('Knock');
+  await page.locator('#vote button:enabled').first().waitFor();
+  await inspect(page, 'six-showdown');
+  await press('No');
+  await page.locator('#shuffling', { hasText: '5 voted for another hand, and 1 against.' }).waitFor();
+  await others[1].leave();
+  await page
+    .locator('#notices', { hasText: 'Ben' })
+    .getByRole('button', { name: 'Open a new table' })
+    .waitFor();
+  await inspect(page, 'left');
+});

@@ -1,0 +1,51 @@
+// `npm run cards`, with real processes.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { temporaryFolder } from '../../../kit/cli.ts';
+import { ROOT } from '../../../kit/tree.ts';
+
+const TMPDIR = temporaryFolder();
+
+/** Resolves once the players have ended too, since they hold the same pipes. */
+async function cards(args: string[], onOutput = (_text, _child) => {}) {
+  const child = spawn(process.execPath, ['examples/cards/main.mjs', ...args], {
+    cwd: ROOT,
+    env: { PATH: process.env.PATH, TMPDIR },
+  });
+  const output = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'])
+    child[stream].setEncoding('utf8').on('data', (text) => {
+      output[stream] += text;
+      onOutput(text, child);
+    });
+  const [code] = await once(child, 'close');
+  expect(readdirSync(TMPDIR).filter((name) => name.startsWith('quorumcast'))).toEqual([]);
+  return { code, ...output };
+}
+
+test('three processes play a hand, and hold a ballot', async () => {
+  const { stdout, ...ending } = await cards(['--json']);
+  expect(ending).toEqual({ code: 0, stderr: '' });
+  const { hands, scores, votes } = JSON.parse(stdout);
+  expect(new Set(Object.values(hands).flatMap((hand) => hand.split(' '))).size).toBe(9);
+  expect(Object.keys(scores)).toEqual(['anna', 'ben', 'cleo']);
+  expect(votes.yes + votes.no).toBe(3);
+});
+
+test('with --liar both others name the cheat before any card is dealt', async () => {
+  const { stdout, ...ending } = await cards(['--liar']);
+  expect(ending).toEqual({ code: 0, stderr: '' });
+  expect(stdout.match(/^(anna|ben) +stops: cleo has sent an invalid shuffle$/gm)).toHaveLength(2);
+  expect(stdout).not.toContain('holds');
+});
+
+test('an interrupt ends all processes quietly', async () => {
+  const ending = await cards([], (text, child) => text.includes('meet at') && child.kill('SIGINT'));
+  expect(ending).toMatchObject({ code: 130, stderr: '' });
+});
+
+test.each(['--lair', '--serve --liar', 'three'])('%s is wrong usage', async (line) => {
+  expect(await cards(line.split(' '))).toMatchObject({ code: 64, stderr: expect.stringContaining('usage:') });
+});
