@@ -125,6 +125,7 @@ test(
     release();
 
     await page.locator('.own-turn').waitFor();
+    await second.see('#hand');
     const hand = await page.evaluate(cardsIn, '#hand');
     const middle = await page.evaluate(cardsIn, '#middle');
     expect(new Set([...hand, ...(await second.evaluate(cardsIn, 'main'))]).size).toBe(9);
@@ -146,8 +147,8 @@ test(
     await press('Knock');
     await page.locator('#vote button:enabled').first().waitFor();
     await inspect(page, 'showdown');
-    await second.click('#vote button', 'No');
     await second.reload();
+    await second.click('#vote button', 'No');
     await press('Yes');
     const tally = '1 voted for another hand, and 2 against.';
     await page.getByText(tally).waitFor();
@@ -156,7 +157,7 @@ test(
     await expect.poll(() => others[0].state.isSettled, PATIENT).toBe(true);
     await inspect(page, 'end');
     await press('Open a new table');
-    await second.see('button', 'Follow');
+    await page.locator('#name').waitFor();
   },
 );
 

@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../kit/cli.ts';
+import { serve } from '../../../kit/dice.ts';
+import { canMakeNetwork, makeNetwork } from '../../../kit/namespaces.ts';
 import { ROOT } from '../../../kit/tree.ts';
 
 const TMPDIR = temporaryFolder();
@@ -44,6 +46,16 @@ test('with --liar both others name the cheat before any card is dealt', async ()
 test('an interrupt ends all processes quietly', async () => {
   const ending = await cards([], (text, child) => text.includes('meet at') && child.kill('SIGINT'));
   expect(ending).toMatchObject({ code: 130, stderr: '' });
+});
+
+test('--phones serves the page with HTTPS until Ctrl-C', { skip: !canMakeNetwork() }, async () => {
+  const [laptop, phone] = await makeNetwork('192.168.77.1', '192.168.77.2');
+  const command = [...laptop.enter, 'node', 'examples/cards/main.mjs', '--phones'];
+  const { url, stop } = await serve(ROOT, command, { TMPDIR });
+  expect(url).toBe('https://192.168.77.1:8443/');
+  const get = `https.get('${url}', { rejectUnauthorized: false }, (page) => page.pipe(process.stdout))`;
+  expect(phone.run('node', '-e', get)).toContain('<title>Thirty-One</title>');
+  expect(await stop('SIGINT')).toBe(0);
 });
 
 test.each(['--lair', '--serve --liar', 'three'])('%s is wrong usage', async (line) => {
