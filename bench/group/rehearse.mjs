@@ -61,8 +61,8 @@ async function diceRules() {
 
 // A time-out is measured in a cold process. The others warm up first.
 const TRIALS = {
-  real: async () => (await secondsOf(timeOutInRealTime)).elapsed,
-  rehearsed: async () => (await secondsOf(() => rehearse(timeOut, { seed }))).elapsed,
+  real: () => secondsOf(timeOutInRealTime),
+  rehearsed: () => secondsOf(() => rehearse(timeOut, { seed })),
   async turns() {
     await playTurns(100);
     return (await secondsOf(() => playTurns(turns))).processor;
