@@ -87,6 +87,8 @@ type Outs = Effects<InstanceMessage, BrachaOutput>;
 export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutput> {
   readonly #options: BrachaOptions;
   readonly #rules: Rules;
+  /** Only where the committee's own thresholds say so. A program's `Rules` make that ECHO count towards READY alone. */
+  readonly #deliversOnSenderEcho: boolean;
   readonly #votes: VoteTable;
   readonly #candidates = new DigestTallies();
   /** For each member, 1 if its PULL was served on the current link. Allocated on the first request. */
@@ -108,6 +110,8 @@ export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutpu
   constructor(options: BrachaOptions) {
     this.#options = options;
     this.#rules = options.rules;
+    const { countsSenderEcho, echoesToDeliver } = thresholdsOf(options.committee);
+    this.#deliversOnSenderEcho = countsSenderEcho && echoesToDeliver !== undefined;
     this.#votes = new VoteTable(options.committee.n);
   }
 
@@ -429,9 +433,9 @@ export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutpu
   }
 
   #decisionDue(candidate: DigestTally): boolean {
-    const { deliver, adopt, deliverEarly, countsSenderEcho } = this.#rules;
+    const { deliver, adopt, deliverEarly } = this.#rules;
     if (candidate.readies >= deliver || candidate.dones >= adopt) return true;
-    const counted = countsSenderEcho ? candidate.echoes : candidate.echoesOfOthers;
+    const counted = this.#deliversOnSenderEcho ? candidate.echoes : candidate.echoesOfOthers;
     return deliverEarly !== undefined && candidate.body !== undefined && counted >= deliverEarly;
   }
 

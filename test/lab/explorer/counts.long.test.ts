@@ -58,7 +58,7 @@ describe('earlier bugs are detected', () => {
 describe("the early form needs both of its changes to Bracha's rules", () => {
   const { echo } = new Committee(7, 2).quorums;
   test.each([
-    ["the sender's ECHO counts too", { countsSenderEcho: true }, /ECHO a; 1 member .* delivered a\.$/],
+    ["the sender's ECHO counts too", { countsSenderEcho: true }, /said READY a; .* said READY b\.$/],
     ['E ECHOs before READY, not Q', { echo }, /3 members said ECHO a; 1 member .* delivered a\.$/],
   ])('%s', (_name, rules, end) => {
     const [violation] = explore({ n: 7, rules, counts: true }).violations;
