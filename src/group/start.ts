@@ -4,6 +4,7 @@ import { assert } from '../base/assert.ts';
 import { fromHex } from '../base/bytes.ts';
 import { readU32 } from '../base/codec/byte-reader.ts';
 import { LOG_ID_BYTES } from '../base/codec/handshake.ts';
+import { thresholdsOf } from '../base/committee/thresholds.ts';
 import { PayloadHasher } from '../base/crypto/digest.ts';
 import { portableCrypto } from '../base/crypto/ed25519.ts';
 import { internalError, QuorumcastError } from '../base/quorumcast-error.ts';
@@ -210,6 +211,10 @@ export async function startGroup(
       key: keys.own,
       cipher,
       random,
+      // Where nothing is delivered without this member, it has had a handshake with every sender.
+      ...(!thresholdsOf(cluster.committee).mayMissRounds && {
+        senderKeyOf: (sender) => keys.learned(sender),
+      }),
     });
     const added = await policy.start(node, memberFiles, privateMessages);
     reports = added.decisions.reports;

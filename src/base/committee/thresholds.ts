@@ -67,7 +67,7 @@ export interface Thresholds {
   readonly mayLackPayloads: boolean;
   /**
    * Whether the others can go on without this member. Otherwise `ask` shows a question without waiting for peers, and takes no answer
-   * after this member's vote, and a store in memory keeps what a peer lacks.
+   * after this member's vote. A store in memory keeps what a peer lacks, and private messages open only under a handshake's key.
    */
   readonly mayMissRounds: boolean;
   /**

@@ -37,6 +37,11 @@ export interface PrivateMessagesOptions {
   readonly key: ExchangeKey;
   readonly cipher: Cipher;
   readonly random: (length: number) => Uint8Array;
+  /**
+   * The one key under which a sender's messages open. Without it that is the first key which this process reads, so what a liar
+   * has sent can depend on where a reader begins.
+   */
+  readonly senderKeyOf?: (sender: NodeId) => Uint8Array | undefined;
 }
 
 type SharedSecrets = Map<NodeId, { readonly key: Uint8Array; readonly secret: Uint8Array | undefined }>;
@@ -78,11 +83,13 @@ export class PrivateMessages {
 
   /** Returns the text of a delivered message; undefined unless it is a valid private message to this member. */
   open(sender: NodeId, message: Uint8Array): Uint8Array | undefined {
-    const { self, cipher } = this.#options;
+    const { self, cipher, senderKeyOf } = this.#options;
     const isForSelf = message[RECIPIENT_AT] === self && bytesEqualAt(MARKER, message, 0);
     if (!isForSelf || message.length < PRIVATE_OVERHEAD_BYTES) return undefined;
     const head = message.subarray(0, TEXT_AT);
-    const secret = this.#secretWith(this.#senders, sender, message.subarray(SENDER_KEY_AT, SALT_AT));
+    const key = message.subarray(SENDER_KEY_AT, SALT_AT);
+    if (!bytesEqual(key, senderKeyOf?.(sender) ?? key)) return undefined;
+    const secret = this.#secretWith(this.#senders, sender, key);
     return secret && cipher.open(this.#messageKey(secret, sender, head), 0, head, message.subarray(TEXT_AT));
   }
 

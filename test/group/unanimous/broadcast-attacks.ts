@@ -1,7 +1,10 @@
 // Attacks on the broadcast, the order and `agree`. Each takes a table, and resolves to whether it has done its harm.
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
 import { encodeMark } from '../../../src/base/codec/mark.ts';
-import { decodeUtf8 } from '../../../src/base/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../src/base/utf8.ts';
+import { portableCipher } from '../../../src/group/links/cipher.ts';
+import { exchangeKeyOf } from '../../../src/group/links/noise.ts';
+import { PrivateMessages } from '../../../src/group/member/private-messages.ts';
 import { decideMessage } from '../../../src/protocol/member/agreements/forms.ts';
 import { TotalOrder } from '../../../src/protocol/order/total-order.ts';
 import { collect } from '../../kit/groups.ts';
@@ -165,4 +168,26 @@ export async function loseEchoes({ world, all }) {
   links.drop(2, 'lost');
   const call = watch(all[2].group.broadcast('after', { waitFor: 'ordered' }));
   return !(await world.until(() => call.value !== undefined));
+}
+
+/** The liar seals two private messages with different keys. The victim reads from a cursor between them, and later from the start. */
+export async function changeMessageKey({ world, victim, liars: [liar], reload }) {
+  const { plan, node, keys } = liar.parts;
+  const random = (length) => world.prng.bytes(length);
+  const key = exchangeKeyOf(random(32));
+  const sealer = new PrivateMessages({
+    digest: plan.cluster.digest,
+    self: liar.id,
+    key,
+    cipher: portableCipher,
+    random,
+  });
+  watch(liar.group.sendPrivate('p00', 'hello'));
+  const { value: first } = await world.wait(victim.group.privateMessages().next());
+  const resumed = collect((await reload()).group.privateMessages({ from: first.cursor })).texts;
+  watch(node.broadcast(sealer.seal(0, keys.of(0), encodeUtf8('your card is an ace'))));
+  await world.pass(3_000);
+  const replayed = collect((await reload()).group.privateMessages()).texts;
+  await world.pass(3_000);
+  return ['p01: hello', ...resumed].some((text) => !replayed.includes(text));
 }
