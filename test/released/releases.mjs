@@ -125,6 +125,15 @@ export const RELEASES = [
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
 export const UPGRADE = 'rolling-upgrade';
 
+/** The part of the last release without unanimous groups: it must neither join one, nor open its seats. */
+const KEPT_APART = { part: 'kept-apart', version: '0.8.0' };
+
+/** The parts without recorded results. Each is a program that gets the built release, and passes by its exit code. */
+export const UNRECORDED = {
+  [UPGRADE]: 'test/system/nemesis/mixed-main.mjs',
+  [KEPT_APART.part]: 'test/released/kept-apart.mjs',
+};
+
 const NEWEST = RELEASES[RELEASES.length - 1];
 
 /**
@@ -137,9 +146,14 @@ export const PREVIOUS = hasSourcesOf(NEWEST.commit) ? RELEASES[RELEASES.length -
  * @param {Release} release @param {Release} [previous] @returns {readonly (readonly string[])[]}
  */
 export function lanesOf(release, previous = PREVIOUS) {
-  if (release === previous) return [...release.lanes, [UPGRADE]];
   const isCheckout = RELEASES.indexOf(release) > RELEASES.indexOf(previous);
-  return release.lanes.map((lane) => lane.filter((part) => !isCheckout || part !== 'mixed'));
+  if (isCheckout) return release.lanes.map((lane) => lane.filter((part) => part !== 'mixed'));
+  // They share a lane, since the first of them may have to build the release.
+  const unrecorded = [
+    ...(release.version === KEPT_APART.version ? [KEPT_APART.part] : []),
+    ...(release === previous ? [UPGRADE] : []),
+  ];
+  return unrecorded.length === 0 ? release.lanes : [...release.lanes, unrecorded];
 }
 
 /** All parts that a check of this checkout runs for a release. @param {Release} release @param {Release} [previous] */
