@@ -4,9 +4,10 @@
 //   --only PART      faults: a hostile relay, crashes and the simulator's liars
 //                    times: honest links, and liars that try to slow moves, draws and questions down
 //                    asks: a game on ask, with liars, reloads, trimmed logs, used-up quotas and members that leave
+//                    unanimous: a game of a unanimous group, which must finish without liars, and be safe with up to n-1
 //   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead, block or mixed. Default: the seed decides
-//   --members N      4 to 31. Default: the seed decides
-//   --code CODE      what correct members run in the parts faults and asks: node or browser. Default: browser for every third seed
+//   --members N      4 to 31, or from 2 with --only unanimous. Default: the seed decides
+//   --code CODE      what correct members run in the parts faults, asks and unanimous: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
 //   --json           a line of JSON for each run
 import { setImmediate } from 'node:timers/promises';
@@ -15,6 +16,7 @@ import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
 import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
 import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
 import { runTimed } from '../../dist/lab/campaigns/groups/timed-run.js';
+import { runUnanimous } from '../../dist/lab/campaigns/groups/unanimous-run.js';
 import { COMMON_STRATEGIES, SHARDED_STRATEGIES } from '../../dist/lab/simulator/strategies/all.js';
 import { isBrowserSeed, loadBrowserCode, runOnBrowserCode } from './browser-code.mjs';
 import { flagsOf, numberIn, refuse } from './run.mjs';
@@ -22,6 +24,7 @@ import { flagsOf, numberIn, refuse } from './run.mjs';
 const USAGE =
   'usage: npm run lab -- groups [FIRST_SEED] [RUNS] [--only PART] [--tactic NAME] [--members N] [--code CODE] [--minutes N] [--json]';
 const SIZES = [4, 4, 4, 4, 5, 6, 7, 4, 4, 4, 7, 8, 4, 4, 4, 9, 4, 4, 10];
+const UNANIMOUS_SIZES = [2, 3, 4, 2, 3, 7, 2, 3, 4, 2, 3, 4, 12];
 const LIARS = [undefined, ...COMMON_STRATEGIES];
 /** The lengths of these two lists have no common divisor, so all combinations occur. */
 const TIMED_SIZES = [4, 7, 4, 10, 4, 7, 4];
@@ -72,7 +75,15 @@ async function asks(seed) {
   };
 }
 
-const PARTS = { faults, times, asks };
+async function unanimous(seed) {
+  const n = members ?? UNANIMOUS_SIZES[seed % UNANIMOUS_SIZES.length];
+  const { code, run } = await onChosenCode(runUnanimous, { seed, n });
+  const liar = `${run.hardship}, ${run.liars === 0 ? 'no liar' : `${run.liars} with the plot ${run.plot}`}`;
+  const summary = `${run.results} results, ${run.reloads} reloads, reached ${run.reached.join(', ')}`;
+  return { n, code, liar, run, summary };
+}
+
+const PARTS = { faults, times, asks, unanimous };
 const TEXT = { type: 'string' };
 const { values: flags, positionals } = flagsOf(
   () =>
@@ -94,9 +105,10 @@ const CHOICES = { only: Object.keys(PARTS), tactic: [...new Set(TIMED_LIARS)], c
 for (const [flag, choices] of Object.entries(CHOICES))
   if (flags[flag] !== undefined && !choices.includes(flags[flag]))
     refuse(`--${flag} ${flags[flag]}: it must be one of ${choices.join(', ')}`);
-const members = numberIn(flags.members, 'members', 4);
+const membersMin = flags.only === 'unanimous' ? 2 : 4;
+const members = numberIn(flags.members, 'members', membersMin);
 if (members !== undefined && !(Number.isInteger(members) && members <= 31))
-  refuse(`--members ${members}: it must be a whole number from 4 to 31`);
+  refuse(`--members ${members}: it must be a whole number from ${membersMin} to 31`);
 const minutes = numberIn(flags.minutes, 'minutes', 0);
 const [first = 1, seeds = minutes === undefined ? 200 : Number.POSITIVE_INFINITY] = positionals.map(Number);
 const endMs = performance.now() + 60_000 * (minutes ?? Number.POSITIVE_INFINITY);

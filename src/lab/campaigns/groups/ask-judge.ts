@@ -35,17 +35,23 @@ export class AskJudge {
   readonly turn: Turn;
   /** The names of the asked members. */
   readonly from: readonly string[];
-  readonly #names: readonly string[];
+  readonly #absent: number;
   readonly #findings: Findings;
   readonly #players: ReadonlyMap<string, Player>;
   /** The first result of the question and of the draw, as text. */
   readonly #first: { answers?: string; draw?: string } = {};
 
-  /** `honest` are those of `names` that do not lie. */
-  constructor(turn: Turn, names: readonly string[], honest: readonly string[], findings: Findings) {
+  /** `honest` are those of `names` that do not lie. The group goes on without `absent` members. */
+  constructor(
+    turn: Turn,
+    names: readonly string[],
+    honest: readonly string[],
+    findings: Findings,
+    absent: number,
+  ) {
     this.turn = turn;
     this.from = names.filter((_, id) => turn.terms.from.some((asked) => asked === id));
-    this.#names = names;
+    this.#absent = absent;
     this.#findings = findings;
     this.#players = new Map(honest.map((name) => [name, { given: [], dueAt: Number.POSITIVE_INFINITY }]));
   }
@@ -69,15 +75,15 @@ export class AskJudge {
     this.#playerOf(name).hasResult = true;
     this.compare('answers', name, JSON.stringify([index, ...answers]));
     for (const [author, value] of answers) this.#checkAnswer(author, value);
-    const n = this.#names.length;
-    const f = Math.floor((n - 1) / 3);
     const missing = [...this.#players].filter(([one]) => this.from.includes(one) && !answers.has(one));
     if (missing.length === 0) return;
     const leftOut = missing.filter(([, { wasInTime }]) => wasInTime).map(([one]) => one);
     this.#findings.reached.add(leftOut.length > 0 ? 'left out' : 'time-out');
-    if (leftOut.length > f) this.#violated('time-out', `${leftOut} have answered in time, and are left out`);
+    if (leftOut.length > this.#absent)
+      this.#violated('time-out', `${leftOut} have answered in time, and are left out`);
     const early = [...this.#players].filter(([, { dueAt }]) => wallMs < dueAt).map(([one]) => one);
-    if (early.length > f) this.#violated('time-out', `it has closed before the deadlines of ${early}`);
+    if (early.length > this.#absent)
+      this.#violated('time-out', `it has closed before the deadlines of ${early}`);
   }
 
   compare(what: 'answers' | 'draw', name: string, text: string): void {

@@ -8,28 +8,22 @@ import { toHex } from '../../../base/bytes.ts';
 import { Committee } from '../../../base/committee/committee.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { ask, type Question } from '../../../group/ask/ask.ts';
+import { type AskOptions, ask, type Question } from '../../../group/ask/ask.ts';
 import { deferred } from '../../../group/books/round-calls.ts';
-import { roundBytes } from '../../../group/policy/quota.ts';
 import { pause } from '../../../node/clock.ts';
 import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
 import { AskJudge, type Findings, type Turn } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
+import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';
 import { turnHostile } from './relay.ts';
 import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 const TURNS = 6;
 const RELOADS_MAX = 8;
-/** A quota holds this many short messages, which is more than a game needs. */
-const QUOTA_MESSAGES = 100;
-/** A short log holds this many, so that a member that reloads finds what it has missed. */
-const RETAINED_MESSAGES = 60;
-/** Logs are trimmed every ten seconds. */
-const TRIM_MS = 11_000;
 const HOSTILE_MS = 40_000;
 const PATIENCE_MS = 150_000;
 /** It throws on `null`. */
-const NUMBER = {
+export const NUMBER: NonNullable<AskOptions<number>['schema']> = {
   '~standard': {
     validate: (value: unknown) => ((value as object).constructor === Number ? { value } : { issues: [{}] }),
   },
@@ -39,8 +33,7 @@ const NUMBER = {
 export interface AskScenario {
   readonly seed: number;
   readonly n: number;
-  /** What all members suffer: a hostile relay, logs that are trimmed in mid-round, or quotas that end in the last round. */
-  readonly hardship?: 'relay' | 'retention' | 'quota';
+  readonly hardship?: Hardship;
   /** What f members do. Default: the seed draws it for each. `spends` needs the hardship `quota`. */
   readonly fault?: Fault;
   /** What members run that do not lie. Default: the modules for Node, which liars always run. */
@@ -51,7 +44,7 @@ type Fault = 'lies' | 'leaves' | 'spends' | 'none';
 
 /** What a run has drawn, found and reached. */
 export interface AskRun {
-  readonly hardship: NonNullable<AskScenario['hardship']>;
+  readonly hardship: Hardship;
   /** By member. */
   readonly faults: readonly Fault[];
   readonly violations: readonly string[];
@@ -65,7 +58,7 @@ export function runAsks(scenario: AskScenario): Promise<AskRun> {
 }
 
 /** The last question is sealed, asks everybody, and leaves time for a reload. */
-function drawTurns(prng: Prng, { ids }: Committee): Turn[] {
+export function drawTurns(prng: Prng, { ids }: Committee): Turn[] {
   const turns = Array.from({ length: TURNS }, (_, count) => ({
     topic: `turn ${count}`,
     terms: {
@@ -107,7 +100,7 @@ class AskGame {
     const { prng, names } = this.#world;
     const committee = new Committee(n, Math.floor((n - 1) / 3));
     this.#code = code;
-    this.#hardship = hardship ?? prng.pick(['relay', 'retention', 'quota'] as const);
+    this.#hardship = hardship ?? prng.pick(HARDSHIPS);
     const kinds = ['lies', 'lies', 'lies', 'leaves', this.#hardship === 'quota' ? 'spends' : 'none'] as const;
     const first = prng.below(n);
     this.#faults = names.map((_, id) =>
@@ -116,7 +109,7 @@ class AskGame {
     this.#correct = committee.ids.filter((id) => this.#faults[id] === 'none');
     const honest = names.filter((_, id) => this.#faults[id] !== 'lies');
     this.#judges = drawTurns(prng, committee).map(
-      (turn) => new AskJudge(turn, names, honest, this.#findings),
+      (turn) => new AskJudge(turn, names, honest, this.#findings, committee.f),
     );
   }
 
@@ -160,9 +153,13 @@ class AskGame {
     const hasEntered = ({ question }: Page): boolean => question?.dueAt !== undefined;
     if (!(await this.#demand('see the last question', (page) => hasEntered(page) || page.turns > TURNS)))
       return false;
-    if (this.#hardship === 'retention') await this.#fillLogs();
+    if (this.#hardship === 'retention')
+      await fillLogs(
+        world,
+        this.#correct.map((id) => at(this.#pages, id)),
+      );
     if (this.#hardship === 'quota')
-      await world.wait(Promise.all(this.#correct.map((id) => this.#spend(at(this.#pages, id)))));
+      await world.wait(Promise.all(this.#correct.map((id) => spendQuota(at(this.#pages, id)))));
     await this.#reload(world.prng.pick(this.#correct), this.#hardship === 'quota');
     // Members that close wait only for the peers that are connected.
     const isLinked = ({ parts }: Page): boolean =>
@@ -177,17 +174,11 @@ class AskGame {
     const world = this.#world;
     const { violations, reached } = this.#findings;
     const fault = at(this.#faults, id);
-    const messageBytes = roundBytes(world.names.length);
-    const limits = {
-      relay: {},
-      retention: { retentionBytes: RETAINED_MESSAGES * messageBytes },
-      quota: { quotaBytes: QUOTA_MESSAGES * messageBytes },
-    }[this.#hardship];
     const life = await world.start(
       id,
       fault === 'lies'
         ? { disk: 'memory' }
-        : { code: this.#code, shrink: (plan) => ({ ...plan, ...limits }) },
+        : { code: this.#code, shrink: (plan) => withHardship(plan, this.#hardship) },
     );
     const page: Page = Object.assign(life, { turns: 0 });
     this.#pages[id] = page;
@@ -199,7 +190,7 @@ class AskGame {
     void page.group.closed.then(
       ({ error }) => error && violations.push(`${page.name} has stopped: ${error}`),
     );
-    if (spendsAtOnce) void this.#spend(page);
+    if (spendsAtOnce) void spendQuota(page);
     const expected = { leaves: 'ERR_CLOSED', spends: 'ERR_PAYLOAD_TOO_LARGE', none: undefined }[fault];
     this.#rules(page, fault).catch((error: QuorumcastError) => {
       if (fault !== 'none' && error.code === expected) reached.add(`a member ${fault}`);
@@ -226,7 +217,7 @@ class AskGame {
       if (page.turns === faultyTurn)
         this.#world.after(
           prng.below(300),
-          () => void (fault === 'leaves' ? group.close() : this.#spend(page)),
+          () => void (fault === 'leaves' ? group.close() : spendQuota(page)),
         );
       const onChange = (question: Question<number>): void => {
         if (page.question === undefined) void this.#answer(page, judge);
@@ -260,31 +251,6 @@ class AskGame {
     if (isOpen()) onStored();
   }
 
-  /** Broadcasts until not even an empty message fits. */
-  async #spend({ group, parts }: Page): Promise<void> {
-    for (let bytes = group.status().quota?.leftBytes ?? 0; bytes >= 0; ) {
-      const sent = group.broadcast(new Uint8Array(bytes), { waitFor: 'ordered' });
-      const refusal = await sent.then(
-        () => undefined,
-        ({ code }: QuorumcastError) => code,
-      );
-      if (refusal === 'ERR_BACKLOG_FULL') await pause(parts.node.ports.clock, 100);
-      else bytes = bytes === 0 && refusal !== undefined ? -1 : Math.floor(0.9 * bytes);
-    }
-  }
-
-  /** Sends twice as much as a log keeps, slowly enough that no member misses any of it. */
-  async #fillLogs(): Promise<void> {
-    const world = this.#world;
-    for (let count = 0; count < 8; count += 1) {
-      const { group, parts } = at(this.#pages, world.prng.pick(this.#correct));
-      await world.wait(
-        group.broadcast(world.prng.bytes(parts.plan.retentionBytes / 4), { waitFor: 'ordered' }),
-      );
-    }
-    await world.pass(TRIM_MS);
-  }
-
   #checkMemory(): void {
     const roundsMax = this.#judges.length + OPEN_ASKS_MAX * (this.#pages.length - this.#correct.length);
     for (const { name } of this.#lacking(({ parts }) => parts.asks.runner.book.rounds.size <= roundsMax))
@@ -296,12 +262,20 @@ class AskGame {
     return this.#correct.map((id) => at(this.#pages, id)).filter((page) => !holds(page));
   }
 
-  /** Waits until this holds for all correct members. Returns whether the run can go on. */
-  async #demand(what: string, holds: (page: Page) => boolean): Promise<boolean> {
-    const { violations } = this.#findings;
-    await this.#world.until(() => violations.length > 0 || this.#lacking(holds).length === 0, PATIENCE_MS);
-    for (const { name, group } of violations.length > 0 ? [] : this.#lacking(holds))
-      violations.push(`progress: ${name} does not ${what}: ${group.status().reasons.join('; ')}`);
-    return violations.length === 0;
+  #demand(what: string, holds: (page: Page) => boolean): Promise<boolean> {
+    return demand(this.#world, this.#findings, what, () => this.#lacking(holds));
   }
+}
+
+/** Waits until no member is `lacking`. Returns whether the run can go on. */
+export async function demand(
+  world: GroupWorld,
+  { violations }: Findings,
+  what: string,
+  lacking: () => readonly GroupProcess[],
+): Promise<boolean> {
+  await world.until(() => violations.length > 0 || lacking().length === 0, PATIENCE_MS);
+  for (const { name, group } of violations.length > 0 ? [] : lacking())
+    violations.push(`progress: ${name} does not ${what}: ${group.status().reasons.join('; ')}`);
+  return violations.length === 0;
 }
