@@ -21,7 +21,10 @@ export function tally(n) {
 }
 
 /** Starts n members. With `delayMs` every packet takes that long, and `loss` is the share that is lost. */
-export async function startGroups({ n = 4, storage = 'memory', delayMs = 0, loss = 0 }, library = current) {
+export async function startGroups(
+  { n = 4, storage = 'memory', delayMs = 0, loss = 0, unanimous },
+  library = current,
+) {
   const { createMemoryRelay, generateKey, joinGroup } = library;
   const keys = Array.from({ length: n }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
@@ -29,7 +32,9 @@ export async function startGroups({ n = 4, storage = 'memory', delayMs = 0, loss
   const send = (to, packet) => Math.random() >= loss && setTimeout(() => relay.send(to, packet), delayMs);
   const transport = delayMs === 0 ? relay : { ...relay, send };
   const all = await Promise.all(
-    keys.map((key) => joinGroup({ name: 'bench', members, key, transport, storage })),
+    keys.map((key) =>
+      joinGroup({ name: 'bench', members, key, transport, storage, ...(unanimous && { unanimous }) }),
+    ),
   );
   while (all.some((group) => group.status().state !== 'ready'))
     await new Promise((resolve) => setTimeout(resolve, 20));

@@ -8,6 +8,9 @@
 //                       rounds     gather, random and agree on bytes, likewise
 //                       ask        open and sealed questions, with answers 300 ms apart and at once, in virtual time
 //                       same       a turn of the dice game with and without assertSame, in virtual time
+//                       unanimous  the delays of unanimous groups of two and three beside f: 0, in virtual time
+//                       modes      bursts among four, unanimous beside ordinary, and the memory of each
+//                       lossy      40 MiB among three with loss, reordering and ten reloads, unanimous beside f: 0, in virtual time
 //                       sealing    what a member computes in a sealed round, in Chromium with native and with portable X25519
 //                       life       how many moves or draws a lobby's quota holds, in virtual time
 //                       writes     the bytes written for each of 2,000 sealed questions, in virtual time. It takes minutes
@@ -83,6 +86,11 @@ function inVirtualTime(trial) {
   return { group: run(undefined), ...(beside && !trial.shards && { beside: run(beside) }) };
 }
 
+function besideZeroF(trial, n) {
+  const run = (mode) => (seed) => inProcess({ trial, n, seed, mode }, 'unanimous.mjs');
+  return { unanimous: run({ unanimous: true }), 'f: 0': run({ f: 0 }) };
+}
+
 /** The row for a value of `--lines`. */
 function onLine(n, line, trialsOf) {
   const [isFAbsent, kbits] = [line.startsWith('absent'), Number(line.replace('absent-', '')) || undefined];
@@ -128,6 +136,18 @@ const PARTS = {
       const trial = (isChecked) => (seed) => inProcess({ n, seed, isChecked }, 'same.mjs');
       return [[`a turn of dice among ${n}`, { checked: trial(true), unchecked: trial(false) }]];
     }),
+  unanimous: () => [2, 3].map((n) => [`${n} members, one-way delays`, besideZeroF('delays', n)]),
+  modes() {
+    const memory = (unanimous) => () => inProcess({ unanimous, bytes: 1_024, bursts: 200 });
+    return [
+      ...forSizes((bytes) => [
+        `${size(bytes)}, 4 members, per second of processor time`,
+        { unanimous: () => inProcess({ bytes, unanimous: true }) },
+      ]),
+      ['100,000 messages of 1 KiB, 4 members, MiB', { unanimous: memory(true), ordinary: memory(false) }],
+    ];
+  },
+  lossy: () => [['40 MiB, 3 members', besideZeroF('burst', 3)]],
   sealing: () =>
     forMembers([16], (n) => [
       [

@@ -66,12 +66,32 @@ async function memoryOf(members) {
   return { messages: sent, mib: samples };
 }
 
-/** The rate, and its ratio to that of another release's members in this process. */
-async function besideRelease(members, options) {
-  const others = await startGroups(trial, await importBuilt(trial.release, 'group.js'));
+/** The memory after a number of bursts that fill the retention, and the most that the process has taken, in MiB. */
+async function memoryAfterBursts({ send, delivered }) {
+  for (let sent = 0; sent < 500 * trial.bursts; await delivered.reached(sent))
+    for (const end = sent + 500; sent < end; sent += 1) send(new Uint8Array(trial.bytes));
+  // Buffers are freed only after a collection has ended.
+  globalThis.gc();
+  globalThis.gc();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return { 'in use': (heapUsed + arrayBuffers) / 2 ** 20, peak: process.resourceUsage().maxRSS / 2 ** 10 };
+}
+
+/** The rate, and its ratio to that of an ordinary group in this process, which may be of another release. */
+async function besideOrdinary(members, options) {
+  const library = trial.release && (await importBuilt(trial.release, 'group.js'));
+  const others = await startGroups({ ...trial, unanimous: false }, library);
   const [rate, other] = await ratesOf([members, others], options);
   await others.close();
-  return { rate, '÷ beside': rate / other };
+  return { rate, [trial.release ? '÷ beside' : '÷ ordinary']: rate / other };
+}
+
+function measure(members) {
+  if (trial.minutes) return memoryOf(members);
+  if (trial.bursts) return memoryAfterBursts(members);
+  if (trial.delayMs) return delaysOf(members);
+  const seconds = trial.clock === 'elapsed' ? elapsedSeconds : processorSeconds;
+  return (trial.release || trial.unanimous ? besideOrdinary : rateOf)(members, { ...trial, seconds });
 }
 
 const dir = trial.storage === 'directory' ? await mkdtemp(join(tmpdir(), 'quorumcast-bench-')) : undefined;
@@ -79,12 +99,6 @@ try {
   const members = await (trial.checkout
     ? startBroadcasters(trial.checkout)
     : startGroups({ ...trial, storage: dir }));
-  const seconds = trial.clock === 'elapsed' ? elapsedSeconds : processorSeconds;
-  const measure = trial.minutes
-    ? memoryOf
-    : trial.delayMs
-      ? delaysOf
-      : (all) => (trial.release ? besideRelease : rateOf)(all, { ...trial, seconds });
   console.log(JSON.stringify(await measure(members)));
   await members.close();
 } finally {
