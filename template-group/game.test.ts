@@ -38,6 +38,16 @@ test('players keep what they hold, and lose it by a one', async () => {
   expect(result).toEqual({ anna: 12 * TURNS, ben: 0 });
 });
 
+test('a draw decides who moves last', async () => {
+  async function lastPlayer(group: JoinedGroup) {
+    const shown: Game[] = [];
+    await duel(group, viewOf(0, { show: (game) => shown.push(game) }));
+    return shown.at(-1)?.last?.player;
+  }
+  expect((await rehearse(lastPlayer, { ...TWO, random: () => 0 })).result).toBe('ben');
+  expect((await rehearse(lastPlayer, { ...TWO, random: () => 1 })).result).toBe('anna');
+});
+
 test('the game goes on without an absent player, who gets less time after the first turn', async () => {
   const options = { ...FOUR, absent: ['ben'], random: () => 4 };
   const { result, elapsedMs } = await rehearse((group) => duel(group, viewOf(1)), options);
@@ -63,7 +73,8 @@ test('a liar can neither end the turn of another, nor make up a move', async () 
       onMove: (move) => player.after(TURN_MS / 2).then(() => view.onMove(move)),
     });
   }
-  const { result } = await rehearse(thinking, { ...FOUR, liars: { ben }, random: () => 5 });
+  const random = (topic: string) => (topic === 'first 1' ? 0 : 5);
+  const { result } = await rehearse(thinking, { ...FOUR, liars: { ben }, random });
   expect(result).toEqual({ anna: 5 * TURNS, ben: 0 });
 });
 

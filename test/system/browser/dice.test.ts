@@ -33,7 +33,7 @@ test('its tests pass', { timeout: 600_000 }, async () => {
     cwd: project,
     env: { PATH: process.env.PATH, NO_COLOR: '1' },
   });
-  expect(stdout).toMatch(/Tests +9 passed/);
+  expect(stdout).toMatch(/Tests +10 passed/);
 });
 
 const until = (condition) => expect.poll(condition, PATIENT).toBeTruthy();
