@@ -16,6 +16,9 @@ export const TOPIC_PREFIX = 'quorumcast/same ';
 const TOPIC_BYTES_MAX = 112;
 const VERSION = 1;
 
+/** The key of a method by which the group of a rehearsal learns the state behind its next `gather`. */
+export const ON_STATE: unique symbol = Symbol.for('quorumcast.onState');
+
 /**
  * Compares `state` with the states of the other members, which must all call it. All correct members for which it resolves have
  * equal states, and up to f liars alone cannot make it reject. A rejection does not tell who is right. With f = 0, and in a
@@ -44,6 +47,7 @@ export async function assertSame(
   checkRoundTopic(topic);
 
   const own = Uint8Array.of(VERSION, ...portableSha256(encodeState(state)));
+  (group as { [ON_STATE]?(state: unknown): void })[ON_STATE]?.(state);
   const { contributions } = await group.gather(TOPIC_PREFIX + topic, own, options);
   const differing = contributions.filter(({ payload }) => !bytesEqual(payload, own));
   // All see the same n−f contributions. With at most f others, n−2f are equal to this one, and that is more than half.

@@ -2,7 +2,7 @@
 
 import { reasonOf } from '../../base/reason.ts';
 import type { Finding, Life, Step } from './life.ts';
-import { firstDifference, shortened } from './snapshot.ts';
+import { firstDifference, shortened, snapshotOf } from './snapshot.ts';
 
 /** How many of the steps before a failure are shown. */
 const RECENT_STEPS = 5;
@@ -88,12 +88,23 @@ export function firstParting(lives: readonly Life[], isSettled: boolean): Findin
     const number = [...caller.steps.keys()].indexOf(what) + 1;
     const lines = [
       `the members parted at step ${number}, ${what}:${seen}`,
+      differentStates(involved, what),
       `${reason}. Look for ${OUTSIDE_INPUTS}.`,
       recentSteps(caller, what),
     ];
-    return { code: 'parted', message: lines.join('\n').trimEnd(), cause: steps[0]?.site };
+    return { code: 'parted', message: lines.filter((line) => line !== '').join('\n'), cause: steps[0]?.site };
   }
   return undefined;
+}
+
+/** Where the states differ, if the step is an `assertSame`. Otherwise empty. */
+function differentStates(lives: readonly Life[], what: string): string {
+  const known = lives.filter(({ steps }) => steps.get(what)?.state !== undefined);
+  const states = new Map(known.map((life) => [life, snapshotOf(life.steps.get(what)?.state?.copy)]));
+  const path = firstDifference([...states.values()]);
+  if (path === undefined) return '';
+  const parts = listed(known, (life) => shortened(states.get(life)?.parts.get(path) ?? 'nothing'));
+  return `Their states differ${path === '' ? '' : `, first in state${path}`}:${parts}`;
 }
 
 function whyUnequal(steps: readonly Step[]): string | undefined {

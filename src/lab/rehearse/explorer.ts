@@ -22,9 +22,9 @@ export interface ExplorerOptions {
   readonly spare: number;
   /** How many may lie. */
   readonly liarsMax: number;
-  /** Whether to use only delays and missed turns, which take no member away. */
+  /** Whether to use only short, even delays and missed turns, which take no member away. */
   readonly isGentle: boolean;
-  /** Undefined until the member has started. */
+  /** Undefined until the member has started, and after the game. */
   playerOf(name: string): Player | undefined;
   note(text: string): void;
 }
@@ -46,7 +46,9 @@ export class Explorer {
     const prng = new Prng(world.prng.uint32());
     this.#options = options;
     this.#prng = prng;
-    this.#linesMs = new Map(setup.members.map((name) => [name, prng.pick(LINES_MS)]));
+    this.#linesMs = new Map(
+      setup.members.map((name) => [name, isGentle ? Math.min(...LINES_MS) : prng.pick(LINES_MS)]),
+    );
     // A unanimous group withstands more, but two correct members are kept for the comparison where there are enough.
     const tolerated = Math.min(liarsMax, Math.max(1, setup.members.length - 2));
     const room = tolerated - (setup.members.length - setup.present.length);

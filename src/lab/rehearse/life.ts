@@ -9,7 +9,9 @@ const CALLS_AT_ONCE_MAX = 100_000;
 export interface Step {
   /** The arguments that must be the same at every member, in words. */
   readonly terms: string;
-  /** Its stack leads to the call. */
+  /** The state that `assertSame` was given. */
+  readonly state: { readonly copy: unknown } | undefined;
+  /** Its stack leads to the call. If that has failed, its `cause` is the error. */
   readonly site: Error;
   result?: Snapshot;
   error?: string;

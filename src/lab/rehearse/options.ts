@@ -28,6 +28,9 @@ const OPTIONS = [
   'signal',
 ] satisfies (keyof RehearseOptions)[];
 
+/** The options of a group that tests pass most often. */
+const OF_GROUP = ['unanimous', 'f', 'payloadBytes', 'quotaBytes'] satisfies (keyof Setup['group'])[];
+
 /** The arguments of `rehearse`, checked and completed. */
 export interface Setup extends Pick<RehearseOptions, 'random' | 'seeds' | 'signal'> {
   readonly rules: Rules;
@@ -45,6 +48,8 @@ export interface Setup extends Pick<RehearseOptions, 'random' | 'seeds' | 'signa
 /** The group itself checks the values in `group`. @throws QuorumcastError ERR_USAGE */
 export function setupOf(rules: Rules, options: RehearseOptions): Setup {
   checkFunction('the first argument of rehearse', rules);
+  const misplaced = OF_GROUP.find((name) => Object.hasOwn(options ?? {}, name));
+  if (misplaced !== undefined) throw usage(`\`${misplaced}\` belongs in the option \`group\` of rehearse`);
   checkCall('rehearse', options, OPTIONS);
   const { members = ['anna', 'ben', 'cleo', 'dan'], absent = [], allow = [], liars, group = {} } = options;
   const { random, seed = 1, seeds, withinMs = 3_600_000, withinSteps = 1_000, signal } = options;
@@ -87,10 +92,16 @@ export function setupOf(rules: Rules, options: RehearseOptions): Setup {
 }
 
 function groupOptions(given: Setup['group'], n: number): Setup['group'] {
-  for (const [name] of entriesOf<unknown>('group', given))
+  const entries = entriesOf<unknown>('group', given).filter(([, value]) => value !== undefined);
+  for (const [name] of entries)
     if (['members', 'key', 'transport', 'storage'].includes(name))
       throw usage(`\`group\` cannot have \`${name}\`, which rehearse provides`);
-  return { quotaBytes: lobbyQuotaBytes(n), shards: true, ...(n < 4 && { f: 0 }), ...given };
+  return {
+    quotaBytes: lobbyQuotaBytes(n),
+    shards: true,
+    ...(n < 4 && { f: 0 }),
+    ...Object.fromEntries(entries),
+  };
 }
 
 function checkNames(option: string, names: readonly string[], known: readonly string[]): void {

@@ -36,7 +36,7 @@ export async function rehearse<Result>(
 
 /**
  * Nobody knows beforehand whether the test lets members leave or close. Together with a liar that stops, or a member that reloads
- * after the others have closed, that can be more than the group tolerates. Such a seed is played again without those two.
+ * or connects after the others have closed, that can be more than the group tolerates. Such a seed is played again without those.
  */
 async function playSeed(setup: Setup, seed: number): Promise<Rehearsal<unknown>> {
   const run = new Run(setup, seed, false);

@@ -1,5 +1,7 @@
 /** One run of the rules with one seed: advances virtual time until they have ended, and judges them. */
 
+import { stripVTControlCharacters } from 'node:util';
+import { visible } from '../../base/visible.ts';
 import { abortError } from '../../node/calls/wait.ts';
 import { differentResults, firstParting, recentSteps, standings } from './compare.ts';
 import type { Finding, Life } from './life.ts';
@@ -18,7 +20,8 @@ const GRANTED_TIME_OUTS = 100;
 /** After this many events the process's event loop gets a turn. */
 const EVENTS_IN_A_TASK = 5_000;
 const EVENTS_SHOWN = 10;
-const READER_HINT = '. A reader has no time-out, and a rehearsal does not advance `AbortSignal.timeout`';
+const READER_HINT =
+  '. A reader has no time-out, and a rehearsal does not advance `AbortSignal.timeout`. If it runs in the background, the rules may await something outside the group, such as a real timer';
 
 export class Run implements StageContext {
   isHeld = false;
@@ -50,12 +53,15 @@ export class Run implements StageContext {
       this.#watchProgress();
       const stayed = await this.#finish();
       const elapsedMs = this.nowMs();
-      const chosen = stayed.at((this.#seed - 1) % stayed.length) as Life;
-      this.#startMs = elapsedMs;
       stage.isReplaying = true;
-      stage.end(chosen, 'reloaded');
-      await this.#finish();
-      return { result: chosen.returned?.value, elapsedMs, warnings: [...this.#warnings.values()] };
+      // If the test lets the chosen member leave after a reload, the next one takes its place.
+      for (const at of stayed.keys()) {
+        const chosen = stayed.at((this.#seed - 1 + at) % stayed.length) as Life;
+        this.#startMs = this.nowMs();
+        stage.end(chosen, 'reloaded');
+        if ((await this.#finish()).some(({ name }) => name === chosen.name)) break;
+      }
+      return { result: stayed[0]?.returned?.value, elapsedMs, warnings: [...this.#warnings.values()] };
     } finally {
       stage.close();
     }
@@ -111,8 +117,10 @@ export class Run implements StageContext {
     }
     if (this.#aborted !== undefined) throw this.#aborted.error;
     const stayed = lives.filter(({ isLiar, end }) => !isLiar && end === undefined);
-    if (stayed.length === 0)
+    if (stayed.length === 0 && !this.#stage.isReplaying) {
+      this.lackedMembers = this.#failure === undefined;
       this.#fail({ code: 'stuck', message: 'the rules have no result, since every correct member has left' });
+    }
     this.#checkTime();
     const failure = this.#failure ?? firstParting(history, true) ?? differentResults(history);
     if (failure !== undefined) throw this.#errorOf(failure);
@@ -201,7 +209,12 @@ export class Run implements StageContext {
     ];
     const origin = cause ?? parting?.cause;
     const error = new Error(
-      lines.filter((line) => line !== '').join('\n'),
+      lines
+        .filter((line) => line !== '')
+        .join('\n')
+        .split('\n')
+        .map((line) => visible(stripVTControlCharacters(line)))
+        .join('\n'),
       origin === undefined ? {} : { cause: origin },
     );
     return Object.assign(error, { code, seed });

@@ -46,7 +46,7 @@ export class Stage {
   readonly steps = new Map<string, number>();
   /** By member: when it is online again. */
   readonly onlineAtMs = new Map<string, number>();
-  /** During the final reload, members no longer reload or leave by themselves. */
+  /** During the final reload, only the member that makes it can reload or leave, and the seed makes nobody do so. */
   isReplaying = false;
   readonly #setup: Setup;
   readonly #context: StageContext;
@@ -73,7 +73,8 @@ export class Stage {
     this.#setup = setup;
     this.#context = context;
     this.#draws = new Draws(setup.random);
-    const playerOf = (name: string): Player | undefined => this.#players.get(name);
+    const playerOf = (name: string): Player | undefined =>
+      this.isReplaying ? undefined : this.#players.get(name);
     this.#explorer =
       setup.seeds === undefined
         ? undefined
@@ -192,7 +193,15 @@ export class Stage {
       const open = [...life.waits.keys()].find(({ kind }) => kind === 'round');
       const aside =
         open === undefined ? '' : `\n${open.what} was still open, so an \`await\` may be missing.`;
-      life.report('threw', `the rules threw at ${life.label}: ${reasonOf(error)}${aside}`, error);
+      // The stack of an error that the group has made may lack the rules.
+      const failed = [...life.steps.values()].find(
+        (step) => step.error !== undefined && step.site.cause === error,
+      );
+      life.report(
+        'threw',
+        `the rules threw at ${life.label}: ${reasonOf(error)}${aside}`,
+        failed?.site ?? error,
+      );
     }
   }
 
@@ -223,7 +232,7 @@ export class Stage {
       });
     };
     const end = (how: 'reloaded' | 'left'): Promise<never> => {
-      if (life.end === undefined && !this.isReplaying) this.end(life, how);
+      if (this.isReplaying ? life.isRunning && !life.isLiar : life.end === undefined) this.end(life, how);
       return never();
     };
     return {

@@ -5,7 +5,7 @@ import { codeOf, isBytes } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { ASK, type AskOptions, type AskResult, ask, type Question } from '../../group/ask/ask.ts';
 import type { Gathered, JoinedGroup } from '../../group/member/types.ts';
-import { TOPIC_PREFIX as SAME_PREFIX } from '../../group/rounds/assert-same.ts';
+import { ON_STATE, TOPIC_PREFIX as SAME_PREFIX } from '../../group/rounds/assert-same.ts';
 import type { Life, Step, Wait } from './life.ts';
 import { brief, snapshotOf } from './snapshot.ts';
 
@@ -24,6 +24,7 @@ interface Round<Value> {
   readonly call: string;
   readonly topic: string;
   readonly terms?: string;
+  readonly state?: Step['state'];
   readonly ms?: number;
   start(): Promise<Value>;
   /** The part of the result that is the same at every member. */
@@ -42,6 +43,7 @@ export function withAsk(
 
 export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): JoinedGroup {
   let steps = 0;
+  let latestState: Step['state'];
 
   function begin<Value>(wait: Wait, start: () => Promise<Value>): Promise<Value> {
     steps += 1;
@@ -55,9 +57,17 @@ export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): J
     });
   }
 
-  function round<Value>({ call, topic, terms = '', ms = 0, start, shared }: Round<Value>): Promise<Value> {
+  function round<Value>({
+    call,
+    topic,
+    terms = '',
+    state,
+    ms = 0,
+    start,
+    shared,
+  }: Round<Value>): Promise<Value> {
     const what = `${call} ${typeof topic === 'string' ? JSON.stringify(topic) : brief(topic)}`;
-    const step: Step = { terms, site: new Error(`${life.label} called ${what} here`) };
+    const step: Step = { terms, state, site: new Error(`${life.label} called ${what} here`) };
     const earlier = life.steps.get(what);
     // A call that failed or was aborted may be tried again.
     if (earlier !== undefined && earlier.error === undefined)
@@ -74,6 +84,7 @@ export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): J
         return value;
       } catch (error) {
         step.error = reasonOf(error);
+        step.site.cause = error;
         throw error;
       }
     });
@@ -87,6 +98,7 @@ export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): J
         call: 'assertSame',
         topic: topic.slice(SAME_PREFIX.length),
         terms,
+        state: latestState,
         start,
         shared: () => undefined,
       });
@@ -100,8 +112,11 @@ export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): J
     round({ call: 'agree', topic: all[0], start: () => real.agree(...all), shared: ({ value }) => value });
   const close: JoinedGroup['close'] = (options) => life.track(other('close'), () => real.close(options));
 
-  const group: JoinedGroup = {
+  const group: JoinedGroup & { [ON_STATE](state: unknown): void } = {
     ...real,
+    [ON_STATE]: (state) => {
+      latestState = copyOf(state);
+    },
     gather,
     agree: agree as JoinedGroup['agree'],
     random: (topic, options) =>
@@ -137,6 +152,15 @@ export function watchedGroup(real: JoinedGroup, life: Life, watcher: Watcher): J
       shared: ({ answers }) => answers,
     });
   });
+}
+
+/** Undefined for a proxy or a very deep state, of which a failure then shows only the hash. */
+function copyOf(state: unknown): Step['state'] {
+  try {
+    return { copy: structuredClone(state) };
+  } catch {
+    return undefined;
+  }
 }
 
 function other(what: string): Wait {

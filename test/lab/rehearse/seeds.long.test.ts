@@ -120,3 +120,20 @@ test.each([
   });
   expect(result).toHaveLength(3);
 });
+
+test('right rules pass if the only member that stays was made a liar', async () => {
+  const rules = (group, player) => (group.name === 'ben' ? player.leave() : 'stayed');
+  expect((await rehearse(rules, { ...DUEL, seeds: 5 })).result).toBe('stayed');
+});
+
+test('right rules pass if the others would close before a slow member has connected', async () => {
+  async function rules(group) {
+    await group.broadcast('done', { idempotencyKey: 'done' });
+    const done = new Set();
+    for await (const { senderName } of group.ordered()) if (done.add(senderName).size === 3) break;
+    await group.drain();
+    await group.close();
+    return done;
+  }
+  expect((await rehearse(rules, { seeds: runs(20) })).result.size).toBe(3);
+});

@@ -136,3 +136,20 @@ test('a signal ends it', async () => {
     'ERR_TIMEOUT',
   );
 });
+
+test('a member can reload during the final reload', async () => {
+  const rules = (_, player) => (player.reloads === 1 ? player.reload() : 'done');
+  expect(await resultOf(rules, DUEL)).toBe('done');
+});
+
+test('a member that leaves after a reload is replaced in the final one', async () => {
+  const rules = (group, player) =>
+    group.name === 'anna' && player.reloads > 0 ? player.leave() : player.reloads;
+  expect((await failureOf(rules, DUEL)).message).toContain('ben after reload 1: 1');
+});
+
+test('an undefined option of the group has its default', async () => {
+  const group = { f: undefined, quotaBytes: undefined };
+  const hasQuota = (member) => member.status().quota.totalBytes > 0;
+  expect(await resultOf(hasQuota, { members: DUEL.members, group })).toBe(true);
+});

@@ -1,0 +1,47 @@
+// What a failure must say to lead to its cause.
+import { expect, test } from 'vitest';
+import { assertSame } from '../../../src/group.ts';
+import { ALONE, bid, DUEL, failureOf, numberOf, resultOf } from './rules.ts';
+
+test('shows where the states of assertSame differ, as they were at the call', async () => {
+  const { message } = await failureOf(async (group) => {
+    const state = { board: new Array(500).fill(0), gold: new Map([['anna', 7 + numberOf(group)]]) };
+    const checked = assertSame(group, 'end', state);
+    state.gold.clear();
+    await checked;
+  }, DUEL);
+  expect(message).toContain("first in state.gold.get('anna'):\n  anna: 7\n  ben: 8");
+});
+
+test('a state that is too deep to show is still compared', async () => {
+  const deep = (leaf) => JSON.parse(`${'['.repeat(50_000)}${leaf}${']'.repeat(50_000)}`);
+  await resultOf((group) => assertSame(group, 'end', deep(1)), DUEL);
+  const { message } = await failureOf((group) => assertSame(group, 'end', deep(numberOf(group))), DUEL);
+  expect(message).toContain('parted at step 1, assertSame "end"');
+});
+
+test('the cause leads to the rules, also if the group has made the error', async () => {
+  const { cause } = await failureOf((group) => bid(group, 'a', 1, { from: [group.name] }), DUEL);
+  expect(cause.stack).toContain('messages.long.test.ts');
+  expect(cause.cause.code).toBe('ERR_IDEMPOTENCY_CONFLICT');
+});
+
+test('an odd answer cannot reorder the text', async () => {
+  const { message } = await failureOf(async (group) => {
+    throw new Error((await bid(group, 'a', 'x\u202ey')).answers.get('anna'));
+  }, ALONE);
+  expect(message).toContain('x\\u202ey');
+  expect(message).not.toContain('\u202e');
+});
+
+test('a reader in the background is not taken for the only suspect', async () => {
+  const rules = (group) => Promise.all([group.deliveries().next(), new Promise(() => {})]);
+  expect((await failureOf(rules, ALONE)).message).toContain('something outside the group');
+});
+
+test.each([{ unanimous: true }, { payloadBytes: 3_000 }])(
+  'says that %j belongs into `group`',
+  async (options) => {
+    expect((await failureOf(() => 1, options)).message).toContain('belongs in the option `group`');
+  },
+);
