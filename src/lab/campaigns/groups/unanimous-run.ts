@@ -135,7 +135,7 @@ class UnanimousGame {
       if (!prng.chance(lossPercent, 100)) world.deliver(to, packet, at(delays, world.names.indexOf(to)));
     };
     const heal = this.#drawn.hardship === 'relay' ? turnHostile(world) : undefined;
-    for (const id of world.names.keys()) await this.#start(id as NodeId);
+    for (const id of world.names.keys()) await this.#start(id);
     await this.#disturb(prng.below(3));
     heal?.();
     await (this.#liars === undefined ? this.#playHonestly() : this.#playAgainst(this.#liars));
@@ -227,14 +227,14 @@ class UnanimousGame {
     this.#deaf.delete(page.name);
   }
 
-  async #start(id: NodeId): Promise<Page> {
+  async #start(id: number): Promise<Page> {
     const { code, thresholds } = this.#scenario;
     const { violations, reached } = this.#findings;
     const shrink = (plan: GroupPlan): GroupPlan => {
       Object.assign(thresholdsOf(plan.cluster.committee), thresholds);
       return withHardship(plan, this.#drawn.hardship);
     };
-    const isCorrect = this.#correct.includes(id);
+    const isCorrect = this.#correct.some((correct) => correct === id);
     const options = { unanimous: true, ...(isCorrect ? { code, shrink } : this.#liars?.options) };
     const page: Page = Object.assign(await this.#world.start(id, options), {
       subjects: new Set<string>(),
