@@ -41,12 +41,33 @@ describe('the encoding of a state', () => {
     expect(hexOf(new Proxy({ a: new Proxy([1], {}) }, {}))).toBe(hexOf({ a: [1] }));
   });
 
+  test('includes properties that were put on an array, a Map or a Set', () => {
+    const states = [{}, { anna: 1 }, { anna: 2 }, { '-1': 1 }, { '00': 1 }, { 0: 5 }].flatMap((properties) =>
+      [[1, 2], [1, 3], new Set([1, 2]), new Map([[1, 2]])].map((items) => Object.assign(items, properties)),
+    );
+    expect(new Set(states.map(hexOf)).size).toBe(states.length);
+    expect(hexOf(Object.assign([null], { a: true }))).toBe(
+      '10 00000004 07000000010061 03 054022000000000000 090000000101'.replaceAll(' ', ''),
+    );
+  });
+
+  test('includes a prototype that a liar has chosen through Object.assign', () => {
+    const states = ['{}', '[]', '{"gold":1}', '{"gold":2}', '{"constructor":{"name":"Hand"}}'].map((text) =>
+      Object.assign({}, JSON.parse(`{"__proto__":${text}}`)),
+    );
+    expect(new Set([{}, ...states].map(hexOf)).size).toBe(1 + states.length);
+    expect(hexOf(states[0])).toBe(`0f00000002${hexOf('__proto__')}0a00000000`);
+  });
+
   const cycle = { seats: [] };
   cycle.seats.push(cycle);
   test.each([
     ['"state.seats[0]" is part of a cycle', cycle],
     ['"state.view.show" is a function', { pot: 1, view: { show() {} } }],
     ['"state[entry 0]" is an instance of Hand', new Map([['anna', new (class Hand {})()]])],
+    ['"state" is an instance of Deck', new (class Deck extends Array {})()],
+    ['"state" is an instance of Scores', new (class Scores extends Map {})()],
+    ['"state.show" is a function', Object.assign([], { show() {} })],
     ['"state" is an instance of Promise', Promise.resolve()],
     ['"state[1]" is a symbol', [0, Symbol('x')]],
   ])('says that %s', (text, state) => {

@@ -21,7 +21,11 @@ const TAG = {
   Set: 12,
   Date: 13,
   TypedArray: 14,
+  Inheriting: 15,
+  WithProperties: 16,
 } as const;
+
+const INDEX = /^(?:0|[1-9]\d*)$/;
 
 /** A value that holds other values. In objects and maps, keys and values alternate. */
 interface Container {
@@ -94,18 +98,51 @@ function writeText(writer: ByteWriter, text: string): void {
 
 /** Uses no `instanceof`, which fails for values of another realm. */
 function containerOf(value: object): Container | undefined {
-  if (Array.isArray(value)) return { tag: TAG.Array, items: value };
   const kind = Object.prototype.toString.call(value).slice('[object '.length, -1);
-  if (kind === 'Map') return { tag: TAG.Map, items: [...(value as Map<unknown, unknown>)].flat() };
-  if (kind === 'Set') return { tag: TAG.Set, items: [...(value as Set<unknown>)] };
-  if (kind === 'Date') return { tag: TAG.Date, items: [Number(value)] };
   if (ArrayBuffer.isView(value) && kind !== 'DataView')
     return { tag: TAG.TypedArray, items: [kind, ...(value as Int32Array)] };
+  const prototype: object | null = Object.getPrototypeOf(value);
+  const maker: unknown = prototype && Object.getOwnPropertyDescriptor(prototype, 'constructor')?.value;
   // An instance of a class can have private fields, in which a difference would go unnoticed.
-  if (kind !== 'Object' || Object.getPrototypeOf(Object.getPrototypeOf(value) ?? value) !== null)
-    return undefined;
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return { tag: TAG.Object, items: entries.flat() };
+  if (typeof maker === 'function' && maker.name !== kind) return undefined;
+  switch (kind) {
+    case 'Array':
+      return collection(TAG.Array, value as unknown[], value);
+    case 'Map':
+      return collection(TAG.Map, [...(value as Map<unknown, unknown>)].flat(), value);
+    case 'Set':
+      return collection(TAG.Set, [...(value as Set<unknown>)], value);
+    case 'Date':
+      return collection(TAG.Date, [Number(value)], value);
+    case 'Object': {
+      const items = propertiesOf(value, Object.keys(value));
+      // `Object.assign(state, answer)` lets a liar's "__proto__" choose the prototype. That must not make the call fail.
+      if (prototype === null || typeof maker === 'function') return { tag: TAG.Object, items };
+      return { tag: TAG.Inheriting, items: [...items, '__proto__', prototype] };
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Includes what `scores[name] = 1` or `board[-1] = 1` has put beside the items. */
+function collection(tag: number, items: readonly unknown[], value: object): Container {
+  const isIndex = (key: string): boolean =>
+    tag === TAG.Array && INDEX.test(key) && Number(key) < items.length;
+  const keys = Object.keys(value);
+  // Indexes come first.
+  let named = keys.length;
+  while (named > 0 && !isIndex(keys[named - 1] as string)) named -= 1;
+  if (named === keys.length) return { tag, items };
+  return {
+    tag: TAG.WithProperties,
+    items: [...propertiesOf(value, keys.slice(named)), tag, Array.from(items)],
+  };
+}
+
+/** Keys and values alternate, sorted by key. */
+function propertiesOf(value: object, keys: string[]): unknown[] {
+  return keys.sort().flatMap((key) => [key, (value as Record<string, unknown>)[key]]);
 }
 
 function describe(value: unknown): string {
@@ -115,7 +152,9 @@ function describe(value: unknown): string {
 
 function notData(levels: readonly Level[], problem: string): QuorumcastError {
   const steps = levels.map(({ tag, items, next }) => {
-    if (tag === TAG.Object) return `.${items[next - 2]}`;
+    if (tag === TAG.WithProperties && next === items.length) return '';
+    if (tag === TAG.Object || tag === TAG.Inheriting || tag === TAG.WithProperties)
+      return `.${items[next - 2]}`;
     return tag === TAG.Map ? `[entry ${Math.floor((next - 1) / 2)}]` : `[${next - 1}]`;
   });
   return new QuorumcastError(
