@@ -141,6 +141,24 @@ describe('the countdown', () => {
     expect(world.nowMs - endMs).toBeLessThan(1_000);
   });
 
+  test('is corrected by a peer that was still reading its log when the query came', async () => {
+    const { world, phones } = await table(STORED);
+    phones[3].sleep(12_000);
+    const [early] = phones.slice(0, 3).map((phone) => turnOf(phone));
+    await world.pass(12_000);
+    fallSilent(phones[1]);
+    const { runner } = (await phones[2].load()).parts.asks;
+    // A long log takes longer to read than the links take to come up.
+    Object.defineProperty(runner.follower, 'isRestored', { value: false, configurable: true });
+    runner.isReady = false;
+    const call = turnOf(phones[3]);
+    await world.pass(6_000);
+    delete runner.follower.isRestored;
+    runner.step();
+    await world.pass(1_000);
+    expect(Math.abs(phones[3].leftMs(call) - phones[0].leftMs(early))).toBeLessThan(250);
+  });
+
   test("shows no time after the member's own vote and a reload", async () => {
     const { world, phones } = await table(STORED);
     for (const phone of phones) turnOf(phone, { timeoutMs: phone.id < 2 ? 60_000 : 5_000 });

@@ -90,6 +90,7 @@ export class Asks {
     this.runner = new AskRunner(options, {
       onStep: () => {
         for (const asked of this.#asked.values()) this.#advance(asked);
+        this.deadlines.replyToHeld();
       },
       onFinished: (id, outcome) => void (this.#asked.has(id) && this.#finished.set(id, outcome)),
       onAnswered: (id) => this.#asked.get(id)?.answered.resolve(),

@@ -18,6 +18,8 @@ export class Deadlines {
   readonly #hearing: Hearing;
   /** By the id of the round. */
   readonly #running = new Map<string, Deadline>();
+  /** The queries that cannot get a reply yet: one for each peer and each round in which this member takes part. */
+  readonly #held = new Map<string, readonly [NodeId, TimeMessage]>();
 
   constructor(options: AskRunnerOptions, runner: AskRunner) {
     this.#options = options;
@@ -57,12 +59,25 @@ export class Deadlines {
     else if (message.leftMs === undefined) this.#replyWithoutTimer(peer, message);
   }
 
+  /** Call it at each step. A peer repeats a query only on a new link, and shows a wrong time without the reply. */
+  replyToHeld(): void {
+    if (this.#held.size === 0) return;
+    const held = [...this.#held.values()];
+    this.#held.clear();
+    for (const [peer, query] of held) this.receive(peer, query);
+  }
+
   /** A member that has not called yet replies too, or the others would wait for an answer that is not under way. */
   #replyWithoutTimer(peer: NodeId, query: TimeMessage): void {
     const { notes, node } = this.#options;
     const { book, isReady } = this.#runner;
-    if (!isReady || book.isFinished(query.id) || book.rounds.get(query.id)?.isAnswering === true) return;
+    if (book.isFinished(query.id)) return;
     const stored = notes.deadlines.get(query.id);
+    const isAnswering = book.rounds.get(query.id)?.isAnswering === true;
+    if (!isReady || isAnswering) {
+      if (stored !== undefined || isAnswering) this.#held.set(`${peer} ${query.id}`, [peer, query]);
+      return;
+    }
     const leftMs = stored === undefined ? NOT_STARTED_MS : stored.at - node.ports.clock.wallMs();
     this.#runner.sendTime(peer, { ...query, leftMs });
   }
