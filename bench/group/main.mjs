@@ -25,6 +25,7 @@
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
+//                       outages    Chromium: how soon a game goes on after two of four pages were frozen, or the relay was down
 //                       rehearse   a test of a time-out beside real time, ten times the turns, and games of dice
 //   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
@@ -246,6 +247,7 @@ const PARTS = {
       ['rehearsed games of dice, per second of processor time', { games: run('dice') }],
     ];
   },
+  outages: () => [['four pages', { group: async () => (await import('./outages.mjs')).outagesInChromium() }]],
   reload: () => reloadRows(rounds),
   browser: () =>
     forSizes((bytes) => [
