@@ -77,8 +77,8 @@ test('an opening with another value, and one that is no text, count as missing',
   const choose = (group) => commit(group, 'fleet', 5_000, (choice) => choice?.('A1'));
   const opensAs = (change) => async (group) => {
     await choose(group);
-    const opening = (await group.privateMessages().next()).value.text().slice(-66);
-    await ask(group, 'open commitment "fleet"', {
+    const [opening] = (await group.privateMessages().next()).value.text().match(/\w{66}/);
+    await ask(group, 'opening "fleet"', {
       from: group.members,
       timeoutMs: 5_000,
       onChange: ({ answer }) => answer?.(change(opening)),
@@ -94,4 +94,31 @@ test('an opening with another value, and one that is no text, count as missing',
     group: { unanimous: true },
   });
   expect(Object.fromEntries(result)).toEqual({ anna: 'A1', ben: 'A1' });
+});
+
+test("the length of a commitment's private message, which all see, does not depend on the value", async () => {
+  const { rehearse, commit } = await load();
+  const values = { anna: '', ben: 'scissors ', cleo: '"ß🂡\n', dan: 'x'.repeat(958) };
+  const lengths = new Set();
+  async function rules(group) {
+    const { open } = await commit(group, 'sign', 5_000, (choose) => choose?.(values[group.name]));
+    lengths.add((await group.privateMessages().next()).value.payload.length);
+    return open();
+  }
+  const { result } = await rehearse(rules, { group: { payloadBytes: 3_000 } });
+  expect(Object.fromEntries(result)).toEqual(values);
+  expect(lengths.size).toBe(1);
+});
+
+test('the longest topic of a commitment can be opened, and a refused value can be corrected', async () => {
+  const { rehearse, commit } = await load();
+  const refusals = new Set();
+  async function onChange(choose) {
+    for (const value of [{ ship: 'A1' }, 'x'.repeat(959), 'A1'])
+      await choose?.(value).catch(({ name }) => refusals.add(name));
+  }
+  const { result } = await rehearse(async (group) =>
+    (await commit(group, 't'.repeat(115), 5_000, onChange)).open(),
+  );
+  expect([result.get('anna'), ...refusals]).toEqual(['A1', 'TypeError', 'RangeError']);
 });
