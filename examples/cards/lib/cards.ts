@@ -58,7 +58,12 @@ export async function openCards(group: JoinedGroup, options: CardsOptions = {}):
   // A second instance would deal old decks again, and would not know who has seen which card.
   if (opened.has(group)) throw new RangeError('the cards of this group are already open');
   opened.add(group);
-  return cardsOf(await startProtocol(group, options));
+  try {
+    return cardsOf(await startProtocol(group, options));
+  } catch (error) {
+    opened.delete(group);
+    throw error;
+  }
 }
 
 function cardsOf(protocol: Protocol): Cards {

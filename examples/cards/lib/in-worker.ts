@@ -11,11 +11,13 @@ export function computeInWorker(): Compute {
     else open.get(id)?.reject(new Error(`this device could not compute the cards: ${error}`));
     open.delete(id);
   });
-  worker.addEventListener('error', () => {
+  function fail(): void {
     failure = new Error('the worker for the cards could not run: reload the page');
     for (const { reject } of open.values()) reject(failure);
     open.clear();
-  });
+  }
+  worker.addEventListener('error', fail);
+  worker.addEventListener('messageerror', fail);
   return (name, ...args) =>
     new Promise((resolve, reject) => {
       if (failure !== undefined) throw failure;

@@ -11,7 +11,7 @@ export interface CardsOptions {
   readonly cache?: Cache;
   /** Where proofs run. Default: on this thread. A page passes `computeInWorker()`. */
   readonly compute?: Compute;
-  /** Gets the name of each member when its turn to shuffle begins, and undefined after the last. */
+  /** Gets the name of each member when its turn to shuffle begins, and undefined after the last or after a failure. */
   readonly onShuffle?: (member: string | undefined) => void;
 }
 
@@ -91,11 +91,14 @@ export async function startProtocol(group: JoinedGroup, options: CardsOptions): 
     async mix(id, input) {
       if (input.length === 0) return input;
       let deck = input;
-      for (const member of members) {
-        onShuffle?.(member);
-        deck = await shuffleBy(member, hash(id, member, deck), deck);
+      try {
+        for (const member of members) {
+          onShuffle?.(member);
+          deck = await shuffleBy(member, hash(id, member, deck), deck);
+        }
+      } finally {
+        onShuffle?.(undefined);
       }
-      onShuffle?.(undefined);
       return deck;
     },
     async show(deck, holder) {

@@ -195,3 +195,15 @@ test('contributions to topics without end start no check, and are not kept', asy
   expect(first.contributions).toHaveLength(2);
   expect(last).toBe(WAITS);
 });
+
+test('a failed opening can be repeated, and a failed shuffle leaves no shuffler on the page', async () => {
+  const { seats, all, outcomes } = await seatAll(2);
+  const failure = new Error('no worker');
+  seats[0].lies = { announceKey: () => Promise.reject(failure) };
+  expect(await outcomes((seat) => seat.open(), [seats[0]])).toEqual([failure]);
+  seats[0].lies = { shuffle: () => Promise.reject(failure) };
+  const shufflers = [];
+  await all((seat) => seat.open({ onShuffle: (name) => shufflers.push(name) }));
+  expect(await outcomes(({ cards }) => cards.deck('deck', [1]), [seats[0]])).toEqual([failure]);
+  expect(shufflers).toEqual(['p00', undefined]);
+});
