@@ -26,6 +26,7 @@ export function Showdown({ table, game, result: { scores, winners }, isOpen, goT
   const { lobby, state } = table;
   const verb = winners.length === 1 ? 'wins' : 'win';
   const isOwnWin = winners.every((member) => member === lobby.member);
+  const ending = state.error ? 'The table has stopped' : 'That was the last hand';
   function notesOn(member: string): string {
     const wins = state.wins?.filter((winner) => winner === member).length;
     return `${member === lobby.member ? 'you, ' : ''}won ${wins} of ${game.number}`;
@@ -52,7 +53,7 @@ export function Showdown({ table, game, result: { scores, winners }, isOpen, goT
         </ul>
       </section>
       <section className="turn" id="vote">
-        {isOpen ? <Voting table={table} isSecret={scores.size > 2} /> : <h2>That was the last hand</h2>}
+        {isOpen ? <Voting table={table} isSecret={scores.size > 2} /> : <h2>{ending}</h2>}
         {state.decision && <p>{tallyOf(table, state.decision)}</p>}
         {game.number === HANDS_MAX && <p>A table ends after {HANDS_MAX} hands.</p>}
         {(!isOpen || table.missing().isPaused) && <NewTables seat={table} goTo={goTo} />}

@@ -54,6 +54,10 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
   }
 
   const isThinking = state.move !== undefined && state.move.awaited.length > 0;
+  const delay = delayOf(table);
+  let heading = player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`;
+  // After a move, any member can withhold its shares.
+  if (!isThinking && delay !== undefined) heading = 'Turning cards up…';
   return (
     <>
       <section className={answer ? 'felt own-turn' : 'felt'}>
@@ -77,10 +81,8 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
       {isOpen && (
         <div id="moves">
           <header>
-            <h2 aria-live="polite">
-              {player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`}
-            </h2>
-            <small>{delayOf(table) ?? (isThinking && state.move && timeLeft(state.move))}</small>
+            <h2 aria-live="polite">{heading}</h2>
+            <small>{delay ?? (isThinking && state.move && timeLeft(state.move))}</small>
           </header>
           <Action look="main" disabled={!answer || !chosen} run={() => chosen && answer?.(chosen)}>
             {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Tap a card in each row to swap'}

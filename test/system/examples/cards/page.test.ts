@@ -1,0 +1,71 @@
+// What the board says when a liar or this device stops the game.
+import { createElement } from 'react';
+import { renderToStaticMarkup } from 'react-dom/server';
+import { expect, test, vi } from 'vitest';
+import { Board } from '../../../../examples/cards/page/board.tsx';
+
+// Static markup runs no timers, so every wait counts as a long one.
+vi.mock('../../../../template-group/page/parts.tsx', async (original) => ({
+  ...(await original()),
+  useHasLasted: (condition) => condition,
+}));
+
+const members = ['anna', 'ben', 'liar'];
+const backs = ['a', 'b', 'c'];
+const game = {
+  number: 1,
+  turn: 2,
+  hands: new Map(members.map((member) => [member, backs])),
+  middle: backs,
+  stock: [],
+  open: new Map(backs.map((back, value) => [back, value])),
+};
+const result = { scores: new Map(members.map((member) => [member, 24])), winners: ['liar'] };
+
+function draw(state, { nameOf = String, waitingFor = ['liar'] } = {}) {
+  const group = { members, status: () => ({ peers: [{ state: 'connected' }], waitingFor }) };
+  const table = {
+    lobby: { member: 'anna', nameOf, status: () => ({}) },
+    state: { group, ...state },
+    missing: () => ({ away: [] }),
+  };
+  return renderToStaticMarkup(createElement(Board, { table })).replace(/[\u2068\u2069]/g, '');
+}
+
+test.each([
+  ['a shuffle', { game, shuffler: 'liar' }],
+  ['a turn', { game: { ...game, player: 'liar', last: { player: 'liar', move: 'knock' } } }],
+  ['the showdown', { game: { ...game, result }, decision: { voters: [] } }],
+  ['the notice of a cheat', { caught: { cheat: 'liar', kind: 'key' }, isClosed: true }],
+])('a name stays text in %s', (_, state) => {
+  const html = draw(state, { nameOf: () => '"><img src=x>' });
+  expect(html).toContain('&lt;img');
+  expect(html).not.toContain('<img');
+});
+
+test.each(['anna', 'ben'])(
+  'a liar that withholds its shares does not make it the turn of %s, who has moved',
+  (player) => {
+    const turn = /Your turn|is playing/;
+    const drawWith = (move) => draw({ game: { ...game, player }, move });
+    expect(drawWith({ awaited: [player] })).toMatch(turn);
+    // After a reload the page never hears of a closed question.
+    for (const move of [{ awaited: [] }, undefined]) {
+      expect(drawWith(move)).toContain('Waiting for liar');
+      expect(drawWith(move)).not.toMatch(turn);
+    }
+  },
+);
+
+test('a connected liar that stalls any step makes the page offer a new table', () => {
+  for (const shown of [undefined, game, { ...game, player: 'liar' }, { ...game, result }]) {
+    expect(draw({ game: shown })).toContain('Open a new table');
+    expect(draw({ game: shown }, { waitingFor: [] })).not.toContain('Open a new table');
+  }
+});
+
+test('a device that fails in the vote does not declare the table finished', () => {
+  const closed = { game: { ...game, result }, isClosed: true };
+  expect(draw(closed)).toContain('the last hand');
+  expect(draw({ ...closed, error: new Error('no worker') })).not.toContain('the last hand');
+});
