@@ -105,7 +105,8 @@ test("the length of a commitment's private message, which all see, does not depe
     lengths.add((await group.privateMessages().next()).value.payload.length);
     return open();
   }
-  const { result } = await rehearse(rules, { group: { payloadBytes: 3_000 } });
+  const { result, warnings } = await rehearse(rules, { group: { payloadBytes: 3_000 } });
+  expect(warnings).toEqual([]);
   expect(Object.fromEntries(result)).toEqual(values);
   expect(lengths.size).toBe(1);
 });
