@@ -22,8 +22,8 @@ interface Options {
 
 /** Runs `quorumcast relay`, until SIGINT, SIGTERM or SIGHUP. */
 export async function run({ terminal, cwd }: Cli, _: readonly string[], options: Options): Promise<ExitCode> {
-  noteService();
   const signal = interruptSignal();
+  noteService(signal);
   const {
     host = '127.0.0.1',
     port = 7_480,

@@ -59,8 +59,8 @@ const DRAIN_MS = 2_000;
 export async function run(cli: Cli, _args: readonly string[], options: RunCommandOptions): Promise<ExitCode> {
   const { terminal } = cli;
   giveHeapRoom();
-  noteService();
   const signal = options.exitWithParent === true ? superviseByParent() : interruptSignal();
+  noteService(signal);
   try {
     const { env, cwd } = cli;
     const load = (): Promise<LoadedConfig> =>

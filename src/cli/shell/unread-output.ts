@@ -1,11 +1,14 @@
+import { stopBlocking } from '../../host/logging/log-pipe.ts';
+
 /** How long a service that has stopped waits for the readers of its output. */
 const GRACE_MS = 2_000;
 
 let isService = false;
 
-/** Notes that the output of this process is a log, and no result for whose reader it should wait. */
-export function noteService(): void {
+/** Notes that the output of this process is a log, and no result for whose reader it should wait. `stop` ends the service. */
+export function noteService(stop: AbortSignal): void {
   isService = true;
+  stop.addEventListener('abort', () => [process.stdout, process.stderr].forEach(stopBlocking));
 }
 
 /** Ends a service whose last lines wait for room in a pipe, so that its supervisor sees the exit. */

@@ -72,6 +72,13 @@ export class LogPipe {
   }
 }
 
+/** Node makes a pipe non-blocking, but another process that shares it may undo that when it starts or ends. Call this before a write. */
+export function stopBlocking(output: NodeJS.WriteStream): void {
+  if (output.isTTY || process.platform === 'win32') return;
+  const { _handle: handle } = output as { _handle?: { setBlocking?(isBlocking: boolean): void } };
+  handle?.setBlocking?.(false);
+}
+
 let shared: LogPipe | undefined;
 
 /** Returns the one writer of standard error; undefined for a file or a terminal, and on Windows, where pipes always block. */
@@ -79,10 +86,8 @@ export function stderrPipe(): LogPipe | undefined {
   if (shared !== undefined || process.platform === 'win32') return shared;
   const stats = fstatSync(2);
   if (!stats.isFIFO() && !stats.isSocket()) return undefined;
-  const { _handle: handle } = process.stderr as { _handle?: { setBlocking?(isBlocking: boolean): void } };
   shared = new LogPipe((bytes) => {
-    // Node has made the pipe non-blocking, but another process that shares it may undo that when it starts or ends.
-    handle?.setBlocking?.(false);
+    stopBlocking(process.stderr);
     return writeSync(2, bytes);
   });
   process.once('exit', () => shared?.finish(EXIT_WAIT_MS));

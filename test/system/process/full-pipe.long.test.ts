@@ -7,20 +7,22 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
 import { MAIN, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
 
-function startIntoFullPipe(line, cwd = temporaryFolder()) {
+function startIntoFullPipe(line, cwd = temporaryFolder(), { fillsLater = false } = {}) {
   const path = join(cwd, 'log');
   execFileSync('mkfifo', [path]);
   const filler = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
-  expect(() => {
-    for (;;) writeSync(filler, Buffer.alloc(512));
-  }).toThrow('EAGAIN');
+  const fill = () =>
+    expect(() => {
+      for (;;) writeSync(filler, Buffer.alloc(512));
+    }).toThrow('EAGAIN');
+  if (!fillsLater) fill();
   const log = openSync(path, 'w');
   const child = spawn(process.execPath, [MAIN, ...line.split(' ')], { cwd, stdio: ['ignore', log, log] });
   onTestFinished(() => {
     child.kill('SIGKILL');
     for (const file of [filler, log]) closeSync(file);
   });
-  return { child, log, exit: once(child, 'exit') };
+  return { child, log, fill, exit: once(child, 'exit') };
 }
 
 const answers = (port, path) =>
@@ -55,10 +57,15 @@ test('a member that cannot start ends with its exit code', async () => {
   expect(await startIntoFullPipe('run --identity none.key').exit).toEqual([78, null]);
 });
 
-test('a relay serves, and ends at SIGTERM', async () => {
-  const [port] = await freePorts(1);
-  const { child, exit } = startIntoFullPipe(`relay --port ${port}`);
-  await answers(port, '/livez');
-  child.kill();
-  expect(await exit).toEqual([0, null]);
-});
+test.each([false, true])(
+  'a relay serves, and ends at SIGTERM; the pipe fills later: %s',
+  async (fillsLater) => {
+    const [port] = await freePorts(1);
+    const { child, log, fill, exit } = startIntoFullPipe(`relay --port ${port}`, undefined, { fillsLater });
+    await answers(port, '/livez');
+    fill();
+    execFileSync('true', { stdio: ['ignore', log, log] });
+    child.kill();
+    expect(await exit).toEqual([0, null]);
+  },
+);
