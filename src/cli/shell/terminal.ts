@@ -108,6 +108,8 @@ export class Terminal {
     const lines = createInterface({ input: stdin, terminal: false, signal });
     try {
       for await (const line of lines) return line.trim();
+      // Ctrl-C and Ctrl-D leave the cursor behind the question.
+      stderr.write('\n');
       return '';
     } finally {
       lines.close();
