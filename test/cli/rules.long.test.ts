@@ -210,6 +210,7 @@ describe('at a node', () => {
     const propose = 'rules propose cents.rules --key p0.key';
     for (const answer of ['', '\n', 'no\n'])
       expect(seen(await p0.typed(propose, answer))).toBe('130 warned asked');
+    expect((await local(next, '')).stderr).toContain('[y/N] \n');
     expect(p0.node.proposals().proposals).toEqual([]);
     expect(seen(await p0.typed('rules propose numbered.rules --key p0.key', ''))).toBe('0');
     expect(seen(await p0.typed(propose, 'Y\n'))).toBe('0 warned asked');
@@ -222,7 +223,23 @@ describe('at a node', () => {
     expect(seen(await p1.typed(vote, '\n'))).toBe('130 warned asked');
     expect((await p1.typed('cluster proposals')).stdout).toContain(warning);
     expect(seen(await p1.typed(`rules show ${digest}`))).toBe('0 warned');
-    expect(seen(await p1.typed(vote))).toBe('0 warned');
+    expect(seen(await p1.typed(`${vote} --quiet`))).toBe('0 warned');
+  });
+
+  test('a number that functions may have had warns proposer and voter, and asks neither', async () => {
+    const stage = await EpochCluster.make(['p0', 'p1'], true);
+    const files = { 'cents.rules': bankRules(100, `stateVersion: 2, ${toCents()}`) };
+    const [p0, p1] = await Promise.all(['p0', 'p1'].map((name) => member(stage, name, files)));
+    const versions = { 1: bank(), 2: bank() };
+    for (const machine of await Promise.all([p0, p1].map(({ node }) => replicate(node, { versions }))))
+      while (machine.status().version < 2) await machine.sync();
+    const warning = expect.stringContaining('earlier rules were functions');
+    const { digest, warnings } = (await p0.typed('rules propose cents.rules --key p0.key --json')).json;
+    expect(warnings).toMatchObject([{ message: warning }]);
+    expect(await p1.typed(`cluster vote ${digest} --key p1.key --wait`, '')).toMatchObject({
+      code: 0,
+      stderr: warning,
+    });
   });
 
   test('a machine of functions moves over with its state', async () => {

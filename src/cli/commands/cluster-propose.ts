@@ -8,7 +8,7 @@ import { missingRecordKeys, nextCluster } from '../../host/membership/definition
 import { remarkOnMembers } from '../input/addresses.ts';
 import { type ChangeOptions, readChange } from '../input/definition-options.ts';
 import { readAllRules } from '../rules/input.ts';
-import { confirmUnnumbered, warnOfUnnumbered } from '../rules/unnumbered.ts';
+import { confirmUnnumbered, warnOfEffects, warnOfUnnumbered } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import type { ExitCode } from '../shell/exit.ts';
@@ -41,7 +41,9 @@ export async function run(cli: Cli, args: readonly string[], options: ProposeOpt
   await noteVote(voter.keyPath, present, next, options.instead === true);
   const digest = toHex(next.digest);
   const answer = await voter.cast({ action: 'propose', digest, definition: JSON.stringify(next) });
-  if (given.length > 0) await voter.tellEffects(cli, digest);
+  const effects = given.length === 0 ? [] : await voter.tellEffects(cli, digest);
+  const unwarned = effects.filter(({ unnumbered }) => unnumbered !== true);
+  warnings.push(...warnOfEffects(terminal, unwarned));
   remarkOnMembers(terminal, next);
   for (const name of next.givenUp)
     terminal.warn(

@@ -5,7 +5,7 @@ import { proposalNamed } from '../../cluster/votes/short-digests.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
 import { shortDigest } from '../../host/membership/definition/definition.ts';
-import { confirmUnnumbered, unnumberedWarning } from '../rules/unnumbered.ts';
+import { confirmUnnumbered, warnOfEffects } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
@@ -56,8 +56,8 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
     return EXIT.ok;
   }
   const effects = proposal.rules === undefined ? [] : await voter.tellEffects(cli, digest);
-  const warnings = effects.filter(({ unnumbered }) => unnumbered).map(unnumberedWarning);
-  if (warnings.length > 0) await confirmUnnumbered(cli.terminal, options);
+  const warnings = warnOfEffects(cli.terminal, effects);
+  if (effects.some(({ unnumbered }) => unnumbered)) await confirmUnnumbered(cli.terminal, options);
   await noteVote(
     voter.keyPath,
     { digest: bytesOf(view.digest), epoch: view.epoch },

@@ -1,4 +1,6 @@
 // Tells operators of rules that have a `migrate` and no `stateVersion`: docs/design/rules.md#migrations.
+import { visible } from '../../base/visible.ts';
+import type { RulesEffect } from '../../cluster/votes/rules-effect.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { SAY_WHETHER_HINT, UNNUMBERED_TEXT } from '../../machine/deployment/repeated-migration.ts';
@@ -12,7 +14,7 @@ export interface MigrationWarning {
   readonly hint: string;
 }
 
-export function unnumberedWarning({ machine }: { readonly machine: string }): MigrationWarning {
+function unnumberedWarning({ machine }: { readonly machine: string }): MigrationWarning {
   return { message: `${machine}: ${UNNUMBERED_TEXT}`, hint: SAY_WHETHER_HINT };
 }
 
@@ -21,8 +23,21 @@ export function warnOfUnnumbered(terminal: Terminal, all: readonly RulesInput[])
   const warnings = all
     .filter((rules) => rules.hasMigrate && rules.stateVersion === undefined)
     .map(unnumberedWarning);
-  for (const { message, hint } of warnings) terminal.warn(`${message}\n  -> ${hint}`);
+  print(terminal, warnings);
   return warnings;
+}
+
+/** Returns the warnings among effects that the command has told. `--quiet` hides effects, so it prints the warnings then. */
+export function warnOfEffects(terminal: Terminal, effects: readonly RulesEffect[]): MigrationWarning[] {
+  const warnings = effects.flatMap(({ machine, kind, text, hint }) =>
+    kind === 'refuse' || hint === undefined ? [] : { message: `${machine}: ${text}`, hint },
+  );
+  if (terminal.quiet) print(terminal, warnings);
+  return warnings;
+}
+
+function print(terminal: Terminal, warnings: readonly MigrationWarning[]): void {
+  for (const { message, hint } of warnings) terminal.warn(`${visible(message)}\n  -> ${visible(hint)}`);
 }
 
 /** The same for the new rules that a change with files carries. A file that does not load migrates nothing. */

@@ -4,11 +4,14 @@ import type { Logger } from '../../host/options/api.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { deployedRules, originalIn } from '../../machine/deployment/deployed-rules.ts';
 import {
+  type Caution,
+  cautionAboutMigration,
   type Objection,
   objectionToMigration,
   objectionToRebuild,
 } from '../../machine/deployment/repeated-migration.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
+import type { Machine } from '../../machine/executor/machine.ts';
 import { type NamedFile, NEW_BUILD_HINT, originalText } from '../../machine/rebuilds/original.ts';
 import { Replica } from '../../machine/replica/replica.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
@@ -44,12 +47,22 @@ export async function objectionAt(
   proposed: { readonly file: Uint8Array; readonly rules: LoadedRules },
   effect: 'migrate' | 'unknown',
 ): Promise<Objection | undefined> {
-  const replica = node.machines.get(name);
-  const machine = replica instanceof Replica && replica.isCurrent ? replica.served?.machine : undefined;
+  const machine = currentMachine(node, name);
   if (effect === 'migrate' && machine !== undefined)
     return objectionToMigration(node, name, machine, proposed);
   const original = await originalAt(node, name, proposed.file, proposed.rules);
   return original && objectionToRebuild(original);
+}
+
+/** Returns why rules that migrate may repeat a migration; undefined also if this member lacks the state. */
+export function cautionAt(node: Node, name: string, rules: LoadedRules): Caution | undefined {
+  const machine = currentMachine(node, name);
+  return machine && cautionAboutMigration(node, name, machine, rules);
+}
+
+function currentMachine(node: Node, name: string): Machine | undefined {
+  const replica = node.machines.get(name);
+  return replica instanceof Replica && replica.isCurrent ? replica.served?.machine : undefined;
 }
 
 /** Replaces each rebuilt file by its original. @throws QuorumcastError ERR_USAGE */

@@ -4,7 +4,6 @@ import { WIRE_VERSION_REVISION_4 } from '../../base/codec/frame.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
@@ -44,11 +43,7 @@ export function nextVersionOf(status: MachineStatus | undefined): number | undef
  * does.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_NOT_READY, ERR_NOT_FOUND, ERR_USAGE, ERR_STORAGE_FAILED
  */
-export async function checkAndStoreProposedRules(
-  node: Node,
-  next: ClusterDefinition,
-  logger: Logger | undefined,
-): Promise<void> {
+export async function checkAndStoreProposedRules(node: Node, next: ClusterDefinition): Promise<void> {
   const refusal = unupgradedError(node, next);
   if (refusal !== undefined) throw refusal;
   requireNewMachines(node, next);
@@ -61,17 +56,11 @@ export async function checkAndStoreProposedRules(
     const file = next.rulesFiles.get(digest) ?? (await rulesStoreOf(node).find(digest));
     if (file === undefined) throw notGiven(digest);
     const rules = await loadRunnable(node, agreed, file, next.limits.payloadBytes);
-    const {
-      kind,
-      text,
-      hint = '',
-      revision,
-      unnumbered,
-    } = await checkedEffectOf(node, next, agreed, file, rules);
+    const { kind, text, hint = '', revision } = await checkedEffectOf(node, next, agreed, file, rules);
     if (kind === 'refuse')
       throw mismatch(`the rules do not fit the state of "${agreed.machine}": ${text}`, hint);
     if (revision === FOURTH_REVISION.number) requireFourthRevision(node, next, agreed.machine);
-    if (unnumbered === true) logger?.warn('proposal.unnumbered', { machine: agreed.machine, text, hint });
+    if (hint !== '') node.reporter.migrationMayRepeat({ machine: agreed.machine, text, hint });
     files.set(digest, file);
   }
   await rulesStoreOf(node).keep(files);

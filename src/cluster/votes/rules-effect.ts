@@ -13,6 +13,7 @@ import { hasUnnumberedMigration } from '../../machine/rebuilds/original.ts';
 import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
 import type { Node } from '../../node/node.ts';
 import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
+import { cautionAt } from './former-rules.ts';
 
 /** The effect of proposed rules, as one member judges it from its own state. */
 export interface RulesEffect {
@@ -20,6 +21,7 @@ export interface RulesEffect {
   /** `new`: the machine has no state yet. `unknown`: this member cannot tell. */
   readonly kind: MigrationPlan['kind'] | 'new' | 'unknown';
   readonly text: string;
+  /** Present if the rules are refused, or if `text` warns that their migration may run twice. */
   readonly hint?: string | undefined;
   /**
    * The revision that the machine would adopt with the rules;
@@ -51,13 +53,16 @@ export function effectOf(
   const present = agreed.version === 1 ? undefined : node.machines.get(agreed.machine)?.publicAccess;
   const makesPublic = newlyPublic(present, rules.publicAccess);
   const effect = { ...effectOnState(node, next, agreed, rules), ...(makesPublic && { makesPublic }) };
-  if (effect.kind === 'refuse' || !hasUnnumberedMigration(rules)) return effect;
-  return {
+  if (effect.kind === 'refuse') return effect;
+  const warned = (text: string, hint: string): RulesEffect => ({
     ...effect,
-    text: `${effect.text}. WARNING: ${UNNUMBERED_TEXT}`,
-    hint: SAY_WHETHER_HINT,
-    unnumbered: true,
-  };
+    text: `${effect.text}. WARNING: ${text}`,
+    hint,
+  });
+  if (hasUnnumberedMigration(rules))
+    return { ...warned(UNNUMBERED_TEXT, SAY_WHETHER_HINT), unnumbered: true };
+  const caution = effect.kind === 'migrate' ? cautionAt(node, agreed.machine, rules) : undefined;
+  return caution === undefined ? effect : warned(caution.text, caution.hint);
 }
 
 function effectOnState(

@@ -345,8 +345,7 @@ export class Voting {
     // Fetch and check proposed rules before entering the queue: the download may take seconds, and would block the
     // vote.
     const withRules = this.#withNewRules(ballot);
-    if (withRules !== undefined)
-      await checkAndStoreProposedRules(this.#options.node, withRules, this.#options.logger);
+    if (withRules !== undefined) await checkAndStoreProposedRules(this.#options.node, withRules);
     return this.#enqueue(async () => {
       if (this.#isStopped)
         throw new QuorumcastError('ERR_CLOSED', `epoch ${this.cluster.epoch} has ended here`, {

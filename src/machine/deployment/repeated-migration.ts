@@ -92,11 +92,7 @@ function objectionFromFunctions(
     const likeness = compareFunctions(own, source, code);
     if (likeness === 'different') continue;
     const text = `version ${version} has run the same \`migrate\` as a function, and it would convert the state a second time`;
-    if (isStateVersion(wanted))
-      return {
-        text,
-        hint: `propose the rules once with \`stateVersion: ${wanted}\` and without \`migrate\`, which gives the state that number`,
-      };
+    if (isStateVersion(wanted)) return { text, hint: takeNumberHint(wanted) };
     if (likeness === 'same') return { text, hint: SAY_WHETHER_HINT };
     if (agreed === undefined)
       return unknown(
@@ -104,6 +100,32 @@ function objectionFromFunctions(
       );
   }
   return undefined;
+}
+
+/** Why a migration to which nobody objects may still be a repeat. */
+export type Caution = Pick<Objection, 'text' | 'hint'>;
+
+/** Checks rules whose `migrate` the machine would run. Returns undefined if their `stateVersion` shows that it is new. */
+export function cautionAboutMigration(
+  node: Node,
+  name: string,
+  { version, formerRules, migratedFunctions }: Machine,
+  rules: LoadedRules,
+): Caution | undefined {
+  const { stateVersion: wanted } = migrationFields(rules);
+  if (!isStateVersion(wanted)) return { text: UNNUMBERED_TEXT, hint: SAY_WHETHER_HINT };
+  const beganWithFunctions = namedRules(node, name)[0]?.since === undefined;
+  // The program may have dropped its functions. Each of their versions may have raised the number by one.
+  const declared = migratedFunctions.map(({ stateVersion = 1 }) => stateVersion);
+  if (!beganWithFunctions || wanted > Math.max(version - formerRules.length, ...declared)) return undefined;
+  return {
+    text: 'earlier rules were functions, whose `stateVersion` is not stored, so check that they have not run this `migrate` already',
+    hint: `if they have, ${takeNumberHint(wanted)}`,
+  };
+}
+
+function takeNumberHint(stateVersion: number): string {
+  return `propose the rules once with \`stateVersion: ${stateVersion}\` and without \`migrate\`, which gives the state that number`;
 }
 
 export function objectionToRebuild(original: NamedFile): Objection {

@@ -6,7 +6,12 @@ import { LaterRulesError } from '../executor/model/engine-version.ts';
 import { revisionFor } from '../executor/model/revision.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
-import { EARLIER_REVISION, type Objection, objectionToMigration } from './repeated-migration.ts';
+import {
+  cautionAboutMigration,
+  EARLIER_REVISION,
+  type Objection,
+  objectionToMigration,
+} from './repeated-migration.ts';
 import { rulesStoreOf } from './rules-store.ts';
 
 /**
@@ -155,8 +160,14 @@ export class Uploader {
     const rules = loading?.rules;
     if (rules?.hasMigrate !== true || this.#awaited === undefined) return undefined;
     const { machine } = applier;
-    if (machine.planMigration(rules).kind === 'migrate')
-      return objectionToMigration(node, name, machine, { file, rules });
+    if (machine.planMigration(rules).kind === 'migrate') {
+      const caution = cautionAboutMigration(node, name, machine, rules);
+      const objection = await objectionToMigration(node, name, machine, { file, rules });
+      // A change with files has no vote at which members could have warned.
+      if (objection === undefined && caution !== undefined)
+        node.reporter.migrationMayRepeat({ machine: name, ...caution });
+      return objection;
+    }
     // Before revision 3 a machine follows no plan, and runs every `migrate`.
     return revisionFor(order.epoch) === undefined ? EARLIER_REVISION : undefined;
   }

@@ -43,8 +43,7 @@ class Operator {
     this.deployed.push({ layout: 1, isNumbered, hasMigrate: false, edit: 0, release: 1, fuel: 1_000_000 });
   }
 
-  async begin() {
-    const hasFunctions = this.prng.chance(1, 2);
+  async begin(hasFunctions = this.prng.chance(1, 2)) {
     this.bank = new AgreedBank(1, hasFunctions ? {} : { rules: { state: fileOf(this.deployed[0]) } });
     if (hasFunctions) {
       for (let left = 1 + this.prng.below(2); left > 0; left -= 1) this.deployed.push(this.newMigration());
@@ -94,7 +93,7 @@ class Operator {
   /** Returns `refused`, `warned` or `silent`. */
   async propose(rules) {
     this.story.push(JSON.stringify(rules));
-    const warnings = () => this.bank.events('proposal.unnumbered', 'p0').length;
+    const warnings = () => this.bank.events('migration.may-repeat', 'p0').length;
     const before = warnings();
     try {
       await this.bank.agree(fileOf(rules));
@@ -106,12 +105,10 @@ class Operator {
     return warnings() > before ? 'warned' : 'silent';
   }
 
-  async recover() {
+  async recover(dropsFunctions = this.prng.chance(1, 2)) {
     const { bank, deployed } = this;
-    // As the guide says, the program may drop its functions once agreed rules have their `stateVersion`.
-    const { isNumbered, layout } = deployed.at(-1);
-    const mayDrop = deployed.length > this.functions && (!isNumbered || layout >= this.functions);
-    const keepsFunctions = bank.withFunctions.has('p0') && (!mayDrop || this.prng.chance(1, 2));
+    const mayDrop = deployed.length > this.functions;
+    const keepsFunctions = bank.withFunctions.has('p0') && !(mayDrop && dropsFunctions);
     this.story.push(`a recovery ${keepsFunctions ? 'with' : 'without'} functions`);
     await bank.pay('p0', 'nobody', 0);
     const backups = [await bank.backUp('p0', await bank.snapshot('p0'))];
@@ -126,7 +123,7 @@ class Operator {
 /** Returns how the proposals of all seeds have ended, each with the first sequence that led there. */
 async function play(isNumbered) {
   const outcomes = new Map();
-  for (const seed of seeds(6)) {
+  for (const seed of seeds(10)) {
     const operator = new Operator(seed, isNumbered);
     await operator.begin();
     for (let step = 0; step < STEPS; step += 1) {
@@ -137,7 +134,9 @@ async function play(isNumbered) {
       const ranAs = (old, at) =>
         sourceOf(old) === sourceOf(rules) &&
         (at >= operator.functions || operator.bank.withFunctions.has('p0'));
-      const repeat = operator.deployed.some(ranAs) ? 'known repeat' : 'repeat';
+      const isDropped = rules.layout <= operator.functions && !operator.bank.withFunctions.has('p0');
+      const unknown = isDropped ? 'repeat of a dropped function' : 'repeat';
+      const repeat = operator.deployed.some(ranAs) ? 'known repeat' : unknown;
       const answer = await operator.propose(rules);
       const effect =
         operator.runs.length === before.length ? 'kept' : before.includes(rules.layout) ? repeat : 'migrated';
@@ -150,7 +149,11 @@ async function play(isNumbered) {
 }
 
 test.each([
-  ['with `stateVersion` no migration repeats', true, ['silent, migrated']],
+  [
+    'with `stateVersion` no migration repeats, unless it was a function that the program has dropped',
+    true,
+    ['silent, migrated'],
+  ],
   [
     'without it every migration warns, and none repeats from a source that the member has',
     false,
@@ -159,11 +162,11 @@ test.each([
 ])(
   '%s',
   async (_, isNumbered, more) => {
-    const allowed = ['refused, kept', 'silent, kept', ...more];
+    const allowed = ['refused, kept', 'silent, kept', 'warned, repeat of a dropped function', ...more];
     const outcomes = await play(isNumbered);
     expect([...outcomes].filter(([outcome]) => !allowed.includes(outcome))).toEqual([]);
-    // Few seeds reach a repeat, so the next test scripts one.
-    const common = allowed.filter((outcome) => outcome !== 'warned, repeat');
+    // Few seeds reach a repeat, so the next tests script them.
+    const common = allowed.filter((outcome) => !outcome.includes('repeat'));
     if (FULL_SIZE) expect([...outcomes.keys()]).toEqual(expect.arrayContaining(common));
   },
   600_000,
@@ -176,4 +179,22 @@ test('an edit can hide a repeat from every comparison, and the warning remains',
   await operator.propose(rules);
   expect(await operator.propose({ ...rules, edit: 1 })).toBe('warned');
   expect(operator.runs.slice(-2)).toEqual([rules.layout, rules.layout]);
+});
+
+test('a number that dropped functions may have had warns, and a later one does not', async () => {
+  const operator = new Operator(1, true);
+  await operator.begin(true);
+  const [first, ...migrations] = operator.deployed;
+  expect(await operator.propose(first)).toBe('silent');
+  await operator.recover(true);
+  for (const rules of migrations) expect(await operator.propose(rules)).toBe('warned');
+  expect(await operator.propose(operator.newMigration())).toBe('silent');
+});
+
+test('a change with files warns too, although nobody votes', async () => {
+  const operator = new Operator(1, false);
+  await operator.begin(false);
+  await operator.bank.propose({ rules: { state: fileOf(operator.newMigration()) } });
+  await operator.bank.inVersion(2);
+  expect(operator.bank.events('migration.may-repeat', 'p0')).toHaveLength(1);
 });

@@ -130,8 +130,8 @@ function isLeftover(history: readonly FormerRules[], { migration }: RulesFacts):
 }
 
 /** Warns voters of a migration that may have run already, although the machine cannot be sure of that. */
-function cautionFor(history: readonly FormerRules[], { migration }: RulesFacts): string {
-  if (history.length === 0)
+function cautionFor(history: readonly FormerRules[], { migration, stateVersion }: RulesFacts): string {
+  if (history.length === 0 && stateVersion === undefined)
     return '. WARNING: the rules in force are functions, so check that they have not run this `migrate` already';
   if (history.some((former) => former.migration === migration))
     return '. WARNING: earlier rules had a `migrate` with the same text';
