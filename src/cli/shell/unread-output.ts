@@ -1,4 +1,4 @@
-import { stopBlocking } from '../../host/logging/log-pipe.ts';
+import { stopBlocking } from '../../host/platform/stop-blocking.ts';
 
 /** How long a service that has stopped waits for the readers of its output. */
 const GRACE_MS = 2_000;

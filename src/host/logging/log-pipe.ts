@@ -3,6 +3,7 @@
 // `process.stderr` would queue without a limit, keep the process from ending, and treat a closed pipe as an error.
 import { fstatSync, writeSync } from 'node:fs';
 import { codeOf } from '../../base/realm.ts';
+import { stopBlocking } from '../platform/stop-blocking.ts';
 
 const WAITING_BYTES_MAX = 4 * 2 ** 20;
 const RETRY_MS = 10;
@@ -70,13 +71,6 @@ export class LogPipe {
       return /^(?:EAGAIN|EBUSY|ENOBUFS)$/.test(codeOf(error)) ? 0 : bytes.length;
     }
   }
-}
-
-/** Node makes a pipe non-blocking, but another process that shares it may undo that when it starts or ends. Call this before a write. */
-export function stopBlocking(output: NodeJS.WriteStream): void {
-  if (output.isTTY || process.platform === 'win32') return;
-  const { _handle: handle } = output as { _handle?: { setBlocking?(isBlocking: boolean): void } };
-  handle?.setBlocking?.(false);
 }
 
 let shared: LogPipe | undefined;
