@@ -44,14 +44,16 @@ async function outageAcrossDeadline(table, topic, duringOutage) {
   const { pages } = table;
   await begin(pages, topic, 'p0');
   await untilRunning(pages);
-  await untilEach(pages, 'group.status().pending.messages === 0');
+  const others = pages.slice(1);
+  const before = await inEach(others, "group.broadcast('before', { waitFor: 'ordered' })");
   await table.killRelay();
   await untilEach(pages, '!transport.status().connected');
   await duringOutage?.();
   await jump(pages, 2 * HOUR_MS);
-  await untilAbsent(pages.slice(1), 'p0');
-  // A vote would wait here for the relay, and could then overtake an answer.
-  expect(await inEach(pages.slice(1), 'group.status().pending.messages')).toEqual([0, 0, 0]);
+  await untilAbsent(others, 'p0');
+  // A vote would have taken a number. It would wait for the relay, and could then overtake an answer.
+  const after = await inEach(others, "group.broadcast('after')");
+  expect(after.map(({ seq }, at) => seq - before[at].seq)).toEqual([1, 1, 1]);
 }
 
 async function answerDuringOutage(table) {
