@@ -135,8 +135,8 @@ class Validators {
   }
 
   /** @param {'singly' | 'in lists' | 'one at a time'} mode @param {number} ms */
-  load(mode, ms) {
-    return mode === 'one at a time' ? this.#oneByOne(ms) : this.#atOnce(ms);
+  load(mode, ms, waitingMax = WAITING_MAX) {
+    return mode === 'one at a time' ? this.#oneByOne(ms) : this.#atOnce(ms, waitingMax);
   }
 
   /** One command more, until it is in a block. */
@@ -177,9 +177,9 @@ class Validators {
   }
 
   /** What is ordered while more waits than goes into a block. @param {number} ms */
-  async #atOnce(ms) {
+  async #atOnce(ms, waitingMax) {
     const over = new AbortController();
-    const pushing = this.#ports.map((port) => this.#push(port, over.signal));
+    const pushing = this.#ports.map((port) => this.#push(port, over.signal, waitingMax));
     await pause(Math.min(500, ms / 4));
     const from = await this.#height();
     const fromMs = performance.now();
@@ -194,10 +194,10 @@ class Validators {
   }
 
   /** Keeps commands waiting at one member. @param {number} port @param {AbortSignal} signal */
-  async #push(port, signal) {
+  async #push(port, signal, waitingMax) {
     const next = () => rpc('broadcast_tx_async', { tx: command(this.#size) });
     while (!signal.aborted) {
-      if ((await this.#waiting(port)) > WAITING_MAX) await pause(2);
+      if ((await this.#waiting(port)) > waitingMax) await pause(2);
       else await ask(port, Array.from({ length: TOGETHER }, next));
     }
   }

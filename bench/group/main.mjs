@@ -201,7 +201,7 @@ const PARTS = {
     return [0, 25].map((delayMs) => [
       `processes, ${delayMs} ms apart`,
       Object.fromEntries(
-        Object.keys(SYSTEMS).map((role) => [role, () => measureProcesses(role, { ...TIMES, delayMs })]),
+        Object.keys(SYSTEMS).map((role) => [role, () => measureProcesses(role, { delayMs })]),
       ),
     ]);
   },

@@ -2,16 +2,27 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** After the single moves, a member reports its deliveries in steps of this many. */
-const STEP = 100;
+const REPORT_MS = 5;
 
 process.on('disconnect', () => process.exit());
 const [task] = await once(process, 'message');
 let [sent, delivered] = [0, 0];
-const onMessage = () => {
+let isReportDue = false;
+
+/** Reports the exact count: after each single move, and under load at most every `REPORT_MS`. */
+function onMessage() {
   delivered += 1;
-  if (delivered <= task.moves || delivered % STEP === 0) process.send({ delivered });
-};
+  if (delivered <= task.moves) report();
+  else if (!isReportDue) {
+    isReportDue = true;
+    setTimeout(report, REPORT_MS);
+  }
+}
+
+function report() {
+  isReportDue = false;
+  process.send({ delivered });
+}
 
 async function startMember(reader) {
   const { joinGroup, loadKey, webSocketTransport } = await import('quorumcast/group');

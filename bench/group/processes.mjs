@@ -5,13 +5,18 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateKey } from 'quorumcast/group';
+import { atBestLoad } from '../kit/best-load.mjs';
 import { stopAll, waitUntil } from '../kit/children.mjs';
 import { percentile } from '../kit/numbers.mjs';
 import { startProxy } from './proxy.mjs';
 
 const N = 4;
-/** The sender is this many messages ahead of the slowest member. */
-const AHEAD = 1_000;
+/** The loads that are tried: how many messages the sender is ahead of the slowest member. */
+const IN_FLIGHT = [50, 200, 1_000, 4_000, 16_000];
+const WARM_UP = { inFlight: 200, ms: 8_000 };
+/** A load runs this long before it is counted. */
+const SETTLE_MS = 1_000;
+const COUNT_MS = 10_000;
 const MOVES = 21;
 /** The systems, each with the role of its server if it has one. */
 export const SYSTEMS = {
@@ -37,9 +42,9 @@ async function delayed(address, delayMs) {
 
 /**
  * Returns the median time until all members have a single move, and the messages of 1 KiB of one sender that all get in a
- * second. From one member to another a packet takes `delayMs`, of which half is the way to a server.
+ * second at the best load. From one member to another a packet takes `delayMs`, of which half is the way to a server.
  */
-export async function measureProcesses(role, { delayMs, warmUpMs, measureMs }) {
+export async function measureProcesses(role, { delayMs }) {
   const children = [];
   const addresses = [];
   const counts = new Array(N).fill(-1);
@@ -82,13 +87,25 @@ export async function measureProcesses(role, { delayMs, warmUpMs, measureMs }) {
       await waitUntil(children, 'a move is delivered', () => times.length === sent);
     }
 
-    onProgress = () => least() + AHEAD > sent && send(least() + AHEAD - sent, 1_024);
-    send(AHEAD - MOVES, 1_024);
-    await sleep(warmUpMs);
-    const before = { count: least(), ms: performance.now() };
-    await sleep(measureMs);
-    const rate = ((least() - before.count) * 1_000) / (performance.now() - before.ms);
-    return { 'one move, ms': percentile(times, 50), '1 KiB, per second': rate };
+    const rateWith = async (inFlight, ms) => {
+      onProgress = () => least() + inFlight > sent && send(least() + inFlight - sent, 1_024);
+      onProgress();
+      const before = { count: least(), ms: performance.now() };
+      await sleep(ms);
+      return ((least() - before.count) * 1_000) / (performance.now() - before.ms);
+    };
+    await rateWith(WARM_UP.inFlight, WARM_UP.ms);
+    const best = await atBestLoad(IN_FLIGHT, async (inFlight) => {
+      await rateWith(inFlight, SETTLE_MS);
+      const perSecond = await rateWith(inFlight, COUNT_MS);
+      console.error(`${role}: ${Math.round(perSecond)} a second with ${inFlight} in flight`);
+      return { perSecond };
+    });
+    return {
+      'one move, ms': percentile(times, 50),
+      '1 KiB, per second': best.perSecond,
+      'messages in flight at that rate': best.load,
+    };
   } finally {
     onProgress = undefined;
     await stopAll(children);

@@ -11,7 +11,8 @@
 //                         single   one presigned request at a time
 //                         browser  as client, on a page in Chromium
 //   --browser           adds the part browser. QUORUMCAST_BROWSER names a Chromium that is not on the PATH
-//   --beside cometbft   also runs the presigned parts at four validators of CometBFT, and adds the part single. Needs Go
+//   --beside cometbft   also runs the presigned parts at four validators of CometBFT, and adds the part single. Needs Go.
+//                       Without --callers, each system is shown with the best of several numbers of callers
 //   --against COMMIT    also runs the members and the client of that commit
 //   --checkout FOLDER   also runs those of another checkout, which is already built
 // npm run bench -- payments --minutes N [--json] [--callers COUNT] [--dir FOLDER]
@@ -24,6 +25,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { findBrowser } from '../../test/kit/find-browser.mjs';
 import { COMETBFT } from '../cluster/cometbft.mjs';
+import { CALLERS_TRIED } from '../kit/best-load.mjs';
 import { ROOT, withCheckout } from '../kit/checkout.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { short } from '../kit/numbers.mjs';
@@ -47,12 +49,13 @@ const { values: flags } = parseArgs({
     against: { type: 'string' },
     checkout: { type: 'string' },
     minutes: { type: 'string' },
-    callers: { type: 'string', default: '512' },
+    callers: { type: 'string' },
     dir: { type: 'string', default: tmpdir() },
   },
 });
 const rounds = Number(flags.rounds ?? (flags.quick ? 1 : 3));
-const callers = Number(flags.callers);
+const callers = Number(flags.callers ?? 512);
+const loads = flags.beside !== undefined && flags.callers === undefined ? CALLERS_TRIED : [callers];
 const minutes = Number(flags.minutes);
 const parts = new Set((flags.only ?? 'client,known,new').split(','));
 if (flags.browser) parts.add('browser');
@@ -105,7 +108,7 @@ interrupted.catch(() => undefined);
 
 /** Starts the system for `work`, and stops it afterwards or at Ctrl-C. */
 async function withTrial(name, system, work) {
-  const options = { quick: flags.quick, dir: flags.dir, callers };
+  const options = { quick: flags.quick, dir: flags.dir, callers, loads };
   const trial = new Trial(system, { ...options, progress: (text) => progress(`${name}: ${text}`) });
   try {
     return await Promise.race([interrupted, trial.start().then(() => work(trial))]);
@@ -129,7 +132,7 @@ async function compare(built) {
       const title = `round ${round} of ${rounds}, ${name}`;
       results.get(name).push(await withTrial(title, create(), (trial) => trial.run(parts)));
     }
-  for (const [text, line] of report(results, callers)) say(text, line);
+  for (const [text, line] of report(results, loads)) say(text, line);
 }
 
 async function sustain(trial) {

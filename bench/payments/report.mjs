@@ -34,6 +34,7 @@ function* linesOfSystem(system, rounds, titles) {
     const [title, caller] = titles[row];
     const lines = [
       `  ${title}: ${show(all.perSecond)} a second, p50 ${show(all.p50)} ms`,
+      all.load && `    callers: ${show(all.load)}`,
       caller && `    ${caller}: ${show(all.callerMicros)} µs a payment = ${show(all.callerChecks)} checks`,
       `    each member: ${show(all.memberMicros)} µs a payment = ${show(all.memberChecks)} checks`,
     ];
@@ -68,8 +69,8 @@ function* linesOfRatios([system, ours], [other, theirs], titles) {
 }
 
 /** `results` maps the name of each system to its rounds. The first system is compared with the others. */
-export function* report(results, callers) {
-  const titles = rowsFor(callers);
+export function* report(results, loads) {
+  const titles = rowsFor(loads.length === 1 ? loads[0] : `the best of ${loads.join(', ')}`);
   const [first, ...others] = results;
   for (const [system, rounds] of results) yield* linesOfSystem(system, rounds, titles);
   for (const other of others) yield* linesOfRatios(first, other, titles);

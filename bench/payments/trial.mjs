@@ -3,6 +3,7 @@ import { generateKeyPairSync, sign, verify } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Helper } from '../cluster/calls.mjs';
+import { atBestLoad } from '../kit/best-load.mjs';
 import { percentile } from '../kit/numbers.mjs';
 import { mean } from '../state/text.mjs';
 import { measured, usageOf } from '../state/usage.mjs';
@@ -46,7 +47,7 @@ export class Trial {
   #checks = [];
   #isStopped = false;
 
-  /** `options` has `quick`, `callers`, the parent folder `dir`, and the function `progress`. */
+  /** `options` has `quick`, `callers`, the numbers of callers to try as `loads`, the parent folder `dir`, and the function `progress`. */
   constructor(system, options) {
     const divisor = options.quick ? QUICK_DIVISOR : 1;
     this.#system = system;
@@ -66,7 +67,7 @@ export class Trial {
   async run(parts) {
     const hasClient = this.#system.kind === 'quorumcast';
     const { alone, load, warmUp, loadWarmUp } = this.#sizes;
-    const { callers, progress } = this.#options;
+    const { callers, loads, progress } = this.#options;
     const rows = {};
     if (hasClient && parts.has('client')) Object.assign(rows, await this.#inNode());
     if (['known', 'new', 'single'].some((part) => parts.has(part))) {
@@ -74,8 +75,10 @@ export class Trial {
       await this.#presigned(loadWarmUp, callers);
     }
     for (const part of ['known', 'new'].filter((name) => parts.has(name))) {
-      progress(`${callers} callers, ${part} users`);
-      rows[part] = this.#noted(await this.#presigned(load, callers, part === 'new'));
+      rows[part] = await atBestLoad(loads, async (tried) => {
+        progress(`${tried} callers, ${part} users`);
+        return this.#noted(await this.#presigned(load, tried, part === 'new'));
+      });
     }
     if (parts.has('single')) {
       progress('one presigned request at a time');

@@ -1,5 +1,6 @@
 // Transfers beside those of other systems. etcd has three members without TLS, signs nothing and only puts two keys.
 import { cometbft } from '../cluster/cometbft.mjs';
+import { atBestLoad } from '../kit/best-load.mjs';
 import { Bank } from './bank.mjs';
 import { buildEtcd, Etcd } from './etcd.mjs';
 import { inRounds, ratioRow } from './rounds.mjs';
@@ -14,11 +15,13 @@ const COSTS = { rate: 'perSecond', 'main-thread': 'mainMicros', 'all-threads': '
 
 /** Returns the trials of a round. */
 function trialsFor(accounts, isSmall, options) {
-  const { signal, members, callers, beside, OtherBank, etcdServer, firstMs, runMs } = options;
+  const { signal, members, callers, loads, beside, OtherBank, etcdServer, firstMs, runMs } = options;
   /** `after` counts as a part of the measured run. */
   const loadOf = async (name, system, after) => {
     await system.load({ callers, ms: firstMs });
-    const runs = { [name]: await system.load({ callers, ms: runMs, after }) };
+    const runs = {
+      [name]: await atBestLoad(loads, (tried) => system.load({ callers: tried, ms: runMs, after })),
+    };
     if (isSmall) runs[`${name}, one caller`] = await system.load({ callers: 1, ms: runMs / 4 });
     return runs;
   };
@@ -61,7 +64,7 @@ function trialsFor(accounts, isSmall, options) {
   return trials;
 }
 
-async function loadCometbft(dir, { firstMs, runMs }) {
+async function loadCometbft(dir, { loads, firstMs, runMs }) {
   const comet = await cometbft(dir, COMMAND_BYTES);
   if (comet === undefined) {
     console.error('CometBFT is left out: it needs Go and its module proxy');
@@ -69,7 +72,7 @@ async function loadCometbft(dir, { firstMs, runMs }) {
   }
   try {
     await comet.load('singly', firstMs);
-    const loaded = await comet.load('singly', runMs);
+    const loaded = await atBestLoad(loads, (waiting) => comet.load('singly', runMs, waiting));
     return { CometBFT: loaded, 'CometBFT, one caller': await comet.load('one at a time', runMs / 4) };
   } finally {
     await comet.stop();

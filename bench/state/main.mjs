@@ -7,12 +7,14 @@
 // npm run bench -- state --far MS [--members N] [--etcd PROGRAM]    one caller beside etcd, over links of so many milliseconds one way
 // npm run bench -- state --against COMMIT [--accounts N,...] [--members N] [--callers N]
 // All take [--quick] [--json] [--rounds N] [--dir FOLDER]. With --beside they take [--warm-up SECONDS].
+// Beside etcd or CometBFT and without --callers, each system is shown at the best of several loads.
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { CALLERS_TRIED } from '../kit/best-load.mjs';
 import { ROOT, withCheckout } from '../kit/checkout.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { show, spread } from '../kit/numbers.mjs';
@@ -34,7 +36,7 @@ const { values: flags } = parseArgs({
     against: { type: 'string' },
     far: { type: 'string' },
     members: { type: 'string', default: '4' },
-    callers: { type: 'string', default: '512' },
+    callers: { type: 'string' },
     rounds: { type: 'string' },
     'warm-up': { type: 'string' },
     etcd: { type: 'string' },
@@ -69,13 +71,16 @@ for (const alone of ['floor', 'functions'])
 
 const warmUpMs =
   flags['warm-up'] === undefined ? undefined : 1_000 * numberOf('warm-up', flags['warm-up'], 1);
+const callers = numberOf('callers', flags.callers ?? '512', 32);
+const hasRival = beside?.some((name) => ['etcd', 'cometbft'].includes(name));
 const interrupted = new AbortController();
 const say = (text, line) => console.log(flags.json ? JSON.stringify(line) : text);
 const options = {
   sizes,
   beside,
   members: numberOf('members', flags.members, 1),
-  callers: numberOf('callers', flags.callers, 32),
+  callers,
+  loads: hasRival && flags.callers === undefined ? CALLERS_TRIED : [callers],
   rounds: numberOf('rounds', flags.rounds ?? (flags.quick ? '1' : '3'), 1),
   etcdServer: flags.etcd,
   // Other systems are compared after `firstMs` of load. Parts of the product are compared when most of their code is compiled.

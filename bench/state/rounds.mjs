@@ -51,6 +51,7 @@ export function ratioRow({ accounts, runs }, name, above, below, figure, goal = 
 export function describe(results) {
   const [rate, p50, p99] = MEDIANS.map((name) => spread(results.map((one) => one[name] ?? Number.NaN)));
   const parts = [`${show(rate)}/s`];
+  if (results[0].load) parts.push(`${show(spread(results.map(({ load }) => load)))} in flight`);
   if (p50.median > 0) parts.push(`p50 ${show(p50)} ms`);
   if (p99.median > 0) parts.push(`p99 ${show(p99)} ms`);
   const { cpuMicros, mainMicros, residentBytes } = results.at(-1);
