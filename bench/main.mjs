@@ -5,6 +5,10 @@ const BENCHMARKS = {
   broadcast: ['bench/cluster/main.mjs', 'broadcast rate and latency of real members'],
   group: ['bench/group/main.mjs', 'groups on wide and narrow lines, beside gossipsub and a trusted server'],
   cards: ['bench/cards/main.mjs', 'processor time of a deal of hidden cards, in Chromium'],
+  'timing-rules': [
+    'bench/group/timing-rules.mjs',
+    'what each rule against slow liars gains, in virtual time',
+  ],
   relay: ['bench/relay/main.mjs', 'memory and processor time of a relay with 200 rooms'],
   order: ['bench/order/main.mjs', 'the cost of the total order and of its record'],
   state: ['bench/state/main.mjs', 'transactions by state size, and beside etcd and CometBFT'],

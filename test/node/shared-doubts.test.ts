@@ -103,14 +103,6 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     expect(doubted()).toEqual([]);
   });
 
-  test('or three in a row, after many that have not', () => {
-    const { accuse, move, doubted } = memberOf(n, f);
-    accuse(1);
-    for (let count = 0; count < 20; count += 1) move(false);
-    for (let count = 0; count < 3; count += 1) move(true);
-    expect(doubted()).toEqual([]);
-  });
-
   test('each leader can renew it once, and with f+1 accusers it stays', () => {
     const { accuse, move, doubted } = memberOf(n, f);
     for (let leader = 1; leader <= f; leader += 1) {
@@ -130,11 +122,5 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     accuse(n - 1);
     move(true);
     expect(doubted()).toEqual([SENDER]);
-  });
-
-  test('a leader accuses at most f senders', () => {
-    const { ids, accuse, doubted } = memberOf(n, f);
-    accuse(f + 1, ids.slice(0, f + 1));
-    expect(doubted()).toHaveLength(f);
   });
 });

@@ -46,7 +46,7 @@ function roundsOf(n, f) {
   function playUntil(leader) {
     while (order.leader(order.round) !== leader) play();
   }
-  return { ids, order, leaders, seen, deliver, pass, play, cycle, playUntil };
+  return { ids, order, pass, play, cycle, playUntil };
 }
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f]));
@@ -73,15 +73,14 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     for (let count = 0; count < 3; count += 1) expect(cycle(ids)).toEqual(liars);
   });
 
-  test('rare delays do not add up', () => {
-    const { cycle } = roundsOf(n, f);
-    for (let count = 0; count < 8; count += 1) {
-      cycle([1], { waitMs: 0.9 * BROADCAST_MS, omits: true });
-      for (let inTime = 0; inTime < 6; inTime += 1) expect(cycle()).toEqual([]);
-    }
+  test('leaders that are late again after that time are skipped again', () => {
+    const { cycle, pass } = withSlowLiars();
+    pass(600_000);
+    expect(cycle(liars)).toEqual([]);
+    expect(cycle(liars)).toEqual(liars);
   });
 
-  test('slight delays in every other round do', () => {
+  test('slight delays in every other round add up', () => {
     const { cycle } = roundsOf(n, f);
     for (let count = 0; count < 8; count += 1) {
       cycle([1], { waitMs: 0.7 * BROADCAST_MS, omits: true });
@@ -115,18 +114,6 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     }
   });
 
-  test('a leader has the time to fetch a new message, but not one that has waited for a round', () => {
-    for (const hasWaited of [false, true]) {
-      const { play, playUntil, cycle } = roundsOf(n, f);
-      for (let count = 0; count < 3; count += 1) {
-        playUntil(0);
-        play({ waitMs: 0.5 * BROADCAST_MS, omits: hasWaited });
-        play({ waitMs: 2.5 * BROADCAST_MS });
-      }
-      expect(cycle()).toEqual(hasWaited ? [1] : []);
-    }
-  });
-
   test('no leader is slow while more than f are equally late', () => {
     const { cycle } = roundsOf(n, f);
     for (let count = 0; count < 4; count += 1) expect(cycle([0, ...liars])).toEqual([]);
@@ -148,22 +135,6 @@ describe.each(SIZES)('among %i members with f = %i', (n, f) => {
     for (let count = 0; count < 3; count += 1) cycle([0], { senders: framers, waitMs: LATE_MS });
     for (const sender of [n - 1, n - 2]) cycle(liars, { senders: [...also, sender], waitMs: LATE_MS });
     expect(cycle()).toEqual(liars);
-  });
-
-  test.each([
-    ['joins f+1 others that skip a leader which was late once', {}, true],
-    ['does not join f others', { others: f }, false],
-    ['does not join them against a leader that was never late', { late: [] }, false],
-    ['does not join them against a leader that has long been in time again', { inTime: 15 }, false],
-    ['does not join them while a message waits', { hasMessage: true }, false],
-  ])('a member %s', (_, { others = f + 1, late = [0], inTime = 0, hasMessage = false }, isSkipped) => {
-    const { ids, order, leaders, seen, deliver, cycle, playUntil } = roundsOf(n, f);
-    cycle(late);
-    for (let count = 0; count < inTime; count += 1) cycle();
-    playUntil(0);
-    if (hasMessage) deliver(1);
-    for (const id of ids.slice(1, 1 + others)) deliver(id, { round: order.round, seen: seen() });
-    expect(leaders.skips(order)).toBe(isSkipped);
   });
 
   test('a member never skips its own turn', () => {

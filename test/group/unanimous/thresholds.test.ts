@@ -17,7 +17,6 @@ const READERS = {
   // Timing only. Their f is the number of members that may be absent.
   'group/links/peer-link.ts': 1,
   'group/links/uplink.ts': 1,
-  'node/engine/ordering/slow-leaders.ts': 3,
   // Shards, which `mayLackPayloads` switches off.
   'base/codec/coded-codec.ts': 1,
   'protocol/broadcast/coded.ts': 1,

@@ -60,7 +60,11 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
   cluster: [['epochs'], ['sync'], ['change', 'backup'], ['export', 'votes'], ['.'], ['create-node']],
   client: [['requests'], ['.', 'bridges'], ['passkeys', 'sign-in']],
   server: [],
-  lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns', 'rehearse']],
+  lab: [
+    ['simulator', 'virtual-ports'],
+    ['testing', 'virtual'],
+    ['campaigns', 'rehearse'],
+  ],
   cli: [
     ['shell'],
     ['input', 'text', 'project'],

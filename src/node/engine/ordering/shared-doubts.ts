@@ -7,7 +7,7 @@
  * Invariants, until accusations expire:
  * - A sender that this member or f+1 leaders have accused stays doubted, however many rounds pass.
  * - Any other sender is doubted only while at most a third of its messages miss a round.
- * - A leader accuses at most f senders, and each once.
+ * - A leader accuses each sender at most once.
  */
 
 import { at } from '../../../base/assert.ts';
@@ -20,8 +20,6 @@ const WAIT_SHARE = 0.5;
 const EXPIRY_MS = 600_000;
 /** A message that misses a round uses up the credit of this many that do not. */
 const MISS_COST = 2;
-/** So three misses in a row end a doubt, however many messages were in time before. */
-const CREDIT_MAX = 4;
 
 /** What is known against one sender. All but `accusers` begins anew with each accusation. */
 interface Suspect {
@@ -86,16 +84,14 @@ export class SharedDoubts {
       const instance = order.spoken(sender);
       if (instance <= suspect.counted || suspect.credit < 0) continue;
       suspect.counted = instance;
-      const change = instance > at(cut, sender) ? -MISS_COST : 1;
-      suspect.credit = Math.min(suspect.credit + change, CREDIT_MAX);
+      suspect.credit += instance > at(cut, sender) ? -MISS_COST : 1;
     }
   }
 
   /** `counted` is the instance that is late, which is no fault of the doubt. */
   #accuse(leader: NodeId, sender: NodeId, counted: number, nowMs: number): void {
     const before = this.#suspects.get(sender)?.accusers ?? [];
-    const accused = [...this.#suspects.values()].filter(({ accusers }) => accusers.includes(leader));
-    if (before.includes(leader) || accused.length >= this.#f) return;
+    if (before.includes(leader)) return;
     this.#suspects.set(sender, {
       accusers: [...before, leader],
       untilMs: nowMs + EXPIRY_MS,

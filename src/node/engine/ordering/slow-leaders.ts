@@ -13,12 +13,11 @@
 
 import { at } from '../../../base/assert.ts';
 import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import { thresholdsOf } from '../../../base/committee/thresholds.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
 
-/** A proposal is due this long after its round has begun. */
+/** A proposal is due when a message has waited this long in its round. */
 const PROPOSAL_BROADCASTS = 1;
-/** But it is not due sooner than this after its message was delivered here: the leader may have to fetch a message that a liar withholds. */
-const FETCH_BROADCASTS = 2.5;
 /** A proposal without the message was sent before the message reached the leader, so it is due earlier. */
 const OMISSION_BROADCASTS = 0.5;
 /** One round adds at most this much to a leader's lateness, and a slow leader has more: one outage does not make it slow. */
@@ -27,17 +26,14 @@ const ROUND_LATENESS_MAX = 1;
 const SPREAD_LATENESS_MAX = 0.25;
 /** This many times the lateness that f+1 leaders have reached is tolerated on top of that. One of them is correct. */
 const USUAL_FACTOR = 2;
-/**
- * A round that is not late for a sender's message leaves this fraction of its leader's lateness for that sender, so that rare delays
- * do not add up. If much less were left, liars could be slightly late in most of their rounds.
- */
-const KEPT_IN_TIME = 0.9;
-/** All lateness also fades with time. It does not with the number of rounds, which liars can use up. */
+/** Lateness fades with time. It does not with the number of rounds, which liars can use up. */
 const HALF_LIFE_MS = 600_000;
 
 export class SlowLeaders {
   readonly #committee: Committee;
   readonly #self: NodeId;
+  /** Skipping a leader treats it as absent. */
+  readonly #slowMax: number;
   /** By leader and sender: the sum of the times by which proposals were late for that sender's messages. */
   #lateness: number[][];
   /** By leader: the same sum for all senders, in which each round counts once. */
@@ -56,6 +52,7 @@ export class SlowLeaders {
   constructor(committee: Committee, self: NodeId) {
     this.#committee = committee;
     this.#self = self;
+    this.#slowMax = thresholdsOf(committee).absent;
     this.#lateness = committee.ids.map(() => committee.ids.map(() => 0));
     this.#totals = committee.ids.map(() => 0);
   }
@@ -63,24 +60,13 @@ export class SlowLeaders {
   /** Whether this member marks the current round without waiting for its leader, or for a message. */
   skips(order: TotalOrder): boolean {
     const { round, decided } = order;
-    if (round > Math.min(decided.round, this.#round) + 2 * this.#committee.f) return false;
+    if (round > Math.min(decided.round, this.#round) + 2 * this.#slowMax) return false;
     const leader = order.leader(round);
     if (leader === this.#self) return false;
     // One member can have the turns of all that are suspended, and only the next cut suspends it for missing the first.
     for (let missed = decided.round + 1; missed < round; missed += 1)
       if (order.leader(missed) === leader) return true;
-    return this.#slow.includes(leader) || this.#followsOthers(order, leader);
-  }
-
-  /**
-   * Members find a slow leader at different times, and a round that only some have skipped stays open for the next message. So
-   * an idle member that has seen the leader late joins f+1 others, of which one is correct.
-   */
-  #followsOthers(order: TotalOrder, leader: NodeId): boolean {
-    if (at(this.#totals, leader) < SPREAD_LATENESS_MAX || order.pending) return false;
-    const { n, f } = this.#committee;
-    const unmarked = order.unmarked();
-    return n - unmarked.length > f && unmarked.includes(leader);
+    return this.#slow.includes(leader);
   }
 
   /** Call it in each turn, after the turn's deliveries have been passed to `order`. */
@@ -116,20 +102,15 @@ export class SlowLeaders {
     const leader = this.#leader;
     const bySender = at(this.#lateness, leader);
     this.#leader = undefined;
-    const inRound = (nowMs - this.#roundMs) / broadcastMs;
     let latest = 0;
     for (const [sender, { instance, sinceMs }] of this.#waiting) {
-      const waited = (nowMs - sinceMs) / broadcastMs;
-      const late =
-        instance <= (cut?.[sender] ?? 0)
-          ? Math.min(inRound - PROPOSAL_BROADCASTS, waited - FETCH_BROADCASTS)
-          : Math.min(inRound, waited) - OMISSION_BROADCASTS;
-      const sum = at(bySender, sender);
-      bySender[sender] = late > 0 ? sum + Math.min(late, ROUND_LATENESS_MAX) : sum * KEPT_IN_TIME;
+      const waited = (nowMs - Math.max(sinceMs, this.#roundMs)) / broadcastMs;
+      const due = instance <= (cut?.[sender] ?? 0) ? PROPOSAL_BROADCASTS : OMISSION_BROADCASTS;
+      const late = Math.min(Math.max(0, waited - due), ROUND_LATENESS_MAX);
+      bySender[sender] = at(bySender, sender) + late;
       latest = Math.max(latest, late);
     }
-    const total = at(this.#totals, leader) + Math.min(latest, ROUND_LATENESS_MAX);
-    this.#totals[leader] = Math.min(total, sumOf(bySender));
+    this.#totals[leader] = at(this.#totals, leader) + latest;
     if (latest > 0) this.#rank();
   }
 
@@ -138,7 +119,8 @@ export class SlowLeaders {
    * each was latest, then without one fewer, and so on. Those that stand out first take the f places.
    */
   #rank(): void {
-    const { ids, f } = this.#committee;
+    const { ids } = this.#committee;
+    const f = this.#slowMax;
     const sorted = this.#lateness.map(descending);
     const slow = new Set<NodeId>();
     for (let ignored = f; ignored >= 0; ignored -= 1) {
