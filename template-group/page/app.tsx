@@ -6,7 +6,7 @@ import { Checking, Waiting } from './lobby.tsx';
 import { type GoTo, Notices } from './notices.tsx';
 import { Action, Problem } from './parts.tsx';
 import { NoRelay } from './share.tsx';
-import { useWakeLock } from './wake-lock.ts';
+import { needsScreen, useWakeLock } from './wake-lock.ts';
 
 /** What a game puts into the frame. */
 interface App<Table extends Seat> {
@@ -97,7 +97,7 @@ function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: T
   const { state, waitingFor, unanimous } = table.lobby.status();
   const isOpen = !isClosed && !table.missing().isDeserted;
   const isOver = app.isOver(table);
-  useWakeLock(isOpen);
+  useWakeLock(needsScreen(table, isOver));
 
   const warning = unanimous ? 'Leave, and end this game for everybody?' : 'Leave this table for good?';
   const mayLeave = () => isOver || !isOpen || confirm(warning);

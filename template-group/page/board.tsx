@@ -2,7 +2,7 @@
 import { type Game, TERMS, TURNS } from '../game.ts';
 import type { Table } from '../table.ts';
 import { Die } from './die.tsx';
-import { type GoTo, NewTables } from './notices.tsx';
+import { type GoTo, NewTables, Stall } from './notices.tsx';
 import { Action, delayOf, Fingerprint, listOf, timeLeft, useHasLasted } from './parts.tsx';
 
 /** How long the page waits for the last comparison, before it names the winner without it. */
@@ -17,10 +17,12 @@ const isOpen = (table: Table): boolean => !table.state.isClosed && !table.missin
 
 export function Board({ table, goTo }: { table: Table; goTo: GoTo }) {
   const { game } = table.state;
+  const stall = isOpen(table) && <Stall seat={table} goTo={goTo} />;
   if (game === undefined)
     return (
       <>
         {isOpen(table) && <Gathering table={table} />}
+        {stall}
         <Rules />
       </>
     );
@@ -32,6 +34,7 @@ export function Board({ table, goTo }: { table: Table; goTo: GoTo }) {
       ) : (
         <Ending table={table} game={game} goTo={goTo} />
       )}
+      {game.turn && stall}
       <Scores table={table} game={game} />
     </>
   );

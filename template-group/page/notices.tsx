@@ -1,7 +1,7 @@
 // What the page says when a table cannot go on as usual, and the ways to a new one.
 import { useState } from 'react';
 import type { Seat } from '../seat.ts';
-import { Action, listOf, useHasLasted } from './parts.tsx';
+import { Action, delayOf, listOf, useHasLasted } from './parts.tsx';
 
 /** Leaves this table for another one, or without an invitation for a new one. */
 export type GoTo = (invitation?: string) => Promise<void>;
@@ -15,6 +15,8 @@ interface Props {
 const PAUSE_MS = 15_000;
 /** Players connect only once they have checked the list, which takes longer. */
 const ARRIVAL_MS = 90_000;
+/** Far longer than a page computes for one step. The time to think does not count. */
+const STALL_MS = 30_000;
 
 /** `isOver` says that the latest game has a result. */
 export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
@@ -40,6 +42,21 @@ export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
       )}
       {halt && <p role="status">{halt}</p>}
       {!isOver && <NewTables seat={seat} goTo={goTo} />}
+    </section>
+  );
+}
+
+/** Offers a way out of a unanimous table if a player stays connected, but withholds its part. `Notices` covers players who are away. */
+export function Stall({ seat, goTo }: Props) {
+  const needsAll = seat.state.group?.status().unanimous === true;
+  const isWaiting = needsAll && !seat.missing().isPaused && delayOf(seat) !== undefined;
+  if (!useHasLasted(isWaiting, STALL_MS)) return null;
+  return (
+    <section>
+      <p role="status">
+        The game needs every player's page, and one does not answer. You can wait, or begin again.
+      </p>
+      <NewTables seat={seat} goTo={goTo} />
     </section>
   );
 }

@@ -1,4 +1,10 @@
 import { useEffect } from 'react';
+import type { Seat } from '../seat.ts';
+
+/** Farewells count only once the game `isOver`: a liar could say that it leaves, and return when this phone has locked. */
+export function needsScreen(seat: Seat, isOver: boolean): boolean {
+  return !seat.state.isClosed && !(isOver && seat.missing().isDeserted);
+}
 
 /** Keeps the screen on while `isWanted`. A player who waits does not touch the phone, and a locked phone counts as absent. */
 export function useWakeLock(isWanted: boolean): void {

@@ -1,6 +1,6 @@
 // The page from the first shuffle on.
 import type { ReactNode } from 'react';
-import { type GoTo, NewTables } from '../../../template-group/page/notices.tsx';
+import { type GoTo, Stall } from '../../../template-group/page/notices.tsx';
 import { delayOf, Fingerprint, listOf, useHasLasted } from '../../../template-group/page/parts.tsx';
 import { TERMS } from '../game.ts';
 import type { Table } from '../table.ts';
@@ -8,16 +8,14 @@ import { Fan } from './card.tsx';
 import { Showdown, tallyOf } from './showdown.tsx';
 import { Turn } from './turn.tsx';
 
-/** Far longer than a proof takes. The time to think does not count. */
-const STALL_MS = 30_000;
-
 export function Board({ table, goTo }: { table: Table; goTo: GoTo }): ReactNode {
   const { game, caught, isClosed } = table.state;
   const isOpen = !isClosed && !table.missing().isDeserted;
   function scene(): ReactNode {
     if (game?.result)
       return <Showdown table={table} game={game} result={game.result} isOpen={isOpen} goTo={goTo} />;
-    if (game?.player) return <Turn table={table} game={game} isOpen={isOpen} />;
+    // Also if a player has left: a liar could return once this player's time is up.
+    if (game?.player) return <Turn table={table} game={game} isOpen={!isClosed} />;
     return isOpen && (game ? <Shuffling table={table} /> : <Gathering table={table} />);
   }
   return (
@@ -31,27 +29,13 @@ export function Board({ table, goTo }: { table: Table; goTo: GoTo }): ReactNode 
         </section>
       )}
       {scene()}
-      {isOpen && <Stall table={table} goTo={goTo} />}
+      {isOpen && <Stall seat={table} goTo={goTo} />}
       <details>
         <summary>The rules, and this table's code</summary>
         <Rules />
         <Fingerprint seat={table} />
       </details>
     </>
-  );
-}
-
-/** Offers a way out if a player stays connected, but withholds its part. The template's notices cover players that are away. */
-function Stall({ table, goTo }: { table: Table; goTo: GoTo }): ReactNode {
-  const isWaiting = !table.missing().isPaused && delayOf(table) !== undefined;
-  if (!useHasLasted(isWaiting, STALL_MS)) return null;
-  return (
-    <section>
-      <p role="status">
-        The game needs every player's page, and one does not answer. You can wait, or begin again.
-      </p>
-      <NewTables seat={table} goTo={goTo} />
-    </section>
   );
 }
 

@@ -23,7 +23,7 @@ const game = {
 const result = { scores: new Map(members.map((member) => [member, 24])), winners: ['liar'] };
 
 function draw(state, { nameOf = String, waitingFor = ['liar'] } = {}) {
-  const group = { members, status: () => ({ peers: [{ state: 'connected' }], waitingFor }) };
+  const group = { members, status: () => ({ peers: [{ state: 'connected' }], waitingFor, unanimous: true }) };
   const table = {
     lobby: { member: 'anna', nameOf, status: () => ({}) },
     state: { group, ...state },

@@ -1,0 +1,43 @@
+// What the page of the dice game does when an opponent stops playing.
+import { createElement } from 'react';
+import { renderToStaticMarkup } from 'react-dom/server';
+import { expect, test, vi } from 'vitest';
+import { ask } from '../../../src/group.ts';
+import { Board } from '../../../template-group/page/board.tsx';
+import { needsScreen } from '../../../template-group/page/wake-lock.ts';
+import { tableOf, watch } from '../../group/unanimous/table.ts';
+
+// Static markup runs no timers, so every wait counts as a long one.
+vi.mock('../../../template-group/page/parts.tsx', async (original) => ({
+  ...(await original()),
+  useHasLasted: (condition) => condition,
+}));
+
+test('a new table is offered when a connected opponent withholds a roll, but not while it thinks', async () => {
+  const { world, all, victim } = await tableOf({ n: 2 });
+  const ended = { scores: new Map() };
+  const running = { ...ended, turn: { lap: 1, player: 'p01', pot: 0 } };
+  function offersIn(game) {
+    const table = {
+      lobby: { member: 'p00', nameOf: String, status: () => ({}) },
+      state: { group: victim.group, game },
+      missing: () => ({ away: [], left: [] }),
+    };
+    return renderToStaticMarkup(createElement(Board, { table })).split('Open a new table').length - 1;
+  }
+  for (const { group } of all) watch(ask(group, 'move', { from: ['p01'], timeoutMs: 60_000 }));
+  await world.pass(59_000);
+  expect(offersIn(running)).toBe(0);
+  watch(victim.group.random('move'));
+  await world.pass(30_000);
+  expect([undefined, running, ended].map(offersIn)).toEqual([1, 1, 1]);
+});
+
+test.each([
+  [{ isDeserted: true }, true],
+  [{ isOver: true }, true],
+  [{ isDeserted: true, isOver: true }, false],
+  [{ isClosed: true }, false],
+])('with %j the screen stays on: %s', ({ isClosed, isDeserted, isOver }, staysOn) => {
+  expect(needsScreen({ state: { isClosed }, missing: () => ({ isDeserted }) }, isOver)).toBe(staysOn);
+});
