@@ -23,6 +23,8 @@ export interface Wait {
   readonly what: string;
   /** A `round` is a step. Rounds and readers are often open in the background, while the member awaits something else. */
   readonly kind: 'round' | 'reader' | 'other';
+  /** The reader whose next message is awaited. */
+  readonly reader?: object;
   /** How long it may take by design. */
   readonly ms?: number;
 }
@@ -58,11 +60,15 @@ export class Life {
   thrown: { readonly error: unknown } | undefined;
   /** Once this is set, none of its calls starts or settles, so its rules stop where they are. */
   end: 'reloaded' | 'left' | 'stopped' | undefined;
-  /** How many promises of `onChange` are pending. */
-  callbacks = 0;
   /** When a call last began or settled. */
   activeMs: number;
   readonly #context: LifeContext;
+  /** How many promises of `onChange` are pending. */
+  #callbacks = 0;
+  /** The readers that the pending ones have read. */
+  readonly #callbackReaders = new Set<object>();
+  /** The readers that were ever read while none was pending. Such a loop also goes on during a callback. */
+  readonly #backgroundReaders = new WeakSet<object>();
   #callsAtOnce = 0;
   /** The calls that were made while time stood still. Real time decided their order among members, so they start later. */
   readonly #postponed: (() => void)[] = [];
@@ -91,8 +97,21 @@ export class Life {
   /** Whether an `onChange` seems to. It might also await a round, or another member of the test. */
   get hasCallbackOutside(): boolean {
     return (
-      this.callbacks > 0 && this.isRunning && ![...this.waits.keys()].some(({ kind }) => kind === 'other')
+      this.#callbacks > 0 &&
+      this.isRunning &&
+      ![...this.waits.keys()].some(
+        ({ kind, reader }) => kind === 'other' || (reader && this.#callbackReaders.has(reader)),
+      )
     );
+  }
+
+  beginCallback(): void {
+    this.#callbacks += 1;
+  }
+
+  endCallback(): void {
+    this.#callbacks -= 1;
+    if (this.#callbacks === 0) this.#callbackReaders.clear();
   }
 
   report(code: string, message: string, cause?: unknown): void {
@@ -113,6 +132,7 @@ export class Life {
       this.stopEndless(`calls ${wait.what} in a loop in which no time passes`);
     if (this.end !== undefined) return never();
     this.waits.set(wait, this.activeMs + (wait.ms ?? 0));
+    if (wait.reader !== undefined) this.#noteRead(wait.reader);
     const started = this.#context.isHeld
       ? new Promise<void>((resolve) => this.#postponed.push(resolve)).then(start)
       : start();
@@ -132,6 +152,11 @@ export class Life {
 
   startPostponed(): void {
     for (const start of this.#postponed.splice(0)) start();
+  }
+
+  #noteRead(reader: object): void {
+    if (this.#callbacks === 0) this.#backgroundReaders.add(reader);
+    else if (!this.#backgroundReaders.has(reader)) this.#callbackReaders.add(reader);
   }
 
   #noteActivity(): void {

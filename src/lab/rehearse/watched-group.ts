@@ -174,14 +174,14 @@ function watchedOnChange(
   async function show(question: Question): Promise<void> {
     const { topic, answer } = question;
     const where = `ask ${JSON.stringify(topic)}`;
-    life.callbacks += 1;
+    life.beginCallback();
     try {
       await onChange({ ...question, answer: answer && watchedAnswer(where, answer, life) });
     } catch (error) {
       if (codeOf(error) !== 'ERR_CLOSED')
         life.report('threw', `\`onChange\` of ${where} threw at ${life.label}: ${reasonOf(error)}`, error);
     } finally {
-      life.callbacks -= 1;
+      life.endCallback();
     }
   }
   return (question) => void (life.end === undefined && show(question));
@@ -207,7 +207,7 @@ function watchedReader<Item extends object>(what: string, real: Reader<Item>, li
     life.track(other(`the end of ${what}`), async () => real[Symbol.asyncDispose]());
   const reader: Reader<Item> = {
     next: () =>
-      life.track({ what, kind: 'reader' }, async () => {
+      life.track({ what, kind: 'reader', reader }, async () => {
         const read = await real.next();
         return read.done === true ? read : { done: false, value: watchedMessage(read.value, life) };
       }),

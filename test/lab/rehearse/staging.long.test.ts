@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { assertSame } from '../../../src/group.ts';
 import { rehearse } from '../../../src/rehearse.ts';
+import { collect } from '../../kit/groups.ts';
 import { ALONE, bid, DUEL, failureOf, poll, resultOf } from './rules.ts';
 
 const [ALL, WITHOUT_DAN] = ['anna,ben,cleo,dan', 'anna,ben,cleo'];
@@ -40,6 +41,24 @@ test('an onChange or a liar that waits for ever is left behind, with a warning',
       result: WITHOUT_DAN,
       warnings: [{ member: 'dan', code: 'outside' }],
     });
+});
+
+test('an onChange may await a reader, and a reader in the background does not hide its real timer', async () => {
+  async function rules(group) {
+    collect(group.deliveries());
+    let hasBegun = false;
+    async function onChange({ answer }) {
+      if (hasBegun || !answer) return;
+      hasBegun = true;
+      await group.broadcast('chat');
+      await group.sendPrivate(group.name, 'ace');
+      const { value } = await group.privateMessages().next();
+      await sleep(100);
+      await answer(value.text());
+    }
+    return [...(await bid(group, 'a', 0, { onChange })).answers.values()];
+  }
+  expect(await rehearse(rules, DUEL)).toMatchObject({ result: ['ace', 'ace'], warnings: [] });
 });
 
 test('a liar runs its own function, and what it causes is a warning', async () => {
