@@ -15,7 +15,7 @@ import type { JoinedGroup, PrivateMessage } from './member/types.ts';
 import { type OpenedReader, openReader } from './open-reader.ts';
 import type { GroupParts } from './parts.ts';
 import type { ReaderKind } from './policy/unread-runs.ts';
-import { type ReaderContext, SelectedReader } from './selected-reader.ts';
+import { type Hold, type ReaderContext, SelectedReader } from './selected-reader.ts';
 import { statusOf } from './status.ts';
 
 type SendOptions = NonNullable<Parameters<JoinedGroup['broadcast']>[1]>;
@@ -148,6 +148,15 @@ export function groupOf(parts: GroupParts, onClosing: () => void): JoinedGroup {
     return { senderName, seq, payload, cursor, text, json, ack };
   }
 
+  /** If a crash has lost the sender's key, this takes until the next handshake. Resolves to false if the reader ends first. */
+  async function untilKeyStored({ sender }: Delivery, { signal }: DeliveriesOptions = {}): Promise<boolean> {
+    while (node.state !== 'closed' && signal?.aborted !== true) {
+      if (keys.of(sender) !== undefined) return true;
+      await withSignal(keys.changed.wait(), signal, 'waiting for a key').catch(() => undefined);
+    }
+    return false;
+  }
+
   function open(kind: ReaderKind, options: DeliveriesOptions | undefined): OpenedReader {
     try {
       return openReader(node, unread, kind, options);
@@ -199,7 +208,18 @@ export function groupOf(parts: GroupParts, onClosing: () => void): JoinedGroup {
       settled(repeats.pass('gather', topic, parts.rounds.gather(topic, value, options))),
     random: (topic, options) => settled(repeats.pass('random', topic, parts.rounds.random(topic, options))),
     sendPrivate: (to, payload, options = {}) => settled(sendPrivate(to, payload, options)),
-    privateMessages: (options) => new SelectedReader(open('privateMessages', options), openPrivate, reading),
+    privateMessages: (options) => {
+      const hold: Hold = (delivery) =>
+        privateMessages.awaitsKey(delivery.sender, delivery.payload)
+          ? untilKeyStored(delivery, options)
+          : undefined;
+      return new SelectedReader(
+        open('privateMessages', options),
+        openPrivate,
+        reading,
+        plan.unanimous ? hold : undefined,
+      );
+    },
     status() {
       const status = statusOf(parts, new Set(Array.from(waiting, ({ to }) => to)));
       const error = failure();

@@ -12,6 +12,9 @@ export interface ReaderContext {
   readonly soon: (run: () => void) => void;
 }
 
+/** Returns a promise if a delivery cannot be selected yet. It resolves to false if the reader must end instead. */
+export type Hold = (delivery: OrderedDelivery) => Promise<boolean> | undefined;
+
 /** Yields those deliveries of a node's reader for which `select` returns something. */
 export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncDisposable {
   #reader: DeliveryReader;
@@ -24,16 +27,20 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
   #calls = 0;
   #last: Promise<unknown> | undefined;
   #isReturned = false;
+  readonly #hold: Hold | undefined;
+  #cancelHold: (() => void) | undefined;
 
   constructor(
     { reader, resume }: OpenedReader,
     select: (delivery: OrderedDelivery) => Item | undefined,
     context: ReaderContext,
+    hold?: Hold,
   ) {
     this.#reader = reader;
     this.#resume = resume;
     this.#select = select;
     this.#context = context;
+    this.#hold = hold;
   }
 
   /** Keeps Vue from wrapping this in a proxy, through which private fields cannot be read. */
@@ -47,7 +54,7 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
 
   next(): Promise<IteratorResult<Item>> {
     const before = this.#calls > 0 ? this.#last : undefined;
-    const read = before === undefined ? this.#reader.nextInMemory() : undefined;
+    const read = before === undefined && this.#hold === undefined ? this.#reader.nextInMemory() : undefined;
     const value = read && this.#take(read.value);
     if (value !== undefined) return Promise.resolve({ done: false, value });
     const result = this.#next(before);
@@ -57,6 +64,7 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
 
   async return(): Promise<IteratorResult<Item>> {
     this.#isReturned = true;
+    this.#cancelHold?.();
     await this.#reader.return();
     return { done: true, value: undefined };
   }
@@ -68,6 +76,16 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
   #take(delivery: OrderedDelivery): Item | undefined {
     this.#lastSeqs[delivery.sender] = delivery.seq;
     return this.#select(delivery);
+  }
+
+  /** Ends the node's reader unless the delivery is released, so that no later call skips it. */
+  async #isReleased(held: Promise<boolean>): Promise<boolean> {
+    const cancelled = new Promise<boolean>((resolve) => {
+      this.#cancelHold = () => resolve(false);
+    });
+    const isReleased = !this.#isReturned && (await Promise.race([held, cancelled]));
+    if (!isReleased) await this.#reader.return();
+    return isReleased;
   }
 
   async #read(): Promise<IteratorResult<OrderedDelivery>> {
@@ -89,6 +107,8 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
       for (let skipped = 1; ; skipped += 1) {
         const read = await this.#read();
         if (read.done === true) break;
+        const held = this.#hold?.(read.value);
+        if (held !== undefined && !(await this.#isReleased(held))) break;
         const value = this.#take(read.value);
         if (value !== undefined) return { done: false, value };
         if (skipped % SKIPPED_MAX === 0) await new Promise<void>(this.#context.soon);

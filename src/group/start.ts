@@ -213,7 +213,7 @@ export async function startGroup(
       random,
       // Where nothing is delivered without this member, it has had a handshake with every sender.
       ...(!thresholdsOf(cluster.committee).mayMissRounds && {
-        senderKeyOf: (sender) => keys.learned(sender),
+        senderKeyOf: (sender) => keys.of(sender),
       }),
     });
     const added = await policy.start(node, memberFiles, privateMessages);

@@ -72,11 +72,6 @@ export class MessageKeys {
     return member === this.#options.self ? this.own.publicKey : this.#stored[member];
   }
 
-  /** Like `of`, but also returns a key that is still being stored. */
-  learned(member: NodeId): Uint8Array | undefined {
-    return this.of(member) ?? this.#known[member];
-  }
-
   learn(peer: NodeId, key: Uint8Array): void {
     if (this.#known[peer] !== undefined) return;
     this.#known[peer] = copyBytes(key);

@@ -39,7 +39,7 @@ export interface PrivateMessagesOptions {
   readonly random: (length: number) => Uint8Array;
   /**
    * The one key under which a sender's messages open. Without it that is the first key which this process reads, so what a liar
-   * has sent can depend on where a reader begins.
+   * has sent can depend on where a reader begins. Returns undefined until the key is stored.
    */
   readonly senderKeyOf?: (sender: NodeId) => Uint8Array | undefined;
 }
@@ -81,16 +81,26 @@ export class PrivateMessages {
     return allowReserved(message);
   }
 
+  /** Whether it is too early to `open` a delivered message, because its sender's one key is not stored yet. */
+  awaitsKey(sender: NodeId, message: Uint8Array): boolean {
+    const { senderKeyOf } = this.#options;
+    return senderKeyOf !== undefined && senderKeyOf(sender) === undefined && this.#isForSelf(message);
+  }
+
   /** Returns the text of a delivered message; undefined unless it is a valid private message to this member. */
   open(sender: NodeId, message: Uint8Array): Uint8Array | undefined {
-    const { self, cipher, senderKeyOf } = this.#options;
-    const isForSelf = message[RECIPIENT_AT] === self && bytesEqualAt(MARKER, message, 0);
-    if (!isForSelf || message.length < PRIVATE_OVERHEAD_BYTES) return undefined;
+    const { cipher, senderKeyOf } = this.#options;
+    if (!this.#isForSelf(message) || this.awaitsKey(sender, message)) return undefined;
     const head = message.subarray(0, TEXT_AT);
     const key = message.subarray(SENDER_KEY_AT, SALT_AT);
     if (!bytesEqual(key, senderKeyOf?.(sender) ?? key)) return undefined;
     const secret = this.#secretWith(this.#senders, sender, key);
     return secret && cipher.open(this.#messageKey(secret, sender, head), 0, head, message.subarray(TEXT_AT));
+  }
+
+  #isForSelf(message: Uint8Array): boolean {
+    const isAddressed = message[RECIPIENT_AT] === this.#options.self && bytesEqualAt(MARKER, message, 0);
+    return isAddressed && message.length >= PRIVATE_OVERHEAD_BYTES;
   }
 
   /** A correct member has one key, so only the first counts. Otherwise each short message could cost a key exchange. */

@@ -154,6 +154,7 @@ export class UnreadRuns {
     if (batch[at] !== RESERVED_PREFIX[0]) return kind !== 'privateMessages';
     const message = batch.subarray(at, at + lengthInBatch(batch, at));
     if (kind !== 'privateMessages') return !isReserved(message);
+    if (this.#privateMessages.awaitsKey(sender, message)) return true;
     return this.#privateMessages.open(sender, message) !== undefined;
   }
 }

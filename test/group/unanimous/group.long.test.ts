@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { assertSame } from '../../../src/group.ts';
+import { GroupWorld, NODE_CODE } from '../../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../../kit/groups.ts';
 import { askAll, asking, common, isolate, MIB } from '../asking.ts';
 import { dictateBit, equivocate } from './broadcast-attacks.ts';
@@ -113,4 +114,39 @@ test('the hint at the end of the quota does not offer `agree`', async () => {
   await expect(victim.group.broadcast(new Uint8Array(MIB))).rejects.toMatchObject({
     hint: expect.stringContaining('no round can finish'),
   });
+});
+
+test("a private message waits until its sender's key is stored, also after a loss of power", async () => {
+  const world = new GroupWorld(2, 1);
+  let writes = 0;
+  /** Only the first write of the keys ends, which has the member's own key. */
+  function logStorage(options) {
+    const { files, ...storage } = NODE_CODE.logStorage(options);
+    const write = (name, text) =>
+      name === 'message-keys' && ++writes > 1 ? new Promise(() => {}) : files.write(name, text);
+    return { ...storage, files: { ...files, write } };
+  }
+  const first = await world.start(0, { ...UNANIMOUS, code: { ...NODE_CODE, logStorage } });
+  const sender = await world.start(1, UNANIMOUS);
+  const early = collect(first.group.privateMessages()).texts;
+  await world.wait(sender.group.sendPrivate('p00', 'ace', { waitFor: 'ordered' }));
+  await world.pass(3_000);
+  expect(early).toEqual([]);
+  for (const member of [first, sender]) member.kill();
+
+  const { group } = await world.start(0, UNANIMOUS);
+  const stop = new AbortController();
+  const readers = [{}, { signal: stop.signal }, {}].map((options) => group.privateMessages(options));
+  const [returned, aborted, closed] = readers.map((reader) => watch(reader.next()));
+  await world.pass(1_000);
+  expect([returned, aborted]).toEqual([{}, {}]);
+  stop.abort();
+  await world.wait(readers[0].return());
+  expect([returned.value?.done, aborted.value?.done, closed]).toEqual([true, true, {}]);
+  await world.wait(group.close());
+  expect(closed.value.done).toBe(true);
+
+  const next = (await world.start(0, UNANIMOUS)).group.privateMessages().next();
+  await world.start(1, UNANIMOUS);
+  expect((await world.wait(next)).value.text()).toBe('ace');
 });
