@@ -128,7 +128,8 @@ test(
     await second.see('#hand');
     const hand = await page.evaluate(cardsIn, '#hand');
     const middle = await page.evaluate(cardsIn, '#middle');
-    expect(new Set([...hand, ...(await second.evaluate(cardsIn, 'main'))]).size).toBe(9);
+    const cardsSeen = async () => new Set([...hand, ...(await second.evaluate(cardsIn, 'main'))]).size;
+    await expect.poll(cardsSeen).toBe(9);
     expect(await page.evaluate('[...jobs]')).toEqual(
       expect.arrayContaining(['shuffle', 'checkShuffle', 'giveShares', 'checkShares']),
     );

@@ -145,9 +145,11 @@ test('a guest reads the rules, keeps the code within reach, reloads, finishes, a
   await tab.reload();
   await tab.click('summary');
   await tab.see('details[open] code', code);
-  expect(await finish([tab])).toBe([...host.state.game.scores.values()].join());
+  const scores = await finish([tab]);
   await tab.see('h2', 'win');
+  // The page may move last, and have the result before the host.
   await until(() => host.state.offer);
+  expect(scores).toBe([...host.state.game.scores.values()].join());
   await tab.see('#ending small', 's left');
   await look(tab, 'ending');
 
