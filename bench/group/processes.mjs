@@ -6,13 +6,15 @@ import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateKey } from 'quorumcast/group';
 import { atBestLoad } from '../kit/best-load.mjs';
-import { stopAll, waitUntil } from '../kit/children.mjs';
+import { hasEnded, stopAll, waitUntil } from '../kit/children.mjs';
 import { percentile } from '../kit/numbers.mjs';
 import { startProxy } from './proxy.mjs';
 
 const N = 4;
 /** The loads that are tried: how many messages the sender is ahead of the slowest member. */
 const IN_FLIGHT = [50, 200, 1_000, 4_000, 16_000];
+/** With the highest load, a group would reach the limit of its backlog and refuse messages. */
+const IN_FLIGHT_OF_GROUPS = IN_FLIGHT.slice(0, -1);
 const WARM_UP = { inFlight: 200, ms: 8_000 };
 /** A load runs this long before it is counted. */
 const SETTLE_MS = 1_000;
@@ -92,10 +94,12 @@ export async function measureProcesses(role, { delayMs }) {
       onProgress();
       const before = { count: least(), ms: performance.now() };
       await sleep(ms);
+      if (children.some(hasEnded)) throw new Error(`${role}: a process has ended with ${inFlight} in flight`);
       return ((least() - before.count) * 1_000) / (performance.now() - before.ms);
     };
     await rateWith(WARM_UP.inFlight, WARM_UP.ms);
-    const best = await atBestLoad(IN_FLIGHT, async (inFlight) => {
+    const loads = SYSTEMS[role] === 'relay' ? IN_FLIGHT_OF_GROUPS : IN_FLIGHT;
+    const best = await atBestLoad(loads, async (inFlight) => {
       await rateWith(inFlight, SETTLE_MS);
       const perSecond = await rateWith(inFlight, COUNT_MS);
       console.error(`${role}: ${Math.round(perSecond)} a second with ${inFlight} in flight`);

@@ -1,7 +1,7 @@
 // Systems reach their highest rates at different loads, so one load for all would favour some of them.
 
 /** A system whose rate has fallen below this part of its best is overloaded. */
-const OVERLOADED = 0.8;
+const OVERLOADED = 0.5;
 
 /** The numbers of callers that are tried in a comparison with another system's servers. */
 export const CALLERS_TRIED = [128, 512, 2_048];

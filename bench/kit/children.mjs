@@ -25,6 +25,6 @@ export async function stopAll(children, signal = 'SIGTERM') {
   await Promise.all(children.map(stopOne));
 }
 
-function hasEnded({ exitCode, signalCode }) {
+export function hasEnded({ exitCode, signalCode }) {
   return exitCode !== null || signalCode !== null;
 }
