@@ -151,7 +151,8 @@ describe('the manifest', () => {
         'src/wrong.ts': "export const count: number = 'one';",
       });
       // As after `npm ci`, the output is up to date and unchecked.
-      expect(tsc(clone, ['-b', 'tsconfig.build.json', '--noCheck']).status).toBe(0);
+      const unchecked = ['node_modules/typescript/bin/tsc', '-b', 'tsconfig.build.json', '--noCheck'];
+      expect(runNode(clone, unchecked).status).toBe(0);
       const { status, text } = run(clone, 'npm', ['run', script]);
       expect(text).toContain('error TS2322');
       expect(status).not.toBe(0);
