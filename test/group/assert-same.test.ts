@@ -59,6 +59,23 @@ describe('the encoding of a state', () => {
     expect(hexOf(states[0])).toBe(`0f00000002${hexOf('__proto__')}0a00000000`);
   });
 
+  test('takes holes for undefined, up to a limit for the whole state', () => {
+    expect(hexOf(Array(2))).toBe(hexOf([undefined, undefined]));
+    expect(encodeState(Object.assign([], { 1000000: null })).length).toBe(1_000_006);
+    const farIndex = { [2 ** 32 - 2]: 1 };
+    for (const [place, state] of [
+      ['state[1]', [Array(500_000), Array(500_001)]],
+      ['state.board', { board: Object.assign([], farIndex) }],
+      ['state', Object.assign([], farIndex, { named: 1 })],
+    ])
+      expect(() => void encodeState(state)).toThrow(
+        expect.objectContaining({
+          code: 'ERR_USAGE',
+          message: expect.stringContaining(`"${place}" is a sparse array`),
+        }),
+      );
+  });
+
   const cycle = { seats: [] };
   cycle.seats.push(cycle);
   test.each([

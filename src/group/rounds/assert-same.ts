@@ -26,8 +26,8 @@ export const ON_STATE: unique symbol = Symbol.for('quorumcast.onState');
  *
  * A topic is 1 to 112 bytes of UTF-8, and is used once. `state` is plain data, and is read before the call returns. The order of
  * a Map or Set counts, and that of an object's keys does not. It must hold no secret, which could be guessed from its hash.
- * @throws QuorumcastError ERR_IDEMPOTENCY_CONFLICT if states differ, ERR_USAGE if `state` has a function, a cycle or an instance of
- * a class, and as `gather`
+ * @throws QuorumcastError ERR_IDEMPOTENCY_CONFLICT if states differ, ERR_USAGE if `state` has a function, a cycle, an instance of
+ * a class or over a million holes in arrays, and as `gather`
  */
 export async function assertSame(
   group: Group,

@@ -26,6 +26,8 @@ const TAG = {
 } as const;
 
 const INDEX = /^(?:0|[1-9]\d*)$/;
+/** A hole takes no memory, but is encoded like an item. One assignment to a far index makes billions. */
+const HOLES_MAX = 1_000_000;
 
 /** A value that holds other values. In objects and maps, keys and values alternate. */
 interface Container {
@@ -42,16 +44,28 @@ interface Level extends Container {
 /**
  * Gives equal bytes exactly for equal plain data. A liar's JSON can be part of a state, and engines differ in the size of their
  * stacks, so this does not recurse.
- * @throws QuorumcastError ERR_USAGE for anything else, but for no result of `JSON.parse`
+ * @throws QuorumcastError ERR_USAGE for anything else and for too many holes, but for no result of `JSON.parse`
  */
 export function encodeState(state: unknown): Uint8Array {
   const writer = new ByteWriter();
   const levels: Level[] = [];
   const ancestors = new Set<unknown>();
+  let holes = 0;
+
+  function countHoles(array: readonly unknown[]): void {
+    for (let at = 0; at < array.length && holes <= HOLES_MAX; at += 1) if (!(at in array)) holes += 1;
+    if (holes <= HOLES_MAX) return;
+    throw notData(
+      levels,
+      `is a sparse array of length ${array.length}`,
+      `a state can have ${HOLES_MAX} holes in all: check an index before you assign to it, or use a Map`,
+    );
+  }
 
   function begin(value: unknown): void {
     if (writeLeaf(writer, value)) return;
     if (ancestors.has(value)) throw notData(levels, 'is part of a cycle');
+    if (Array.isArray(value)) countHoles(value);
     const container = containerOf(value as object);
     if (container === undefined) throw notData(levels, `is ${describe(value)}`);
     writer.u8(container.tag).u32(container.items.length);
@@ -150,7 +164,11 @@ function describe(value: unknown): string {
   return `an instance of ${Object.getPrototypeOf(value)?.constructor?.name || 'a class'}`;
 }
 
-function notData(levels: readonly Level[], problem: string): QuorumcastError {
+function notData(
+  levels: readonly Level[],
+  problem: string,
+  hint = 'pass only primitive values, plain objects, arrays, typed arrays, Maps, Sets and Dates',
+): QuorumcastError {
   const steps = levels.map(({ tag, items, next }) => {
     if (tag === TAG.WithProperties && next === items.length) return '';
     if (tag === TAG.Object || tag === TAG.Inheriting || tag === TAG.WithProperties)
@@ -160,6 +178,6 @@ function notData(levels: readonly Level[], problem: string): QuorumcastError {
   return new QuorumcastError(
     'ERR_USAGE',
     `the state must be plain data, but "state${visible(steps.join(''))}" ${problem}`,
-    { hint: 'pass only primitive values, plain objects, arrays, typed arrays, Maps, Sets and Dates' },
+    { hint },
   );
 }
