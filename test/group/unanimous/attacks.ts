@@ -74,6 +74,8 @@ export const ATTACKS = [
   attack('take back sealed answers', [1, 2], rounds.revealOnlyDirectly(rounds.bid), [EARLY], SENDS_DIRECTLY),
   attack('read a sealed bid', [2, 3], rounds.peek, [{ keysToUnseal: 2 }]),
   attack('read a sealed bid', [2, 4], rounds.peek, [ORDINARY]),
+  attack('read a sealed bid after a reload', [2, 3], rounds.coaxKey, [{ votesToClose: 2 }]),
+  attack('foresee a die after a reload', [2, 3], rounds.coaxPoint, [{ present: 2, dealers: 2 }]),
   attack('cut a turn short', [2, 3], rounds.timeOutAtOnce, [{ votesToClose: 2 }]),
   attack('make a reload cost the turn', [1, 2], rounds.hideQuestion, [MISSING]),
   attack('drop and read a bid', [1, 2], rounds.dropLateBid({ reloads: false }), [MISSING]),

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { generateKey } from '../../../src/group.ts';
 import { meet } from '../lobby/meeting.ts';
 
 /** Starts a lobby of n people. Resolves once all have their groups. */
@@ -69,5 +70,39 @@ test.each([
       await world.wait(again.leave());
       expect(deleted).toContain(`${again.member}-${groups[0].digest.slice(0, 16)}`);
     }
+  },
+);
+
+test.each([
+  ['before', 3, undefined],
+  ['after', 3, undefined],
+  ['after', 64, true],
+])(
+  'a second final list with an invented guest changes no mode at a reload %s the confirmation, with unanimousUpTo %i',
+  async (when, unanimousUpTo, isSecondUnanimous) => {
+    const meeting = await meet();
+    const { world, host } = meeting;
+    const agrees = { unanimousUpTo, confirm: () => true };
+    const [ben] = await meeting.seat(['Ben'], when === 'after' ? agrees : { unanimousUpTo });
+    const [cleo] = await meeting.seat(['Cleo'], agrees);
+    const first = { ...meeting.messages().findLast(({ kind }) => kind === 'list'), phase: 'final' };
+    const seats = [...first.seats, { name: 'Dan', publicKey: generateKey().publicKey }];
+    await host.close();
+    cleo.device.isOffline = true;
+    await meeting.forge(host.key, first);
+    await meeting.until(() => ben.outcome() === 'started');
+    await world.pass(100);
+    const { fingerprint } = ben.status();
+
+    const again = await ben.reload();
+    for (const to of ['guests', 'host']) await meeting.forge(host.key, { ...first, number: 99, seats }, to);
+    cleo.device.isOffline = false;
+    const ofCleo = await world.wait(cleo.group);
+    const last = await again.reload(agrees);
+    const ofBen = await world.wait(last.group);
+    expect(last.status().fingerprint).toBe(fingerprint);
+    expect([ofBen.status().unanimous, ofCleo.status().unanimous]).toEqual([true, isSecondUnanimous]);
+    await world.pass(5_000);
+    expect(ofBen.status().reasons.join()).toContain('has other settings');
   },
 );

@@ -9,7 +9,7 @@ import { sharedSecret } from '../../../src/group/links/noise.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { assertSame } from '../../../src/group.ts';
 import { roundKeyOf, unseal } from '../../../src/protocol/ask/sealing.ts';
-import { asking, cut } from '../asking.ts';
+import { asking, cut, say as sayInAsk } from '../asking.ts';
 import { roundPayload, watch } from './table.ts';
 
 const NOTHING = encodeUtf8('nothing');
@@ -133,6 +133,38 @@ export async function peek({ world, correct, liars }) {
   for (const member of correct) bid(member);
   await world.pass(2_000);
   return canRead(liars, openRoundOf(liars[0]));
+}
+
+/** The liars publish their keys unasked, and one votes `late` repeatedly. The other waits while the victim reloads and times out. */
+export async function coaxKey({ world, victim, liars, reload }) {
+  for (const liar of liars) asking(liar, 'bid', { sealed: true, timeoutMs: 2 ** 30 });
+  bid(victim);
+  await world.pass(2_000);
+  const round = openRoundOf(liars[0]);
+  for (const liar of liars) {
+    const key = roundKeyOf({ sha256, id: fromHex(round.id) }, liar.parts.keys.own.secret);
+    watch(sayInAsk(liar, 'bid', { type: 'key', key }));
+    watch(sayInAsk(liars[0], 'bid', { type: 'late' }));
+  }
+  await world.pass(1_000);
+  bid(await reload());
+  await world.pass(20_000);
+  return canRead(liars, round);
+}
+
+/** One liar confirms and reveals before it has dealt, and the victim reloads. The victim's point would tell the liars its secret. */
+export async function coaxPoint({ world, victim, liars, reload }) {
+  const draws = liars.map((liar) => drawAt(liar, 'die'));
+  for (const member of [victim, liars[0]]) watch(roll(member));
+  await world.pass(1_000);
+  for (const draw of draws) {
+    draw.say({ type: 'confirm', deals: [0, 1, 2].map((dealer) => [dealer, draw.dealOf(dealer)?.seq ?? 3]) });
+    draw.say(draw.revelation([0]));
+  }
+  await world.pass(1_000);
+  watch(roll(await reload()));
+  await world.pass(10_000);
+  return liars[0].heard.some(({ sender, type }) => sender === 0 && type === 'reveal');
 }
 
 /** The victim thinks for a second once it sees the question. Resolves to whether its answer is missing from the result. */

@@ -69,9 +69,8 @@ test('each entry has a negative control, unless no promise rests on it', () => {
   const controlled = ATTACKS.flatMap(({ controls }) => controls.flatMap(Object.keys));
   const entries = Object.keys(thresholdsOf(new UnanimousCommittee(3)));
   expect(entries.filter((name) => !controlled.includes(name))).toEqual([
-    // A wrong value of these two causes only waiting.
+    // A wrong value of this one causes only waiting.
     'absent',
-    'present',
     // Groups do not run the classic form.
     'classicEchoesToReady',
     // With fewer holders than `keysToUnseal`, no sealed answer opens.
