@@ -56,10 +56,19 @@ function contentOf(value: object): { summary: string; children: readonly (readon
       summary: `a Map with the keys ${[...value.keys()].map(exactly).join(', ')}`,
       children: Array.from(value, ([key, child]) => [`.get(${exactly(key)})`, child]),
     };
-  if (Array.isArray(value) || types.isSet(value)) {
-    const children = Array.from(value, (child, at) => [`[${at}]`, child] as const);
-    return { summary: `${Array.isArray(value) ? 'an array' : 'a Set'} of ${children.length}`, children };
-  }
+  if (types.isSet(value))
+    return {
+      summary: `a Set of ${value.size}`,
+      children: Array.from(value, (child, at) => [`[${at}]`, child]),
+    };
+  // An unchecked index can leave billions of holes, which equal undefined, or a property that is no item.
+  if (Array.isArray(value))
+    return {
+      summary: `an array of ${value.length}`,
+      children: Object.entries(value)
+        .filter(([, child]) => child !== undefined)
+        .map(([key, child]) => [`[${key}]`, child]),
+    };
   const children = Object.entries(value).map(
     ([key, child]) => [/^\w+$/.test(key) ? `.${key}` : `[${exactly(key)}]`, child] as const,
   );

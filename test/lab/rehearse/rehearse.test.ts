@@ -76,3 +76,12 @@ test('values are compared in full, and the first difference is named', () => {
   expect(pathOf([new Date(1)], [new Date(2)])).toBe('[0]');
   expect(pathOf('x'.repeat(20_000), 'x'.repeat(19_999).concat('y'))).toBe('');
 });
+
+test('an assignment to a negative or far index of an array is a difference', () => {
+  const boardWith = (index, mark) => snapshotOf(Object.assign(['x'], { [index]: mark }));
+  for (const index of [-1, 0.5, 4e9]) {
+    expect(firstDifference([boardWith(index, 'x'), boardWith(index, 'o')])).toBe(`[${index}]`);
+    expect(firstDifference([boardWith(index, 'x'), boardWith(index, 'x')])).toBeUndefined();
+  }
+  expect(firstDifference([snapshotOf(new Array(1)), snapshotOf([undefined])])).toBeUndefined();
+});
