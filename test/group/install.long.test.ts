@@ -39,6 +39,16 @@ test('it takes under 8 MB in at most six packages, none with an install script',
   );
 });
 
+test('it has each guide to which the code of groups refers', async () => {
+  await installed();
+  const { files } = jsonAt('node_modules/quorumcast/package.json');
+  const guides = files
+    .filter((path) => path.startsWith('dist/group/'))
+    .flatMap((path) => read(path).match(/docs\/guides\/[\w-]+\.md/g) ?? []);
+  expect(guides).toContain('docs/guides/unanimous.md');
+  expect(guides.filter((guide) => !files.includes(guide))).toEqual([]);
+});
+
 test("it runs the README's group", async () => {
   await installed();
   write(project, { 'hello.mjs': /```js\n(.*?)```/s.exec(read('README.md'))[1] });

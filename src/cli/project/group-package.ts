@@ -12,14 +12,25 @@ const COMMAND = './dist/cli/group-main.js';
 const DEPENDENCIES = ['@noble/ciphers', '@noble/curves', '@noble/hashes', 'commander', 'leven'];
 /** The copies that the build makes for bundlers. Using them saves five packages. */
 const IMPORTS = { '#prom-client': './dist/bundled/prom-client.mjs', '#ws': './dist/bundled/ws.mjs' };
+const GUIDES = [
+  'groups',
+  'lobby',
+  'ask',
+  'rounds',
+  'same-state',
+  'rehearse',
+  'unanimous',
+  'secrets',
+  'online',
+  'relay',
+  'transports',
+];
 const DOCUMENTS = [
   'LICENSE',
   'SECURITY.md',
   'dist/bundled/LICENSES.md',
   'dist/bundled/ws.LICENSES.md',
-  ...['groups', 'lobby', 'ask', 'rounds', 'same-state', 'rehearse', 'online', 'relay', 'transports'].map(
-    (name) => `docs/guides/${name}.md`,
-  ),
+  ...GUIDES.map((name) => `docs/guides/${name}.md`),
   ...['errors', 'group-limits'].map((name) => `docs/reference/${name}.md`),
 ];
 const RELATIVE_LINK = /(?<!\w)!?\[([^[\]]+)\]\(([\w./-]+)(?:#[^)]*)?\)/g;
