@@ -1,6 +1,6 @@
 // Groups with encrypted links. Figures are medians [least..most] of interleaved rounds, until the last member has a message.
 // docs/reference/performance.md says what they mean.
-// npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--lines LINE,...] [--calls CALL,...] [--beside FOLDER] [--checkout FOLDER] [--json]
+// npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--lines LINE,...] [--calls CALL,...] [--apart MS,...] [--beside FOLDER] [--checkout FOLDER] [--json]
 //   --rounds N          default: 3
 //   --only PART,...     default: all
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
@@ -30,6 +30,7 @@
 //   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
+//   --apart MS,...      the one-way delays in relay. Default: 0,25
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
@@ -56,6 +57,7 @@ const { values: flags } = parseArgs({
     members: { type: 'string' },
     lines: { type: 'string' },
     calls: { type: 'string' },
+    apart: { type: 'string', default: '0,25' },
     beside: { type: 'string' },
     checkout: { type: 'string' },
     minutes: { type: 'string' },
@@ -198,7 +200,8 @@ const PARTS = {
   ],
   relay() {
     installGossipsub();
-    return [0, 25].map((delayMs) => [
+    const delaysMs = flags.apart.split(',').map(Number);
+    return delaysMs.map((delayMs) => [
       `processes, ${delayMs} ms apart`,
       Object.fromEntries(
         Object.keys(SYSTEMS).map((role) => [role, () => measureProcesses(role, { delayMs })]),
@@ -300,6 +303,10 @@ if (
   console.error(
     `--rounds and --minutes take a positive integer, --members sizes from 4 to 64, and --only takes ${Object.keys(PARTS).join(', ')}`,
   );
+  process.exit(64);
+}
+if (!/^\d{1,3}(,\d{1,3})*$/.test(flags.apart)) {
+  console.error('--apart takes milliseconds from 0 to 999');
   process.exit(64);
 }
 const knownCalls = flags.only === 'moves' ? ['one', 'everybody'] : [...ROUND_CALLS, ...ASK_CALLS];
