@@ -138,6 +138,7 @@ async function play(isNumbered) {
       const unknown = isDropped ? 'repeat of a dropped function' : 'repeat';
       const repeat = operator.deployed.some(ranAs) ? 'known repeat' : unknown;
       const answer = await operator.propose(rules);
+      if (rules.hasMigrate && !isNumbered) expect(answer, operator.story.join('\n')).not.toBe('silent');
       const effect =
         operator.runs.length === before.length ? 'kept' : before.includes(rules.layout) ? repeat : 'migrated';
       const outcome = `${answer}, ${effect}`;
@@ -165,8 +166,8 @@ test.each([
     const allowed = ['refused, kept', 'silent, kept', 'warned, repeat of a dropped function', ...more];
     const outcomes = await play(isNumbered);
     expect([...outcomes].filter(([outcome]) => !allowed.includes(outcome))).toEqual([]);
-    // Few seeds reach a repeat, so the next tests script them.
-    const common = allowed.filter((outcome) => !outcome.includes('repeat'));
+    // Few seeds reach a repeat, or a return to rules that still fit the state, so the next tests script them.
+    const common = allowed.filter((outcome) => !outcome.includes('repeat') && outcome !== 'warned, kept');
     if (FULL_SIZE) expect([...outcomes.keys()]).toEqual(expect.arrayContaining(common));
   },
   600_000,
@@ -179,6 +180,16 @@ test('an edit can hide a repeat from every comparison, and the warning remains',
   await operator.propose(rules);
   expect(await operator.propose({ ...rules, edit: 1 })).toBe('warned');
   expect(operator.runs.slice(-2)).toEqual([rules.layout, rules.layout]);
+});
+
+test('a return to rules that still fit the state warns, and migrates nothing', async () => {
+  const operator = new Operator(1, false);
+  await operator.begin(false);
+  const rules = operator.newMigration();
+  await operator.propose(rules);
+  expect(await operator.propose({ ...rules, hasMigrate: false })).toBe('silent');
+  expect(await operator.propose(rules)).toBe('warned');
+  expect(operator.runs).toEqual([rules.layout]);
 });
 
 test('a number that dropped functions may have had warns, and a later one does not', async () => {
