@@ -35,9 +35,9 @@ async function startWithUrls() {
     running.set(name, { node, listener });
     await replicate(node, COUNTER);
   };
-  const stop = async (names: string[]) => {
+  const stop = async (names: string[], timeoutMs = 200) => {
     await Promise.all(names.map((name) => running.get(name).listener.close()));
-    await Promise.all(names.map((name) => running.get(name).node.close({ timeoutMs: 200 })));
+    return Promise.all(names.map((name) => running.get(name).node.close({ timeoutMs })));
   };
   const replace = async (without: string[], joining: string[], named = joining) => {
     const cards = joining.map((name) => stage.card(name, addressOf(name, 8)));
@@ -57,7 +57,9 @@ async function startWithUrls() {
   /** Loses all members, and starts them with new keys from a backup of the first. That one moves to `url`. */
   const recover = async (url: string) => {
     const names = cluster.members.map(({ name }) => name);
-    await stop(names);
+    // Only a clean close is sure to have released the directory.
+    const [report] = await stop(names, 60_000);
+    expect(report.clean).toBe(true);
     const backup = join(stage.folder, 'backup');
     const source = await openStoppedMember(join(stage.folder, names[0]));
     await makeBackup(backup, source, { signal: new AbortController().signal, withTail: true });
