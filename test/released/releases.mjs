@@ -120,6 +120,22 @@ export const RELEASES = [
       usedBy: ['mixed'],
     },
   },
+  {
+    version: '0.9.0',
+    commit: '6f7a737a61487f098f7210b38fbd56dabad2fdd1',
+    lanes: [
+      ['data', 'group', 'random', 'rehearse', 'cards', 'types'],
+      ['mixed', 'project', 'cli'],
+    ],
+    stored: ['ordinary', 'unanimous', 'seats', 'cards', 'project'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
