@@ -22,7 +22,10 @@ export interface Question<Input = unknown, Output = Input> {
    * the round ends when the time of n−f members is up. It can move both ways, after a sleep or an outage.
    */
   readonly dueAt: number | undefined;
-  /** This member's answer, also after a reload; undefined if it has given none. It counts only if it is in the result. */
+  /**
+   * This member's answer; undefined if it has given none. It is set before the answer is stored, and a reload can lose it until
+   * `answer` has resolved. It counts only if it is in the result.
+   */
   readonly own: Output | undefined;
   /**
    * Gives this member's answer, of at most 1 KiB as JSON. Undefined if the member is not asked, has answered, or is too late.

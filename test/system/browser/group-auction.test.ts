@@ -95,6 +95,13 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
     timeoutMs: 300_000,
     onChange: ({ answer }) => answer?.(true),
   });
+  await tab.see('#news', 'Waiting for Dan until');
+  // Sealing hangs until the reload, so this bid is never stored. The page must not confirm it, and must ask again.
+  await tab.evaluate('void (crypto.subtle.deriveBits = () => new Promise(() => {}))');
+  await bid('a lamp', 50);
+  await tab.waitFor('bidForm.hidden');
+  expect(await tab.text('#news')).toContain('a lamp. Sending your bid of 50… Waiting');
+  await tab.reload();
   await bid('a lamp', 40);
   await tab.waitFor('/You bid 40. Waiting for Dan/.test(news.textContent)');
   await tab.reload();
