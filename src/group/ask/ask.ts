@@ -23,8 +23,8 @@ export interface Question<Input = unknown, Output = Input> {
    */
   readonly dueAt: number | undefined;
   /**
-   * This member's answer; undefined if it has given none. It is set before the answer is stored, and a reload can lose it until
-   * `answer` has resolved. It counts only if it is in the result.
+   * This member's answer; undefined if it has given none. It is set before the answer is stored, and only a stored answer
+   * comes back after a reload. It counts only if it is in the result.
    */
   readonly own: Output | undefined;
   /**

@@ -107,6 +107,9 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   await tab.reload();
   await tab.see('#news', 'You bid 40');
   expect(await tab.evaluate('[nameForm, acceptButton, bidForm].every(({ hidden }) => hidden)')).toBe(true);
+  await tab.evaluate(`new MutationObserver(() => {
+    if (news.textContent.includes('a lamp')) globalThis.lastOfLamp = news.textContent;
+  }).observe(news, { childList: true })`);
   await ask(await dan.group, 'a lamp', {
     sealed: true,
     timeoutMs: 60_000,
@@ -114,6 +117,8 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   });
   await tab.see('#news', 'a bicycle');
   expect(await tab.text('#news')).not.toContain('Dan');
+  // A closed question does not tell whether the bid came in time.
+  expect(await tab.evaluate('lastOfLamp')).toBe('Bidding for a lamp has closed.');
   const isBack = ask(await dan.group, 'ready for a piano', {
     timeoutMs: 300_000,
     onChange: ({ answer }) => answer?.(true),
