@@ -18,6 +18,8 @@ interface State {
   offer: Question<boolean>;
   /** This player's answer to that, which it may choose before it is asked. */
   wantsAgain: boolean;
+  /** The last game after which that answer was no longer awaited. Until then, a reload could lose it. */
+  answeredMatch: number;
   /** Whether this player has declined another game, because its quota of messages might not last for one. */
   isQuotaLow: boolean;
 }
@@ -56,6 +58,8 @@ export async function openTable({ turnMs, ...place }: Settings, invitation: stri
     onOffer(offer) {
       const { leftBytes = 0, totalBytes = 0 } = state.group?.status().quota ?? {};
       update({ offer, isQuotaLow: leftBytes < totalBytes / 4 });
+      if (offer.own !== undefined && !offer.awaited.includes(seat.lobby.member))
+        update({ answeredMatch: state.game?.match });
       const choice = offer.own ?? (state.isQuotaLow ? false : state.wantsAgain);
       if (choice !== undefined) void playAgain(choice);
     },

@@ -128,7 +128,8 @@ function Ending({ table, game, goTo }: Props & { goTo: GoTo }) {
 }
 
 function Offer({ table }: { table: Table }) {
-  const { offer, wantsAgain } = table.state;
+  const { game, offer, wantsAgain, answeredMatch } = table.state;
+  const wish = answeredMatch === game?.match ? 'You want another game.' : 'Sending your choice…';
   let progress = 'Seeing who is still here…';
   if (offer?.awaited.length) progress = `Waiting for ${listOf(table, offer.awaited)}. ${timeLeft(offer)}`;
   return (
@@ -141,9 +142,7 @@ function Offer({ table }: { table: Table }) {
           <Action run={() => table.playAgain(false)}>Not me</Action>
         </div>
       ) : (
-        <p>
-          {wantsAgain ? 'You want another game.' : 'Keep this page open: the others may need it to play on.'}
-        </p>
+        <p>{wantsAgain ? wish : 'Keep this page open: the others may need it to play on.'}</p>
       )}
       <small>{delayOf(table) ?? progress}</small>
     </>

@@ -115,6 +115,20 @@ function playOn() {
   [...document.querySelectorAll('.turn button')].findLast((button) => !button.disabled)?.click();
 }
 
+/** Runs in a page. Holds up all writes to IndexedDB, as a busy disk does, until `isStalled` is set to false. */
+async function stallStorage() {
+  globalThis.isStalled = true;
+  for (const { name } of await indexedDB.databases()) {
+    const request = indexedDB.open(name);
+    await new Promise((resolve) => request.addEventListener('success', resolve));
+    const stores = [...request.result.objectStoreNames];
+    const store = request.result.transaction(stores, 'readwrite').objectStore(stores[0]);
+    const hold = () => globalThis.isStalled && store.count().addEventListener('success', hold);
+    hold();
+    request.result.close();
+  }
+}
+
 /** Plays to the end, and returns the scores, which all pages must show alike. */
 async function finish(tabs): Promise<string> {
   let scores = [];
@@ -180,7 +194,15 @@ test.each(
     await Promise.all(tabs.map((tab) => tab.reload()));
     expect(await finish(tabs)).toBe(scores);
 
-    for (const tab of tabs) await tab.click('button', 'Play again');
+    await host.see('#ending small', 's left');
+    await host.evaluate(stallStorage);
+    await host.click('button', 'Play again');
+    await host.see('#ending', 'Sending your choice');
+    await host.evaluate('isStalled = false');
+    await host.see('#ending', 'You want another game');
+    await host.reload();
+    await host.see('#ending', 'You want another game');
+    for (const tab of tabs.slice(1)) await tab.click('button', 'Play again');
     for (const tab of tabs) await tab.see('small', 'Turn 1 of');
     for (const tab of tabs) expect(await tab.text('#notices')).toBe('');
     const link = await guest.evaluate('location.href');
