@@ -18,8 +18,8 @@ interface State {
   offer: Question<boolean>;
   /** This player's answer to that, which it may choose before it is asked. */
   wantsAgain: boolean;
-  /** The last game after which that answer was no longer awaited. Until then, a reload could lose it. */
-  answeredMatch: number;
+  /** Whether that answer counts. Until then, it could come too late, or be lost in a reload. */
+  isChoiceFinal: boolean;
   /** Whether this player has declined another game, because its quota of messages might not last for one. */
   isQuotaLow: boolean;
 }
@@ -49,6 +49,7 @@ export async function openTable({ turnMs, ...place }: Settings, invitation: stri
         game,
         isSettled: game.isCompared,
         wantsAgain,
+        isChoiceFinal: false,
         rollCall: undefined,
         move: undefined,
         offer: undefined,
@@ -57,12 +58,15 @@ export async function openTable({ turnMs, ...place }: Settings, invitation: stri
     onMove: (move) => update({ move }),
     onOffer(offer) {
       const { leftBytes = 0, totalBytes = 0 } = state.group?.status().quota ?? {};
-      update({ offer, isQuotaLow: leftBytes < totalBytes / 4 });
-      if (offer.own !== undefined && !offer.awaited.includes(seat.lobby.member))
-        update({ answeredMatch: state.game?.match });
-      const choice = offer.own ?? (state.isQuotaLow ? false : state.wantsAgain);
+      const { own, awaited } = offer;
+      // A closed question awaits nobody, not even a player who was too late.
+      const hasArrived = own !== undefined && awaited.length > 0 && !awaited.includes(seat.lobby.member);
+      const isChoiceFinal = state.isChoiceFinal || hasArrived;
+      update({ offer, isChoiceFinal, isQuotaLow: leftBytes < totalBytes / 4 });
+      const choice = own ?? (state.isQuotaLow ? false : state.wantsAgain);
       if (choice !== undefined) void playAgain(choice);
     },
+    onChoice: (wantsAgain) => update({ wantsAgain, isChoiceFinal: true }),
     onRollCall(rollCall) {
       update({ rollCall, offer: undefined });
       rollCall.answer?.(true).catch(fail);

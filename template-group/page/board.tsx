@@ -128,8 +128,8 @@ function Ending({ table, game, goTo }: Props & { goTo: GoTo }) {
 }
 
 function Offer({ table }: { table: Table }) {
-  const { game, offer, wantsAgain, answeredMatch } = table.state;
-  const wish = answeredMatch === game?.match ? 'You want another game.' : 'Sending your choice…';
+  const { offer, wantsAgain, isChoiceFinal } = table.state;
+  const wish = isChoiceFinal ? 'You want another game.' : 'Sending your choice…';
   let progress = 'Seeing who is still here…';
   if (offer?.awaited.length) progress = `Waiting for ${listOf(table, offer.awaited)}. ${timeLeft(offer)}`;
   return (

@@ -370,6 +370,35 @@ describe('a table without its page', { timeout: 600_000 }, () => {
     expect(guest.state.wantsAgain).toBeUndefined();
   });
 
+  test('takes the choice of a closed offer from its result, also after a reload', async () => {
+    const relay = await startRelay();
+    onTestFinished(relay.close);
+    const settings = { ...settingsFor(relay.url), storage: temporaryFolder() };
+    const finalAtClose = new Map();
+    const [host, guest] = await seatInNode(NAMES.slice(0, 2), settings, (table) => {
+      holdAtOnce(table);
+      if (table.state.offer?.awaited.length === 0 && !finalAtClose.has(table))
+        finalAtClose.set(table, table.state.isChoiceFinal);
+    });
+    await start(host, 2);
+    await until(() => host.state.offer && guest.state.offer);
+    await host.playAgain(false);
+    await until(() => guest.state.offer.awaited.length === 1);
+    await guest.playAgain(true);
+    await until(() => guest.state.isChoiceFinal);
+    expect(finalAtClose.get(guest)).toBe(false);
+
+    await guest.lobby.close();
+    const reloaded = await dice.openTable(
+      { ...settings, profile: NAMES[1] },
+      host.lobby.invitation,
+      () => {},
+    );
+    onTestFinished(reloaded.lobby.close);
+    await until(() => reloaded.state.isChoiceFinal);
+    expect(reloaded.state.wantsAgain).toBe(true);
+  });
+
   test('declines another game when its quota is nearly used up', async () => {
     const group = { quotaBytes: 2 ** 21, payloadBytes: 800_000 };
     const [host, guest] = await seat(2, { group }, ({ state }) => void state.move?.answer?.('hold'));
