@@ -20,10 +20,12 @@ async function proxyFor(url: string, path: string): Promise<string> {
   const proxy = createServer(({ url: asked = '', method, headers }, response) => {
     if (!asked.startsWith(`${path}/`)) return response.writeHead(404).end();
     const about = { hostname, port, method, path: asked.slice(path.length), headers: { ...headers, host } };
-    return request(about, (answer) => {
+    const forwarded = request(about, (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers);
       answer.pipe(response);
-    }).end();
+    });
+    // The page still polls when the node closes at the end of the test.
+    return forwarded.on('error', () => response.destroy()).end();
   });
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => {
