@@ -84,6 +84,7 @@ interface Question<Input = unknown, Output = Input> {
 interface AskOptions<Input = unknown, Output = Input> {
     readonly from?: readonly string[] | undefined;
     readonly sealed?: boolean | undefined;
+    readonly random?: boolean | undefined;
     readonly timeoutMs: number;
     readonly schema?: AnswerSchema<Input, Output> | undefined;
     readonly onChange?: ((question: Question<Input, Output>) => void) | undefined;
@@ -93,6 +94,11 @@ interface AskResult<Output = unknown> {
     readonly answers: Map<string, Output>;
     readonly index: number;
 }
+declare function ask<Input = unknown, Output = Input>(group: Group, topic: string, options: AskOptions<Input, Output> & {
+    readonly random: true;
+}): Promise<AskResult<Output> & {
+    readonly random: Uint8Array;
+}>;
 declare function ask<Input = unknown, Output = Input>(group: Group, topic: string, options: AskOptions<Input, Output>): Promise<AskResult<Output>>;
 
 // group/join
