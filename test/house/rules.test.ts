@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
 import { cycleFindings, groupFindings, layerFindings, looseFindings } from './rules/layers.ts';
-import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
+import { anchors, linkFindings, mentionFindings, sections, wordFindings } from './rules/prose.ts';
 import { sentenceFindings } from './rules/sentences.ts';
 import { type Finding, parse } from './rules/source.ts';
 
@@ -305,6 +305,21 @@ describe('prose', () => {
   ])('accepts the links %j', (text) => {
     files['docs/b.md'] = text;
     expect(links(text)).toEqual([]);
+  });
+
+  test.each([
+    ['see docs/a.md#two-words'],
+    ['(docs/a.md, "Two words")'],
+    ['see "Two words" in `docs/a.md`'],
+    ['the bytes that docs/a.md gives under "Two words"'],
+    [`'docs/a.md, "Two ' +\n  'words"'`],
+    ['// docs/a.md,\n// "Two words"'],
+    [JSON.stringify({ runbook: 'docs/a.md, "Two words"' })],
+  ])('checks the page and the heading in %j', (code) => {
+    const mentions = (text: string): Finding[] => mentionFindings('src/a.ts', text, (path) => files[path]);
+    expect(mentions(code)).toEqual([]);
+    expect(mentions(code.replace('words', 'birds'))).toEqual([expect.stringContaining('heading')]);
+    expect(mentions(code.replace('docs/', 'src/'))).toEqual(['src/a.ts: src/a.md does not exist']);
   });
 
   test('derives anchors from headings as GitHub does', () => {

@@ -4,7 +4,7 @@ import { FAULT_CODES } from '../../src/protocol/protocol.ts';
 import { isText, read, tree } from '../kit/tree.ts';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
 import { cycleFindings, groupFindings, layerFindings, looseFindings } from './rules/layers.ts';
-import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
+import { anchors, linkFindings, mentionFindings, sections, wordFindings } from './rules/prose.ts';
 import { sentenceFindings } from './rules/sentences.ts';
 import { parse } from './rules/source.ts';
 
@@ -73,12 +73,7 @@ describe('prose', () => {
     // The tests of the rules make up pages of their own, and released programs name those of their time.
     const exempt = /\.md$|^test\/(?:house\/rules\.test|released\/\d)/;
     const texts = files.filter((path) => isText(path) && !exempt.test(path));
-    const findings = texts.flatMap((path) =>
-      [...(read(path) ?? '').matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)]
-        .filter(([page]) => linkFindings('README.md', `[page](${page})`, read).length > 0)
-        .map(([page]) => `${path}: ${page}`),
-    );
-    expect(findings).toEqual([]);
+    expect(texts.flatMap((path) => mentionFindings(path, read(path) ?? '', read))).toEqual([]);
   });
 
   test('docs/reference/errors.md explains exactly the fault codes', () => {

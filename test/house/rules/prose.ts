@@ -73,6 +73,48 @@ export function linkFindings(
   });
 }
 
+/** A page by its path from the root, with the heading that is quoted before or after it, if any. */
+const MENTION = new RegExp(
+  [
+    /(?:"(?<before>[^"\n]+)" (?:in|of) `?)?/,
+    /(?<page>(?:\bdocs|(?<![\w/-])(?:src|examples))\/[\w/-]+\.md)(?<anchor>#[\w-]+)?/,
+    /(?:`?(?:,|,?(?: \w+){0,3} under) "(?<after>[^"\n]+)")?/,
+  ]
+    .map(({ source }) => source)
+    .join(''),
+  'g',
+);
+
+/**
+ * Pages and headings that code names, but that do not exist. It may name a heading as `PAGE#anchor`,
+ * `PAGE, "Heading"`, `PAGE … under "Heading"` or `"Heading" in PAGE`. `read` is as for {@link linkFindings}.
+ */
+export function mentionFindings(
+  path: string,
+  code: string,
+  read: (path: string) => string | undefined,
+): Finding[] {
+  return [...unwrapped(code).matchAll(MENTION)].flatMap(({ groups = {} }) => {
+    const { page = '', anchor, before, after } = groups;
+    const text = read(page);
+    if (text === undefined) return [`${path}: ${page} does not exist`];
+    if (anchor !== undefined && !anchors(text).has(anchor.slice(1))) {
+      return [`${path}: ${page}${anchor}: no such heading`];
+    }
+    return [before, after]
+      .filter((heading) => heading !== undefined && !sections(text).has(heading))
+      .map((heading) => `${path}: ${page} has no heading "${heading}"`);
+  });
+}
+
+/** Joins strings and comments that continue on the next line, and unescapes quotes. */
+function unwrapped(code: string): string {
+  return code
+    .replace(/['"`] \+\s+['"`]/g, '')
+    .replace(/\n *(?:\/\/|\*) /g, ' ')
+    .replace(/\\(['"`])/g, '$1');
+}
+
 function slugOf(heading: string): string {
   return heading
     .replace(/\[([^\]]*)\]\([^)]*\)/g, '$1')
