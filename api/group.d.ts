@@ -133,6 +133,7 @@ interface GroupOptions {
     readonly members: Readonly<Record<string, string>>;
     readonly key: ClientKey;
     readonly transport: GroupTransport;
+    readonly moreTransports?: readonly GroupTransport[] | undefined;
     readonly storage?: string;
     readonly f?: number;
     readonly unanimous?: boolean;
@@ -173,6 +174,10 @@ interface GroupStatus {
         readonly absent: number;
         readonly liars: number;
     };
+    readonly transports?: readonly {
+        readonly connected: boolean;
+        readonly reason: string;
+    }[];
     readonly unanimous?: true;
     readonly quota?: {
         readonly totalBytes: number;

@@ -75,6 +75,10 @@ interface LobbyOptions extends StorageOptions {
     readonly invitation: string;
     readonly name?: string | undefined;
     readonly relay?: string | undefined;
+    readonly relays?: readonly (string | {
+        readonly name: string;
+        readonly transport: (room: string) => GroupTransport;
+    })[] | undefined;
     readonly transport?: ((room: string) => GroupTransport) | undefined;
     readonly seatsMin?: number | undefined;
     readonly unanimousUpTo?: number | undefined;
@@ -101,6 +105,10 @@ interface LobbyStatus {
     readonly data: string;
     readonly fingerprint: string | undefined;
     readonly unanimous?: true;
+    readonly transports?: readonly {
+        readonly connected: boolean;
+        readonly reason: string;
+    }[];
     readonly waitingFor: 'relay' | 'host' | undefined;
     readonly reason: string;
     readonly error: QuorumcastError | undefined;
@@ -139,6 +147,7 @@ interface GroupOptions {
     readonly members: Readonly<Record<string, string>>;
     readonly key: ClientKey;
     readonly transport: GroupTransport;
+    readonly moreTransports?: readonly GroupTransport[] | undefined;
     readonly storage?: string;
     readonly f?: number;
     readonly unanimous?: boolean;
@@ -179,6 +188,10 @@ interface GroupStatus {
         readonly absent: number;
         readonly liars: number;
     };
+    readonly transports?: readonly {
+        readonly connected: boolean;
+        readonly reason: string;
+    }[];
     readonly unanimous?: true;
     readonly quota?: {
         readonly totalBytes: number;

@@ -6,18 +6,18 @@ import type { LinkedMembers, PacketLinks } from './links/links.ts';
 import type { GroupPlan } from './member/definition.ts';
 import type { MessageKeys } from './member/message-keys.ts';
 import type { PrivateMessages } from './member/private-messages.ts';
-import type { GroupTransport } from './member/transport.ts';
 import type { JoinedGroup } from './member/types.ts';
 import type { GroupReporter } from './member/warnings.ts';
 import type { GroupPolicy, PolicyParts } from './policy/policy.ts';
 import type { Rounds } from './rounds/rounds.ts';
+import type { Network } from './transports/combine.ts';
 
 /** The running parts of one member. */
 export interface GroupParts extends PolicyParts {
   readonly plan: GroupPlan;
   readonly node: Node<LinkedMembers>;
   readonly links: PacketLinks;
-  readonly transport: GroupTransport;
+  readonly network: Network;
   readonly keys: MessageKeys;
   readonly privateMessages: PrivateMessages;
   readonly rounds: Rounds;

@@ -2,7 +2,7 @@ import { verifySignature } from '../../keys/platform-crypto.ts';
 import { TokenBucket } from '../../node/engine/token-bucket.ts';
 import { type SignedHandshake, statementOf } from './packet.ts';
 
-/** Waiting packets that claim one sender. */
+/** Waiting packets that claim one sender, from one transport. */
 const WAITING_MAX = 256;
 /** The milliseconds of each second that may go into signatures. Valid ones count too, since a faulty member can make any number. */
 const MS_PER_SECOND = 200;
@@ -15,13 +15,22 @@ export interface Claimant {
   onHandshake(handshake: SignedHandshake): void;
 }
 
+/** The waiting packets of one claimed sender and one transport. */
+interface Lane {
+  readonly claimant: Claimant;
+  readonly waiting: SignedHandshake[];
+}
+
 /**
  * Verifies the signatures of handshake packets, one at a time. Anybody can forge such packets, so they get a bounded share of
  * memory and time. The claimed senders take turns. A full queue drops a packet at random, so that a true one, which is
- * repeated, gets through in the end however the forged ones are timed.
+ * repeated, gets through in the end however the forged ones are timed. Each transport has its own queues and turns, so the forgeries
+ * of one relay displace nothing from another.
  */
 export class SignatureQueue {
-  readonly #waiting = new Map<Claimant, SignedHandshake[]>();
+  readonly #lanes = new Map<Claimant, Lane[]>();
+  /** The lanes that have packets, in the order of their turns. */
+  readonly #waiting = new Set<Lane>();
   readonly #time = new TokenBucket(MS_PER_SECOND);
   readonly #nowMs: () => number;
   readonly #random: (length: number) => Uint8Array;
@@ -44,9 +53,13 @@ export class SignatureQueue {
     return this.#waiting.size === 0;
   }
 
-  add(claimant: Claimant, handshake: SignedHandshake): void {
-    const waiting = this.#waiting.get(claimant) ?? [];
-    this.#waiting.set(claimant, waiting);
+  add(claimant: Claimant, handshake: SignedHandshake, via = 0): void {
+    const lanes = this.#lanes.get(claimant) ?? [];
+    this.#lanes.set(claimant, lanes);
+    const lane = lanes[via] ?? { claimant, waiting: [] };
+    lanes[via] = lane;
+    this.#waiting.add(lane);
+    const { waiting } = lane;
     if (waiting.length < WAITING_MAX) waiting.push(handshake);
     else {
       if (this.#chance.length === 0) this.#chance = [...this.#random(1_024)];
@@ -55,6 +68,7 @@ export class SignatureQueue {
   }
 
   clear(): void {
+    this.#lanes.clear();
     this.#waiting.clear();
   }
 
@@ -67,13 +81,14 @@ export class SignatureQueue {
 
   async #verifyAll(): Promise<void> {
     const endMs = this.#nowMs() + SLICE_MS;
-    for (const [claimant, waiting] of this.#waiting) {
+    for (const lane of this.#waiting) {
+      const { claimant, waiting } = lane;
       const startedMs = this.#nowMs();
       if (startedMs >= endMs || this.#time.isOver(startedMs)) break;
       const handshake = waiting.shift();
-      // A map also iterates over the entries that are added meanwhile, so this claimant comes again after the others.
-      this.#waiting.delete(claimant);
-      if (waiting.length > 0) this.#waiting.set(claimant, waiting);
+      // A set also iterates over the entries that are added meanwhile, so this lane comes again after the others.
+      this.#waiting.delete(lane);
+      if (waiting.length > 0) this.#waiting.add(lane);
       if (handshake === undefined || !claimant.wants(handshake)) continue;
       const { from, unsigned, signature } = handshake;
       const isValid = await verifySignature(from, statementOf(unsigned), signature);

@@ -11,11 +11,12 @@ interface Facts {
   readonly host: string;
   readonly roster: Roster | undefined;
   readonly transportProblem: string | undefined;
+  readonly transports: LobbyStatus['transports'];
   readonly ending: { readonly error: QuorumcastError | undefined } | undefined;
 }
 
 export function lobbyStatusOf(facts: Facts): LobbyStatus {
-  const { role, roster, transportProblem, ending } = facts;
+  const { role, roster, transportProblem, transports, ending } = facts;
   const isWaiting = ending === undefined && roster === undefined;
   const absent = isWaiting ? role.absent() : [];
   const error = isWaiting ? role.refusal : ending?.error;
@@ -31,6 +32,7 @@ export function lobbyStatusOf(facts: Facts): LobbyStatus {
     data: role.list?.data ?? '',
     fingerprint: roster?.fingerprint,
     ...(roster?.unanimous && { unanimous: true }),
+    ...(isWaiting && transports && { transports }),
     waitingFor,
     reason: reason || (error?.message ?? ''),
     error,
