@@ -77,6 +77,8 @@ export function deleteDatabase(name: string): Promise<undefined> {
 export class Database {
   /** Called when another page turns out to have opened the database. */
   onStale: (error: StaleMemberError) => void = () => undefined;
+  /** Whether an earlier writer had left a token. */
+  hadToken = false;
   readonly #name: string;
   #connection: Connection;
   /** The committed rows of `files`. Undefined until the first transaction has read them. */
@@ -190,14 +192,21 @@ export class Database {
       // Chromium may never end a transaction that begins while it closes the connection, as when the site's storage is cleared.
       this.#connection.onclose = () => reject({ name: 'InvalidStateError' });
       transaction.oncomplete = () => {
+        if (this.#rows === undefined) this.hadToken = found.result.some(({ path }) => path === WRITER);
         this.#rows ??= new Map(found.result.map((row) => [row.path, row]));
         for (const path of remove) this.#rows.delete(path);
         if (put !== undefined) this.#rows.set(put.path, put);
         resolve();
       };
-      for (const path of remove) files.delete(path);
-      if (put !== undefined) files.put(put, put.path);
-      extents?.(transaction.objectStore('extents'));
+      try {
+        for (const path of remove) files.delete(path);
+        if (put !== undefined) files.put(put, put.path);
+        extents?.(transaction.objectStore('extents'));
+      } catch (error) {
+        // The requests so far would be committed otherwise.
+        reject(error);
+        transaction.abort();
+      }
     });
   }
 }

@@ -10,7 +10,7 @@ import { markStaleLog, refuseStaleLog } from '../../host/storage/stale-log.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import type { GroupPlatform, GroupStorage } from './platform.ts';
 
-/** Each start rewrites the newest file of the log, so files are longer than this only where there would be very many. */
+/** In a directory each start rewrites the newest file of the log, so files are longer than this only where there would be very many. */
 const SEGMENT_BYTES = 8_388_608;
 const SEGMENTS_MAX = 512;
 /** For the laboratory, whose retention is shorter than a group's can be. */

@@ -35,13 +35,22 @@ export function readNowIfThere(path: string, disk: Disk): Buffer | undefined {
 }
 
 /**
- * Replaces a file atomically and durably, and returns an open descriptor of the new file.
+ * Replaces a file atomically and durably, and returns an open descriptor of the new file. `sameBytes` is as in `Disk.replace`.
  * @throws QuorumcastError ERR_STORAGE_FAILED
  */
-export async function replaceFile(path: string, bytes: Uint8Array, disk: Disk): Promise<number> {
+export async function replaceFile(
+  path: string,
+  bytes: Uint8Array,
+  disk: Disk,
+  sameBytes = 0,
+): Promise<number> {
   try {
     await disk.makeDirectory(dirname(path));
-    return await replaceThrough(`${path}.new`, path, bytes, disk);
+    const draft = `${path}.new`;
+    if (disk.replace === undefined) return await replaceThrough(draft, path, bytes, disk);
+    // An earlier release may have left one.
+    await disk.remove(draft);
+    return await disk.replace(path, [bytes], sameBytes);
   } catch (cause) {
     throw cannotWrite(path, cause);
   }

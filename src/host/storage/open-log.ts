@@ -65,7 +65,7 @@ export interface OpenedLog {
  *
  * The end of the log is written to a new file, which replaces the old one. If the process was killed, or a sync failed, the
  * last records may be in the kernel's memory only. After a failed sync the kernel considers those pages clean: another sync
- * of the old file would succeed without writing.
+ * of the old file would succeed without writing. A disk with transactions keeps what it has stored.
  */
 export async function openLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
   const { dir, disk, segmentBytes } = options;

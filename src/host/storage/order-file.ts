@@ -7,7 +7,13 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';
 import { readIfThere, replaceFile } from './files.ts';
 import { checkUnnamedOrder, type OrderWitness } from './legacy/unnamed-order.ts';
-import { decodeOrder, ORDER_FORMAT_VERSION, OrderEncoder, type OrderWriter } from './order-format.ts';
+import {
+  decodeOrder,
+  ORDER_FORMAT_VERSION,
+  type OrderContents,
+  OrderEncoder,
+  type OrderWriter,
+} from './order-format.ts';
 
 const NAME = 'order.qco';
 /** The file is compacted once it reaches this length and half of it is obsolete. */
@@ -55,9 +61,21 @@ export async function openOrderLog(
   const path = join(dir, NAME);
   const writer = writerOf(owner);
   const file = new OrderFile(path, writer, disk);
-  const log = new OrderLog(await read(path, writer, options), joined, file);
-  await file.begin(() => log.records());
+  const found = await decoded(path, disk);
+  const log = new OrderLog(checked(path, found, writer, options), joined, file);
+  const mayResume = disk.replace !== undefined && found?.writer?.cluster === writer.cluster;
+  const count = mayResume ? countUpToState(found.records, log) : 0;
+  await (found !== undefined && count > 0 ? file.resume(found, count) : file.begin(() => log.records()));
   return log;
+}
+
+/**
+ * Counts the records up to the state from which `log` continues. Returns 0 without a state, or if later indexes precede it, as
+ * they can just after a compaction: those are derived again, and would be in the file twice.
+ */
+function countUpToState(records: readonly OrderRecord[], log: OrderLog): number {
+  const count = records.findLastIndex(({ kind }) => kind === 'state') + 1;
+  return OrderLog.withAllIndexes(records.slice(0, count)).length === log.state?.ordered ? count : 0;
 }
 
 /**
@@ -69,7 +87,9 @@ export async function readOrderLog(
   owner: OrderOwner,
   options: OrderFileOptions,
 ): Promise<OrderLog> {
-  return OrderLog.withAllIndexes(await read(join(dir, NAME), writerOf(owner), options));
+  const path = join(dir, NAME);
+  const found = await decoded(path, options.disk ?? DISK);
+  return OrderLog.withAllIndexes(checked(path, found, writerOf(owner), options));
 }
 
 function writerOf({ cluster, member, logId }: OrderOwner): OrderWriter {
@@ -142,6 +162,17 @@ class OrderFile implements OrderJournal {
     return this.#written();
   }
 
+  /** In place of `begin`: keeps the first `count` records as they are stored, and of the rest each consumer's last position. */
+  async resume({ bytes, records }: Decoded, count: number): Promise<void> {
+    const positions = new Map<string, OrderRecord>();
+    for (const record of records.slice(count))
+      if (record.kind === 'consumer') positions.set(record.consumer, record);
+    const kept = this.#encoder.resume(bytes, count);
+    const blocks = Buffer.concat([kept, this.#encoder.next(positions.values())]);
+    this.#fd = await replaceFile(this.#path, blocks, this.#disk, kept.length);
+    this.#bytes = blocks.length;
+  }
+
   get failed(): QuorumcastError | undefined {
     return this.#failed;
   }
@@ -206,11 +237,13 @@ class OrderFile implements OrderJournal {
   }
 }
 
+interface Decoded extends OrderContents {
+  readonly bytes: Buffer;
+  readonly damagedAt: number | undefined;
+}
+
 /** Reads and decodes an order file; undefined if it does not exist. */
-async function decoded(
-  path: string,
-  disk: Disk,
-): Promise<(ReturnType<typeof decodeOrder> & { readonly damagedAt: number | undefined }) | undefined> {
+async function decoded(path: string, disk: Disk): Promise<Decoded | undefined> {
   const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
     throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
       hint: 'it must belong to the user that runs the node',
@@ -227,15 +260,19 @@ async function decoded(
       { hint: 'run the version of quorumcast that wrote it, or a later one' },
     );
   }
-  return { ...found, damagedAt: validBytes < bytes.length || bytes.length === 0 ? validBytes : undefined };
+  return {
+    ...found,
+    bytes,
+    damagedAt: validBytes < bytes.length || bytes.length === 0 ? validBytes : undefined,
+  };
 }
 
-async function read(
+function checked(
   path: string,
+  found: Decoded | undefined,
   own: OrderWriter,
-  { inEpoch, witness, disk = DISK, onDamage }: OrderFileOptions,
-): Promise<readonly OrderRecord[]> {
-  const found = await decoded(path, disk);
+  { inEpoch, witness, onDamage }: OrderFileOptions,
+): readonly OrderRecord[] {
   if (found === undefined) return [];
   const { version, writer, records, damagedAt } = found;
   const other = writer && otherOwner(writer, own, digestsOf(writer.epoch, inEpoch));

@@ -64,6 +64,17 @@ export class OrderEncoder {
     return Buffer.concat([header, this.#block(KIND.writer, json(writer))]);
   }
 
+  /** In place of `begin`: returns a file of this version up to the end of its first `count` records, which must be valid. */
+  resume(file: Buffer, count: number): Buffer {
+    let end = HEADER_BYTES;
+    // The writer's block comes first.
+    for (let block = 0; block <= count; block += 1) {
+      this.#chain = file.readUInt32LE(end + 8);
+      end += HEAD_BYTES + file.readUInt32LE(end);
+    }
+    return file.subarray(0, end);
+  }
+
   /** Returns the bytes that follow those returned so far. */
   next(records: Iterable<OrderRecord>): Buffer {
     return Buffer.concat(Array.from(records, (record) => this.#block(KIND[record.kind], contentOf(record))));

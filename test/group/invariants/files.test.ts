@@ -101,3 +101,27 @@ test("a member's own key for private messages is stored before anybody can learn
   // A peer can learn the key while the log is still empty.
   for (const isNew of [true, false]) expect((await open(isNew)).own.publicKey).toEqual(own.publicKey);
 });
+
+test('the keys of peers that arrive during one write share the next, and none is used before it is stored', async () => {
+  const [{ disk, raw }, slow] = [memoryFiles(), gate()];
+  const keys = await MessageKeys.open({
+    files: raw,
+    digest: DIGEST,
+    self: 0,
+    isNew: true,
+    random: randomBytes,
+  });
+  const usable = () => [1, 2, 3].filter((peer) => keys.of(peer) !== undefined);
+  const atWrites = [];
+  disk.beforeWrite = () => {
+    atWrites.push(usable());
+    return slow.opened;
+  };
+  for (const peer of [1, 2, 3]) {
+    keys.learn(peer, randomBytes(32));
+    await settle();
+  }
+  slow.open();
+  await keys.idle();
+  expect([...atWrites, usable()]).toEqual([[], [1], [1, 2, 3]]);
+});

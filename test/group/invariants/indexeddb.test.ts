@@ -141,12 +141,7 @@ describe('a database', () => {
 
 describe('the disk', () => {
   const openDisk = async () => diskOf(await Database.open(NAME));
-  async function create(disk, path, ...parts) {
-    const id = await disk.open(path, 'new');
-    await disk.write(id, parts, 0);
-    await disk.sync(id);
-    return id;
-  }
+  const create = (disk, path, ...parts) => disk.replace(path, parts, 0);
   const textOf = async (disk, path) => (await disk.read(path)).toString();
 
   test('makes each change in one transaction, and leaves no extents of a replaced or removed file', async () => {
@@ -197,7 +192,6 @@ describe('the disk', () => {
     const disk = await openDisk();
     const id = await create(disk, 'log', Buffer.from('one'));
     await expect(disk.write(id, [Buffer.from('x')], 2)).rejects.toThrow('in order');
-    await expect(disk.open('log', 'new')).rejects.toThrow('from its creation on');
   });
 
   test('reads what was added after a block was cached, across blocks, and from the right file', async () => {
