@@ -185,6 +185,7 @@ interface RehearseOptions {
     readonly random?: ((topic: string) => number | readonly number[] | Uint8Array | undefined) | undefined;
     readonly seed?: number | undefined;
     readonly seeds?: number | undefined;
+    readonly spread?: boolean | undefined;
     readonly withinMs?: number | undefined;
     readonly withinSteps?: number | undefined;
     readonly allow?: readonly string[] | undefined;
@@ -200,6 +201,14 @@ interface Rehearsal<Result> {
     readonly result: Result;
     readonly elapsedMs: number;
     readonly warnings: readonly RehearsalWarning[];
+    readonly reach?: {
+        readonly undisturbedSteps: number;
+        readonly runs: readonly {
+            readonly seed: number;
+            readonly steps: number;
+            readonly result: Result;
+        }[];
+    };
 }
 
 // node/calls/agreement

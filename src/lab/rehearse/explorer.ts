@@ -7,6 +7,7 @@ import type { GroupWorld } from '../virtual/group-world.ts';
 import { intercepting, lyingGroup } from './liar.ts';
 import { asJson } from './odd-values.ts';
 import type { Setup } from './options.ts';
+import { PATIENCE_MS, type Spread, spreadOf } from './spread.ts';
 import type { Player } from './types.ts';
 import { withAsk } from './watched-group.ts';
 
@@ -17,6 +18,7 @@ const GRID_MS = 25;
 
 export interface ExplorerOptions {
   readonly setup: Setup;
+  readonly seed: number;
   readonly world: GroupWorld;
   /** How many members the group can do without. */
   readonly spare: number;
@@ -39,10 +41,14 @@ export class Explorer {
   /** By topic: the members whose answers are lost. */
   readonly #missing = new Map<string, readonly string[]>();
   readonly #known: unknown[] = [];
-  #steps = 0;
+  readonly #spread: Spread | undefined;
+  /** The steps since the faults began. Not positive before that. */
+  #steps: number;
+  /** The questions that could have been missed. */
+  #questions = 0;
 
   constructor(options: ExplorerOptions) {
-    const { setup, world, liarsMax, isGentle } = options;
+    const { setup, seed, world, liarsMax, isGentle } = options;
     const prng = new Prng(world.prng.uint32());
     this.#options = options;
     this.#prng = prng;
@@ -58,6 +64,9 @@ export class Explorer {
     this.liars = Array.from({ length: count }).flatMap(() =>
       candidates.splice(prng.below(candidates.length), 1),
     );
+    const { undisturbedSteps } = setup;
+    this.#spread = undisturbedSteps === undefined ? undefined : spreadOf(seed, undisturbedSteps, prng);
+    this.#steps = -(this.#spread?.calmSteps ?? 0);
   }
 
   delayMs(from: string, to: string): number {
@@ -77,25 +86,31 @@ export class Explorer {
     const { setup, world, spare, isGentle, playerOf } = this.#options;
     const prng = this.#prng;
     this.#steps += 1;
-    if (isGentle || !this.#strikes(this.#steps)) return;
+    if (isGentle || this.#steps <= 0 || !this.#strikes(this.#steps)) return;
     const name = prng.pick(setup.present);
     const isLiar = this.liars.includes(name);
-    if (setup.liars?.has(name) || (isLiar && spare === 0)) return;
+    if (setup.liars?.has(name) || (isLiar && (spare === 0 || this.#spread?.isMild))) return;
     world.after(
       prng.below(prng.pick([100, 500, 2_000])),
       () => void playerOf(name)?.[isLiar ? 'leave' : 'reload'](),
     );
   }
 
-  /** The group on which this member's rules run. */
-  disturb(real: JoinedGroup, player: Player): JoinedGroup {
+  /** The group on which this member's rules run. `stepsBegun` counts its own steps, since it may be ahead of the others. */
+  disturb(real: JoinedGroup, player: Player, stepsBegun: () => number): JoinedGroup {
     const { setup, note } = this.#options;
     if (setup.liars?.has(real.name)) return real;
     if (this.liars.includes(real.name))
-      return lyingGroup(real, player, { prng: this.#prng, known: this.#known, note });
+      return lyingGroup(real, player, {
+        prng: this.#prng,
+        known: this.#known,
+        spread: this.#spread,
+        stepsBegun,
+        note,
+      });
     return withAsk(real, (topic, options) => {
       const asked = Array.isArray(options?.from) ? options.from : real.members;
-      const isMissed = this.#missingIn(topic, asked).includes(real.name);
+      const isMissed = this.#missingIn(topic, asked, options?.timeoutMs).includes(real.name);
       const take = async (value: unknown, answer: (value: unknown) => Promise<void>): Promise<void> => {
         if (isMissed) return void (await Promise.allSettled([result]));
         if (!options.sealed) this.#known.push(asJson(value));
@@ -106,7 +121,7 @@ export class Explorer {
     });
   }
 
-  #missingIn(topic: string, asked: readonly string[]): readonly string[] {
+  #missingIn(topic: string, asked: readonly string[], timeoutMs: number): readonly string[] {
     const { setup, note } = this.#options;
     const decided = this.#missing.get(topic);
     if (decided !== undefined) return decided;
@@ -114,7 +129,10 @@ export class Explorer {
       (name) => asked.includes(name) && !this.liars.includes(name) && !setup.liars?.has(name),
     );
     let missing: readonly string[] = [];
-    if (correct.length > 0 && this.#strikes(2 + this.#missing.size)) {
+    const isSpared =
+      this.#spread !== undefined && (this.#steps <= 0 || this.#spread.isMild || timeoutMs > PATIENCE_MS);
+    if (!isSpared) this.#questions += 1;
+    if (!isSpared && correct.length > 0 && this.#strikes(1 + this.#questions)) {
       missing = this.#prng.chance(1, 3) ? correct : [this.#prng.pick(correct)];
       note(`ask ${JSON.stringify(topic)} is missed by ${missing.join(', ')}`);
     }
@@ -122,7 +140,7 @@ export class Explorer {
     return missing;
   }
 
-  /** The length of the game is unknown. A chance that falls with the count disturbs short and long games a few times each. */
+  /** A chance that falls with the count disturbs short and long games a few times each. */
   #strikes(count: number): boolean {
     return this.#prng.chance(1, 1 + count);
   }

@@ -9,9 +9,11 @@ import { TOPIC_PREFIX as SAME_PREFIX } from '../../group/rounds/assert-same.ts';
 import { ANSWER_BYTES_MAX } from '../../protocol/ask/codec.ts';
 import { asJson, oddPayload, oddValue } from './odd-values.ts';
 import { brief } from './snapshot.ts';
+import { PATIENCE_MS, type Spread } from './spread.ts';
 import type { Player } from './types.ts';
 import { withAsk } from './watched-group.ts';
 
+const MILD_TACTICS = ['honest', 'odd', 'odd', 'odd'] as const;
 const QUICK_TACTICS = ['honest', 'odd', 'odd', 'copy'] as const;
 const TACTICS = [...QUICK_TACTICS, 'silent', 'late'] as const;
 /** Time-outs take most of a run's processor time, so a liar causes only this many. */
@@ -25,6 +27,8 @@ export interface LiarContext {
   readonly prng: Prng;
   /** The answers that a liar could know by now, the latest last. A sealed one is added when its round is over. */
   readonly known: unknown[];
+  readonly spread: Spread | undefined;
+  stepsBegun(): number;
   note(text: string): void;
 }
 
@@ -45,11 +49,19 @@ export function intercepting(
 export function lyingGroup(
   real: JoinedGroup,
   player: Player,
-  { prng, known, note }: LiarContext,
+  { prng, known, spread, stepsBegun, note }: LiarContext,
 ): JoinedGroup {
   const ignore = (): void => undefined;
   const tell = (deed: string): void => note(`the liar ${real.name} ${deed}`);
+  const isCalm = (): boolean => spread !== undefined && stepsBegun() <= spread.calmSteps;
   let timeOuts = 0;
+
+  function pickTactic({ timeoutMs }: AskOptions): (typeof TACTICS)[number] {
+    if (isCalm()) return 'honest';
+    if (spread?.isMild) return prng.pick(MILD_TACTICS);
+    const canWait = timeOuts < TIME_OUTS_MAX && (spread === undefined || timeoutMs <= PATIENCE_MS);
+    return prng.pick(canWait ? TACTICS : QUICK_TACTICS);
+  }
 
   function oddAnswer(model: unknown, schema: AskOptions['schema']): unknown {
     const textOf = (value: unknown): Uint8Array => encodeUtf8(JSON.stringify(value));
@@ -57,18 +69,21 @@ export function lyingGroup(
       oddValue(prng, model, real.members),
     );
     const fitting = values.filter((value) => textOf(value).length <= ANSWER_BYTES_MAX);
-    return fitting[
-      Math.max(
-        0,
-        fitting.findIndex((value) => 'value' in readAnswer(textOf(value), schema)),
-      )
-    ];
+    const accepted = fitting.findIndex((value) => 'value' in readAnswer(textOf(value), schema));
+    return accepted < 0 && spread?.isMild ? model : fitting[Math.max(0, accepted)];
   }
 
   function lyingAsk(topic: string, options: AskOptions): Promise<AskResult> {
-    const tactic = prng.pick(timeOuts < TIME_OUTS_MAX ? TACTICS : QUICK_TACTICS);
+    const tactic = pickTactic(options);
+    // An odd value seldom passes a schema unless it is made from the player's own answer. But that may never come, as with a
+    // resignation, so the liar does not always wait for it.
+    const isPatient = spread !== undefined && tactic !== 'late' && (spread.isMild || prng.chance(1, 2));
     const what = `ask ${JSON.stringify(topic)}`;
     let honest: unknown;
+    let onHonest = ignore;
+    const honestGiven = new Promise<void>((resolve) => {
+      onHonest = resolve;
+    });
     let hasActed = tactic === 'honest';
 
     async function act({ answer, dueAt }: Question): Promise<void> {
@@ -76,12 +91,14 @@ export function lyingGroup(
       hasActed = true;
       if (tactic === 'silent' || tactic === 'late') timeOuts += 1;
       if (tactic === 'silent') return tell(`does not answer ${what}`);
+      if (isPatient) await honestGiven;
       const leftMs = Math.max(0, dueAt - player.now());
-      await player.after(
-        tactic === 'late'
-          ? Math.max(0, leftMs - 500 + prng.below(1_000))
-          : Math.min(LISTENING_MS, leftMs / 2),
-      );
+      if (!isPatient || tactic === 'copy')
+        await player.after(
+          tactic === 'late'
+            ? Math.max(0, leftMs - 500 + prng.below(1_000))
+            : Math.min(LISTENING_MS, leftMs / 2),
+        );
       const copied = known.at(-1 - prng.below(real.members.length)) ?? known.at(-1);
       const model = tactic === 'copy' ? (copied ?? honest) : (honest ?? copied);
       const value = (tactic === 'odd' ? oddAnswer(model, options.schema) : model) ?? null;
@@ -97,6 +114,7 @@ export function lyingGroup(
     }).then(({ answers }) => options.sealed && known.push(...answers.values()), ignore);
     const remember = async (value: unknown): Promise<void> => {
       honest ??= asJson(value);
+      onHonest();
     };
     return ask(real, topic, tactic === 'honest' ? options : intercepting(options, remember));
   }
@@ -107,7 +125,7 @@ export function lyingGroup(
     model: Uint8Array | string,
     send: (payload: Uint8Array | string) => Promise<unknown>,
   ): void {
-    if (prng.chance(1, 2)) return;
+    if (isCalm() || prng.chance(1, 2)) return;
     const payload = prng.chance(1, 3) ? model : oddPayload(prng, model, real.members);
     tell(`also ${how} ${brief(payload)}`);
     send(payload).catch(ignore);
@@ -117,7 +135,8 @@ export function lyingGroup(
     ...real,
     async gather(topic, value, options) {
       // A false hash changes nothing in an ordinary group, and would make right rules fail in a unanimous one.
-      if (topic.startsWith(SAME_PREFIX) || prng.chance(1, 2)) return real.gather(topic, value, options);
+      if (topic.startsWith(SAME_PREFIX) || isCalm() || prng.chance(1, 2))
+        return real.gather(topic, value, options);
       const payload = oddPayload(prng, value, real.members);
       tell(`contributes ${brief(payload)} to gather ${JSON.stringify(topic)}`);
       return real.gather(topic, payload, options);

@@ -1,5 +1,5 @@
 import { type Setup, setupOf } from './options.ts';
-import { Run } from './run.ts';
+import { type Played, Run } from './run.ts';
 import type { Rehearsal, RehearseOptions, Rules } from './types.ts';
 import { watchingWebCrypto } from './web-crypto.ts';
 
@@ -27,18 +27,35 @@ export async function rehearse<Result>(
   options: RehearseOptions = {},
 ): Promise<Rehearsal<Awaited<Result>>> {
   const setup = setupOf(rules, options);
-  return watchingWebCrypto(async () => {
-    const first = await playSeed(setup, setup.seed);
-    for (let more = 1; more < (setup.seeds ?? 1); more += 1) await playSeed(setup, setup.seed + more);
-    return first as Rehearsal<Awaited<Result>>;
+  const rehearsal = await watchingWebCrypto(() => (setup.spread ? playSpread(setup) : playSeeds(setup)));
+  return rehearsal as Rehearsal<Awaited<Result>>;
+}
+
+async function playSpread(setup: Setup): Promise<Rehearsal<unknown>> {
+  // The seed is fixed, so that a run that is repeated alone assumes the same length.
+  const { steps: undisturbedSteps } = await playSeed({ ...setup, seeds: undefined, spread: false }, 1);
+  const runs: { seed: number; steps: number; result: unknown }[] = [];
+  const first = await playSeeds({ ...setup, undisturbedSteps }, ({ seed, steps, rehearsal: { result } }) => {
+    runs.push({ seed, steps, result });
   });
+  return { ...first, reach: { undisturbedSteps, runs } };
+}
+
+async function playSeeds(setup: Setup, onPlayed?: (played: Played) => void): Promise<Rehearsal<unknown>> {
+  const first = await playSeed(setup, setup.seed);
+  onPlayed?.(first);
+  for (let more = 1; more < (setup.seeds ?? 1); more += 1) {
+    const played = await playSeed(setup, setup.seed + more);
+    onPlayed?.(played);
+  }
+  return first.rehearsal;
 }
 
 /**
  * Nobody knows beforehand whether the test lets members leave or close. Together with a liar that stops, or a member that reloads
  * or connects after the others have closed, that can be more than the group tolerates. Such a seed is played again without those.
  */
-async function playSeed(setup: Setup, seed: number): Promise<Rehearsal<unknown>> {
+async function playSeed(setup: Setup, seed: number): Promise<Played> {
   const run = new Run(setup, seed, false);
   try {
     return await run.play();

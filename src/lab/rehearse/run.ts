@@ -7,6 +7,7 @@ import { differentResults, firstParting, recentSteps, standings } from './compar
 import type { Finding, Life } from './life.ts';
 import { MISTAKES, type Setup } from './options.ts';
 import { nextTask, Outside } from './outside.ts';
+import { PATIENCE_MS } from './spread.ts';
 import { Stage, type StageContext } from './stage.ts';
 import type { Rehearsal, RehearsalWarning } from './types.ts';
 
@@ -22,6 +23,12 @@ const EVENTS_IN_A_TASK = 5_000;
 const EVENTS_SHOWN = 10;
 const READER_HINT =
   '. A reader has no time-out, and a rehearsal does not advance `AbortSignal.timeout`. If it runs in the background, the rules may await something outside the group, such as a real timer';
+
+export interface Played {
+  readonly seed: number;
+  readonly steps: number;
+  readonly rehearsal: Rehearsal<unknown>;
+}
 
 export class Run implements StageContext {
   isHeld = false;
@@ -46,13 +53,14 @@ export class Run implements StageContext {
     this.#outside = new Outside(this.#stage.lives, (life, message) => this.warn(life, 'outside', message));
   }
 
-  async play(): Promise<Rehearsal<unknown>> {
+  async play(): Promise<Played> {
     const stage = this.#stage;
     try {
       stage.start();
       this.#watchProgress();
       const stayed = await this.#finish();
       const elapsedMs = this.nowMs();
+      const steps = stage.steps.size;
       stage.isReplaying = true;
       // If the test lets the chosen member leave after a reload, the next one takes its place.
       for (const at of stayed.keys()) {
@@ -61,7 +69,12 @@ export class Run implements StageContext {
         stage.end(chosen, 'reloaded');
         if ((await this.#finish()).some(({ name }) => name === chosen.name)) break;
       }
-      return { result: stayed[0]?.returned?.value, elapsedMs, warnings: [...this.#warnings.values()] };
+      const warnings = [...this.#warnings.values()];
+      return {
+        seed: this.#seed,
+        steps,
+        rehearsal: { result: stayed[0]?.returned?.value, elapsedMs, warnings },
+      };
     } finally {
       stage.close();
     }
@@ -172,10 +185,11 @@ export class Run implements StageContext {
   }
 
   #checkTime(): void {
-    const { withinMs, seeds } = this.#setup;
+    const { withinMs, seeds, spread } = this.#setup;
     const elapsedMs = this.nowMs() - this.#startMs;
     if (elapsedMs <= withinMs) return;
-    const timeouts = seeds === undefined ? [] : [...this.#stage.steps.values()].filter((ms) => ms > 0);
+    const isGranted = (ms: number): boolean => ms > 0 && !(spread && ms > PATIENCE_MS);
+    const timeouts = seeds === undefined ? [] : [...this.#stage.steps.values()].filter(isGranted);
     const limitMs = timeouts.slice(0, GRANTED_TIME_OUTS).reduce((sum, ms) => sum + ms, withinMs);
     if (elapsedMs > limitMs)
       this.#fail({
@@ -187,6 +201,7 @@ export class Run implements StageContext {
   #errorOf({ code, message, cause, life }: Finding & { readonly life?: Life }): Error {
     const { lives, history, events, isReplaying } = this.#stage;
     const seed = this.#seed;
+    const { seeds, spread } = this.#setup;
     const correct = lives.filter(({ isLiar }) => !isLiar);
     const parting =
       code === 'parted' ? undefined : firstParting(history, ['stuck', 'threw', 'endless'].includes(code));
@@ -205,7 +220,7 @@ export class Run implements StageContext {
       liars.length === 0 ? '' : `Liars: ${liars.join(', ')}`,
       section('What happened', events),
       section('Warnings', warnings),
-      `Repeat this run with { seed: ${seed}${this.#setup.seeds === undefined ? '' : ', seeds: 1'} }.`,
+      `Repeat this run with { seed: ${seed}${seeds === undefined ? '' : ', seeds: 1'}${spread ? ', spread: true' : ''} }.`,
     ];
     const origin = cause ?? parting?.cause;
     const error = new Error(

@@ -80,6 +80,7 @@ export class Stage {
         ? undefined
         : new Explorer({
             setup,
+            seed,
             world,
             spare,
             liarsMax,
@@ -177,7 +178,8 @@ export class Stage {
     const player = this.#playerOf(life, process);
     this.#players.set(life.name, player);
     let messages = 0;
-    const group = watchedGroup(this.#explorer?.disturb(process.group, player) ?? process.group, life, {
+    const disturbed = this.#explorer?.disturb(process.group, player, () => life.steps.size + messages);
+    const group = watchedGroup(disturbed ?? process.group, life, {
       withinSteps,
       onStep: (wait) => {
         if (wait.kind !== 'round') messages += 1;

@@ -40,6 +40,12 @@ export interface RehearseOptions {
    * Default: one undisturbed run.
    */
   readonly seeds?: number | undefined;
+  /**
+   * Spreads the faults of `seeds` over the whole game, whose length is measured first, by an undisturbed run with the seed 1.
+   * Liars also wait for the answers of slow players, to change them, and no question with a timeout of over a day is missed.
+   * Default false: most faults strike in the opening.
+   */
+  readonly spread?: boolean | undefined;
   /** The virtual time within which the rules must end. Default: an hour. With `seeds`, up to 100 time-outs are added. */
   readonly withinMs?: number | undefined;
   /** How many rounds and messages the rules of one member may begin. Default 1,000. */
@@ -59,7 +65,7 @@ export interface RehearsalWarning {
   readonly message: string;
 }
 
-/** The outcome of `rehearse`. With `seeds` it is that of the first run. */
+/** The outcome of `rehearse`. With `seeds` it is that of the first seed. */
 export interface Rehearsal<Result> {
   /** What the rules have returned at every correct member that stayed. */
   readonly result: Result;
@@ -67,4 +73,10 @@ export interface Rehearsal<Result> {
   readonly elapsedMs: number;
   /** The group's warnings at correct members, the allowed mistakes, and the errors of `liars`. */
   readonly warnings: readonly RehearsalWarning[];
+  /** With `spread`: how far the runs came. Steps are counted as for `withinSteps`. */
+  readonly reach?: {
+    readonly undisturbedSteps: number;
+    /** One for each seed. */
+    readonly runs: readonly { readonly seed: number; readonly steps: number; readonly result: Result }[];
+  };
 }

@@ -47,6 +47,8 @@ test.each([
   [{ liars: { xaver() {} } }, "cannot have 'xaver'"],
   [{ liars: { dan() {} }, absent: ['dan'] }, 'both absent and a liar'],
   [{ seed: 0.5 }, 'integer'],
+  [{ seeds: 3, spread: 'yes' }, 'true or false'],
+  [{ spread: true }, 'needs `seeds`'],
   [{ seeds: 0 }, 'positive integer'],
   [{ withinMs: Number.POSITIVE_INFINITY }, 'positive integer'],
   [{ allow: ['stuck'] }, 'topic-repeated'],

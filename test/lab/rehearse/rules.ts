@@ -4,6 +4,7 @@ import { rehearse } from '../../../src/rehearse.ts';
 
 export const DUEL = { members: ['anna', 'ben'], group: { unanimous: true } };
 export const ALONE = { members: ['anna'] };
+export const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 
 export const numberOf = (group) => group.members.indexOf(group.name);
 export const namesOf = (n) => Array.from({ length: n }, (_, at) => `m${at}`);

@@ -64,14 +64,14 @@ const HIDDEN = {
   ],
 };
 
-test.each(Object.entries(HIDDEN))(
-  'seeds find %s, and one of them repeats it',
-  async (_, [rules, text, options]) => {
+test.each([false, true].flatMap((spread) => Object.entries(HIDDEN).map((entry) => [spread, ...entry])))(
+  'seeds with spread: %s find %s, and one of them repeats it',
+  async (spread, _, [rules, text, options]) => {
     await rehearse(rules, options);
-    const { message, seed } = await failureOf(rules, { ...options, seeds: 200 });
+    const { message, seed } = await failureOf(rules, { ...options, seeds: 200, spread });
     expect(message).toMatch(text);
-    expect(message).toContain(`{ seed: ${seed}, seeds: 1 }`);
-    expect((await failureOf(rules, { ...options, seed, seeds: 1 })).message).toBe(message);
+    expect(message).toContain(`{ seed: ${seed}, seeds: 1${spread ? ', spread: true' : ''} }`);
+    expect((await failureOf(rules, { ...options, seed, seeds: 1, spread })).message).toBe(message);
   },
 );
 
@@ -110,6 +110,9 @@ async function rightRules(group, player) {
 test.each([
   ...[1, 2, 4, 5, 6, 7, 10].map((n) => ({ members: namesOf(n) })),
   ...[2, 3, 4].map((n) => ({ members: namesOf(n), group: { unanimous: true } })),
+  ...[4, 5, 6, 7, 10].map((n) => ({ members: namesOf(n), spread: true })),
+  { ...DUEL, spread: true },
+  { members: [...namesOf(3), 'leaver'], spread: true },
   { absent: ['ben'] },
   { members: [...namesOf(3), 'leaver'] },
   { members: namesOf(7), absent: ['m0'] },
