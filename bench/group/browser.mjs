@@ -1,4 +1,4 @@
-// Measurements on one page in Chromium.
+// Measurements in Chromium.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { fileURLToPath } from 'node:url';
@@ -24,18 +24,22 @@ async function onPage(file, trial, measure) {
     format: 'esm',
     write: false,
   });
+  return withPages(1, outputFiles[0].text, ([page]) => page.evaluate(measure, trial));
+}
+
+/** Calls `work` with `count` empty pages in a new profile, whose site serves `script` as /script.js. */
+export async function withPages(count, script, work) {
   const server = createServer(({ url }, response) => {
-    const [type, body] =
-      url === '/script.js' ? ['javascript', outputFiles[0].text] : ['html', '<!doctype html>'];
-    response.writeHead(200, { 'Content-Type': `text/${type}` }).end(body);
+    const [type, body] = url === '/script.js' ? ['javascript', script] : ['html', '<!doctype html>'];
+    response.writeHead(200, { 'Content-Type': `text/${type}; charset=utf-8` }).end(body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   // The usual context of Playwright is a private window, which keeps IndexedDB in memory.
   const context = await chromium.launchPersistentContext('', { executablePath: findBrowser() });
   try {
-    const page = await context.newPage();
-    await page.goto(`http://127.0.0.1:${server.address().port}/`);
-    return await page.evaluate(measure, trial);
+    const pages = await Promise.all(Array.from({ length: count }, () => context.newPage()));
+    for (const page of pages) await page.goto(`http://127.0.0.1:${server.address().port}/`);
+    return await work(pages);
   } finally {
     await context.close();
     server.close();

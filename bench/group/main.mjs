@@ -3,6 +3,9 @@
 // npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--lines LINE,...] [--calls CALL,...] [--apart MS,...] [--beside FOLDER] [--checkout FOLDER] [--json]
 //   --rounds N          default: 3
 //   --only PART,...     default: all
+//                       waits      what a player of the dice template waits for, beside 0.9.0, in virtual time with the cost of writes
+//                       history    what a reload reads and writes after 48 and 504 turns of a duel, likewise. It takes minutes
+//                       die        from a click to its die in Chromium over a delayed relay, beside 0.9.0 and a trusted server
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
 //                       computing  the processor time of one move, with the cipher and the hash of browsers, in virtual time
 //                       rounds     gather, random and agree on bytes, likewise
@@ -18,7 +21,8 @@
 //                       long       1 MiB, whole and in shards, in virtual time
 //                       downlink   1 MiB, where one member has a downlink of 1 Mbit/s and all other lines are wide, in virtual time
 //                       sockets    moves and 1 MiB among 16 members, over WebSockets behind a throttle
-//                       relay      processes, beside a trusted server and js-libp2p's gossipsub, which is installed at the first run
+//                       relay      rates of processes, beside a trusted server and js-libp2p's gossipsub, which is installed at the first run
+//                       single     single moves of the same systems, in cold and in warm processes
 //                       processor  bursts in one process, per second of processor time, beside createBroadcaster of bd10f5b7
 //                       delays     the time to delivery on links of 25 ms, also with loss
 //                       members    bursts among 4, 7, 10 and 16 members
@@ -27,11 +31,12 @@
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
 //                       outages    Chromium: how soon a game goes on after two of four pages were frozen, or the relay was down
 //                       rehearse   a test of a time-out beside real time, ten times the turns, and games of dice
-//   --members N,...     only these sizes in moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
+//   --members N,...     only these sizes in waits, die, moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
-//   --apart MS,...      the one-way delays in relay. Default: 0,25
+//   --apart MS,...      the one-way delays in relay and single. Default: 0,25
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
+//                       For waits, history and die it must be 0.9.0 or later. Default there: builds 0.9.0
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
 //   Prints the memory of four members after each minute of load.
@@ -46,6 +51,10 @@ import { installGossipsub, measureProcesses, SYSTEMS } from './processes.mjs';
 import { reloadRows } from './reload.mjs';
 
 const RELEASE = 'bd10f5b7';
+const RELEASE_0_9 = '6f7a737a';
+/** The parts that play the dice template. They also take two or three members. */
+const DICE_PARTS = ['waits', 'history', 'die'];
+const THINK_MS = 1_500;
 const ROUND_CALLS = ['gather', 'random', 'agree'];
 const ASK_CALLS = ['open', 'sealed', 'open-at-once', 'sealed-at-once'];
 const TIMES = { warmUpMs: 5_000, measureMs: 3_000 };
@@ -94,6 +103,23 @@ function besideZeroF(trial, n) {
   return { unanimous: run({ unanimous: true }), 'f: 0': run({ f: 0 }) };
 }
 
+function waitsBeside(earlier, trial) {
+  const run = (checkout) => (seed) =>
+    inProcess({ thinkMs: THINK_MS, ...trial, checkout, seed }, 'waits/virtual.mjs');
+  return { group: run(undefined), beside: run(earlier) };
+}
+
+function processRows(isSingle) {
+  installGossipsub();
+  const delaysMs = flags.apart.split(',').map(Number);
+  return delaysMs.map((delayMs) => [
+    `processes, ${delayMs} ms apart`,
+    Object.fromEntries(
+      Object.keys(SYSTEMS).map((role) => [role, () => measureProcesses(role, { delayMs, isSingle })]),
+    ),
+  ]);
+}
+
 /** The row for a value of `--lines`. */
 function onLine(n, line, trialsOf) {
   const [isFAbsent, kbits] = [line.startsWith('absent'), Number(line.replace('absent-', '')) || undefined];
@@ -117,6 +143,25 @@ function roundRows(usualCalls, usualLines) {
  * the first to the second is shown.
  */
 const PARTS = {
+  waits: ({ earlier }) =>
+    forMembers([2, 4], (n) =>
+      [0, 0.05].map((loss) => [`${n} players, ${100 * loss} % loss, ms`, waitsBeside(earlier, { n, loss })]),
+    ),
+  history: ({ earlier }) =>
+    [48, 504].map((turns) => [`a reload after ${turns} turns`, waitsBeside(earlier, { n: 2, turns })]),
+  die({ earlier }) {
+    const run = (name, trial) => async () =>
+      (await import('./waits/chromium.mjs'))[name]({ ...trial, thinkMs: THINK_MS });
+    return [
+      ...forMembers([2, 4], (n) => [
+        [
+          `click to die, ${n} pages, ms`,
+          { group: run('dieOfGroup', { n }), beside: run('dieOfGroup', { n, checkout: earlier }) },
+        ],
+      ]),
+      ['click to die, ms', { 'trusted server': run('dieOfTrustedServer') }],
+    ];
+  },
   moves: () =>
     forMembers([4, 10, 16, 31, 64], (n) =>
       (flags.lines?.split(',') ?? ['wide', '1000', 'absent-1000']).map((line) =>
@@ -198,18 +243,10 @@ const PARTS = {
       { group: () => inProcess({ n: 16, kbits: 1_000, slowdown: 8 }, 'sockets.mjs') },
     ],
   ],
-  relay() {
-    installGossipsub();
-    const delaysMs = flags.apart.split(',').map(Number);
-    return delaysMs.map((delayMs) => [
-      `processes, ${delayMs} ms apart`,
-      Object.fromEntries(
-        Object.keys(SYSTEMS).map((role) => [role, () => measureProcesses(role, { delayMs })]),
-      ),
-    ]);
-  },
+  relay: () => processRows(false),
+  single: () => processRows(true),
   // A group sends 500 messages in one instance and then waits, so only the longer bursts keep it busy.
-  processor: (checkout) =>
+  processor: ({ checkout }) =>
     [500, 4_000].flatMap((burst) =>
       forSizes((bytes) => [
         `${size(bytes)}, bursts of ${burst}, per second of processor time`,
@@ -287,21 +324,28 @@ function print(title, values) {
     );
 }
 
-async function run(checkout) {
-  for (const part of parts) for (const [title, trials] of PARTS[part](checkout)) await measure(title, trials);
+async function run(folders) {
+  for (const part of parts) for (const [title, trials] of PARTS[part](folders)) await measure(title, trials);
+}
+
+/** Calls `work` with the given folder, or else with a build of `commit` if one of the parts in `neededBy` runs. */
+function withFolder(given, commit, neededBy, work) {
+  const isNeeded = parts.some((part) => neededBy.includes(part));
+  return given === undefined && isNeeded ? withCheckout(commit, work) : work(resolve(given ?? '.'));
 }
 
 const parts = flags.only?.split(',') ?? Object.keys(PARTS);
 const rounds = Number(flags.rounds);
+const membersMin = parts.every((part) => DICE_PARTS.includes(part)) ? 2 : 4;
 const isCount = (text) => /^[1-9]\d{0,3}$/.test(text);
 if (
   !parts.every((part) => Object.hasOwn(PARTS, part)) ||
   !isCount(flags.rounds) ||
   !isCount(flags.minutes ?? '1') ||
-  !(flags.members ?? '4').split(',').every((n) => isCount(n) && n >= 4 && n <= 64)
+  !(flags.members ?? '4').split(',').every((n) => isCount(n) && n >= membersMin && n <= 64)
 ) {
   console.error(
-    `--rounds and --minutes take a positive integer, --members sizes from 4 to 64, and --only takes ${Object.keys(PARTS).join(', ')}`,
+    `--rounds and --minutes take a positive integer, --members sizes from ${membersMin} to 64, and --only takes ${Object.keys(PARTS).join(', ')}`,
   );
   process.exit(64);
 }
@@ -322,6 +366,7 @@ if (
 console.log(flags.json ? JSON.stringify(machine()) : machineLine(machine()));
 if (flags.minutes !== undefined)
   console.log(JSON.stringify(await inProcess({ minutes: Number(flags.minutes) })));
-else if (flags.checkout !== undefined || !parts.includes('processor'))
-  await run(resolve(flags.checkout ?? '.'));
-else await withCheckout(RELEASE, run);
+else
+  await withFolder(flags.checkout, RELEASE, ['processor'], (checkout) =>
+    withFolder(beside, RELEASE_0_9, DICE_PARTS, (earlier) => run({ checkout, earlier })),
+  );

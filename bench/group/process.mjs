@@ -12,7 +12,7 @@ let isReportDue = false;
 /** Reports the exact count: after each single move, and under load at most every `REPORT_MS`. */
 function onMessage() {
   delivered += 1;
-  if (delivered <= task.moves) report();
+  if (task.isSingle) report();
   else if (!isReportDue) {
     isReportDue = true;
     setTimeout(report, REPORT_MS);

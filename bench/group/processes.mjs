@@ -20,6 +20,8 @@ const WARM_UP = { inFlight: 200, ms: 8_000 };
 const SETTLE_MS = 1_000;
 const COUNT_MS = 10_000;
 const MOVES = 21;
+/** The single moves between the cold and the warm ones, during which V8 optimizes their code. */
+const WARM_UP_MOVES = 300;
 /** The systems, each with the role of its server if it has one. */
 export const SYSTEMS = {
   group: 'relay',
@@ -43,10 +45,10 @@ async function delayed(address, delayMs) {
 }
 
 /**
- * Returns the median time until all members have a single move, and the messages of 1 KiB of one sender that all get in a
- * second at the best load. From one member to another a packet takes `delayMs`, of which half is the way to a server.
+ * Returns the messages of 1 KiB of one sender that all get in a second at the best load, or with `isSingle` the median time until
+ * all have a single move. From one member to another a packet takes `delayMs`, of which half is the way to a server.
  */
-export async function measureProcesses(role, { delayMs }) {
+export async function measureProcesses(role, { delayMs, isSingle = false }) {
   const children = [];
   const addresses = [];
   const counts = new Array(N).fill(-1);
@@ -60,7 +62,7 @@ export async function measureProcesses(role, { delayMs }) {
       counts[id] = delivered;
       onProgress?.();
     });
-    child.send({ ...task, n: N, moves: MOVES, addresses });
+    child.send({ ...task, n: N, isSingle, addresses });
     const [{ address }] = await Promise.race([
       once(child, 'message'),
       once(child, 'exit').then(() => Promise.reject(new Error('a process has ended'))),
@@ -80,13 +82,21 @@ export async function measureProcesses(role, { delayMs }) {
     for (const [id, key] of keys.entries()) await start({ role, members, key: key.save() }, id);
     await waitUntil(children, 'the members are connected', () => least() === 0);
 
-    const times = [];
-    while (sent < MOVES) {
-      await sleep(100 + 4 * delayMs);
-      const startMs = performance.now();
-      onProgress = () => least() === sent && times.push(performance.now() - startMs);
-      send(1, 6);
-      await waitUntil(children, 'a move is delivered', () => times.length === sent);
+    const timeMoves = async (count, pauseMs = 100 + 4 * delayMs) => {
+      const times = [];
+      for (let move = 1; move <= count; move += 1) {
+        await sleep(pauseMs);
+        const startMs = performance.now();
+        onProgress = () => least() === sent && times.push(performance.now() - startMs);
+        send(1, 6);
+        await waitUntil(children, 'a move is delivered', () => times.length === move);
+      }
+      return percentile(times, 50);
+    };
+    if (isSingle) {
+      const cold = await timeMoves(MOVES);
+      await timeMoves(WARM_UP_MOVES, 0);
+      return { 'a cold move, ms': cold, 'a warm move, ms': await timeMoves(MOVES) };
     }
 
     const rateWith = async (inFlight, ms) => {
@@ -106,7 +116,6 @@ export async function measureProcesses(role, { delayMs }) {
       return { perSecond };
     });
     return {
-      'one move, ms': percentile(times, 50),
       '1 KiB, per second': best.perSecond,
       'messages in flight at that rate': best.load,
     };

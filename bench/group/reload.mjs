@@ -1,14 +1,11 @@
 // Reloads of a page in Chromium whose member has a long history of single moves in IndexedDB.
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { fileURLToPath } from 'node:url';
-import { findBrowser } from '../../test/kit/find-browser.mjs';
 
 const [FEW, MANY] = [1_000, 10_000];
 
 /** In the page: four members take turns, and each move waits until the one before is ordered. Returns the options of the first. */
 async function play(moves) {
-  const { createMemoryRelay, generateKey, joinGroup } = await import('/group.js');
+  const { createMemoryRelay, generateKey, joinGroup } = await import('/script.js');
   const keys = Array.from({ length: 4 }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const transport = createMemoryRelay();
@@ -29,7 +26,7 @@ async function play(moves) {
 
 /** In the page: joins, and reads all moves. Counts the bytes that IndexedDB has and returns. */
 async function readAgain({ members, key, moves }) {
-  const { createMemoryRelay, joinGroup, loadKey } = await import('/group.js');
+  const { createMemoryRelay, joinGroup, loadKey } = await import('/script.js');
   const bytesOf = (rows) => rows.reduce((sum, { bytes }) => sum + (bytes?.buffer.byteLength ?? 0), 0);
   const resultOf = (request) =>
     new Promise((resolve) => request.addEventListener('success', () => resolve(request.result)));
@@ -53,23 +50,14 @@ async function readAgain({ members, key, moves }) {
   return { ms: performance.now() - startedMs, read, stored };
 }
 
-/** Plays in a new profile, and returns the figures of `rounds` reloads. The first also rewrites the newest file in larger rows. */
+/** Plays in a new profile, and returns the figures of `rounds` reloads. */
 async function reloadsAfter(moves, rounds) {
-  const [{ build }, { chromium }] = await Promise.all([import('esbuild-wasm'), import('playwright-core')]);
+  const [{ build }, { withPages }] = await Promise.all([import('esbuild-wasm'), import('./browser.mjs')]);
   const resolveDir = fileURLToPath(new URL('.', import.meta.url));
   const stdin = { contents: "export * from 'quorumcast/group'", resolveDir };
   const [{ text }] = (await build({ stdin, bundle: true, format: 'esm', write: false })).outputFiles;
-  const server = createServer(({ url }, response) => {
-    const [type, body] = url === '/group.js' ? ['javascript', text] : ['html', '<!doctype html>'];
-    response.writeHead(200, { 'Content-Type': `text/${type}` }).end(body);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  // The usual context of Playwright is a private window, which keeps IndexedDB in memory.
-  const context = await chromium.launchPersistentContext('', { executablePath: findBrowser() });
-  try {
-    const page = await context.newPage();
+  return withPages(1, text, async ([page]) => {
     page.on('console', (message) => console.error(message.text()));
-    await page.goto(`http://127.0.0.1:${server.address().port}/`);
     const member = await page.evaluate(play, moves);
     const samples = [];
     while (samples.length < rounds) {
@@ -77,10 +65,7 @@ async function reloadsAfter(moves, rounds) {
       samples.push(await page.evaluate(readAgain, { ...member, moves }));
     }
     return samples;
-  } finally {
-    await context.close();
-    server.close();
-  }
+  });
 }
 
 /** The rows of `main.mjs`. Each history is played once, because that takes minutes. */

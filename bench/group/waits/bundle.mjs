@@ -1,0 +1,21 @@
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild-wasm';
+import { ROOT } from '../../kit/checkout.mjs';
+
+/** Returns a script that defines `player`: `player.mjs` with a built checkout's bundles for browsers, and its dice rules. */
+export async function bundlePlayer(checkout = ROOT) {
+  const { outputFiles } = await build({
+    entryPoints: [fileURLToPath(new URL('player.mjs', import.meta.url))],
+    alias: {
+      'quorumcast/group': join(checkout, 'dist/bundled/group.mjs'),
+      'quorumcast/lobby': join(checkout, 'dist/bundled/lobby.mjs'),
+      'dice-rules': join(checkout, 'template-group/game.ts'),
+    },
+    tsconfigRaw: '{}',
+    bundle: true,
+    globalName: 'player',
+    write: false,
+  });
+  return outputFiles[0].text;
+}
