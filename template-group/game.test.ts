@@ -3,7 +3,7 @@
 import { ask, assertSame, type JoinedGroup } from 'quorumcast/group';
 import { type Player, rehearse } from 'quorumcast/rehearse';
 import { expect, test } from 'vitest';
-import { type Game, playDice, playTable, TURNS, type View } from './game.ts';
+import { playDice, playTable, TURNS, type View } from './game.ts';
 import { LIMITS } from './seat.ts';
 
 const TURN_MS = 30_000;
@@ -38,14 +38,14 @@ test('players keep what they hold, and lose it by a one', async () => {
   expect(result).toEqual({ anna: 12 * TURNS, ben: 0 });
 });
 
-test('a draw decides who moves last', async () => {
-  async function lastPlayer(group: JoinedGroup) {
-    const shown: Game[] = [];
-    await duel(group, viewOf(0, { show: (game) => shown.push(game) }));
-    return shown.at(-1)?.last?.player;
+test('a draw decides who begins, and who follows whom', async () => {
+  async function order(group: JoinedGroup) {
+    const players = new Set<string>();
+    const view = viewOf(0, { show: ({ turn }) => turn && players.add(turn.player) });
+    await playDice(group, 1, ['anna', 'ben', 'cleo'], view);
+    return [...players];
   }
-  expect((await rehearse(lastPlayer, { ...TWO, random: () => 0 })).result).toBe('ben');
-  expect((await rehearse(lastPlayer, { ...TWO, random: () => 1 })).result).toBe('anna');
+  expect((await rehearse(order, { ...FOUR, random: () => [2, 1] })).result).toEqual(['cleo', 'ben', 'anna']);
 });
 
 test('the game goes on without an absent player, who gets less time after the first turn', async () => {
@@ -73,7 +73,7 @@ test('a liar can neither end the turn of another, nor make up a move', async () 
       onMove: (move) => player.after(TURN_MS / 2).then(() => view.onMove(move)),
     });
   }
-  const random = (topic: string) => (topic === 'first 1' ? 0 : 5);
+  const random = (topic: string) => (topic === 'order 1' ? 0 : 5);
   const { result } = await rehearse(thinking, { ...FOUR, liars: { ben }, random });
   expect(result).toEqual({ anna: 5 * TURNS, ben: 0 });
 });
@@ -106,7 +106,10 @@ test('nobody misses a game by checking the list slowly, or by a short absence be
     return playTable(group, viewOf(0, { show, onOffer }));
   }
   const { result } = await rehearse(evening, FOUR);
-  expect(result.map((scores) => [...scores.keys()].join())).toEqual(['anna,ben,cleo,dan', 'anna,ben,cleo']);
+  expect(result.map((scores) => [...scores.keys()].sort().join())).toEqual([
+    'anna,ben,cleo,dan',
+    'anna,ben,cleo',
+  ]);
 });
 
 // Raise `seeds` after a change of the rules. Each is another run with delays, reloads, missed turns and a liar.

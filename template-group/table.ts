@@ -4,7 +4,7 @@ import { type Game, type Move, playTable, TERMS, type View } from './game.ts';
 import { type Place, takeSeat } from './seat.ts';
 
 export interface Settings extends Place {
-  /** How long this player lets another think. */
+  /** How long this player lets another think. At a unanimous table, moves have no limit. */
   readonly turnMs: number;
 }
 
@@ -73,6 +73,6 @@ export async function openTable({ turnMs, ...place }: Settings, invitation: stri
     },
     onDisagreement: seat.dispute,
   };
-  void seat.run((group) => playTable(group, view));
+  void seat.run((group) => playTable(group, { ...view, isUntimed: group.status().unanimous }));
   return { ...seat, playAgain, leave };
 }

@@ -2,14 +2,16 @@
 //
 // Rules cannot test hidden cards. So every move is legal with every hand, holding 31 does not end the hand, and a time-out is a
 // pass, which opens nothing. Nobody is eliminated, because every card needs every player's key.
-import { ask, type JoinedGroup, type Question } from 'quorumcast/group';
+import { ask, type JoinedGroup, type Question, seededRandom } from 'quorumcast/group';
 import * as v from 'valibot';
 import type { Back, Cards } from './lib/cards.ts';
 
 /** Change `rules` whenever you change the rules or `lib/`. Pages that differ then refuse to play together. */
-export const TERMS = { rules: 'thirty-one 1', playersMin: 2, playersMax: 6 };
+export const TERMS = { rules: 'thirty-one 2', playersMin: 2, playersMax: 6 };
 /** This ends a table well before its quota does. */
 export const HANDS_MAX = 20;
+/** The largest `timeoutMs`, which is almost 25 days. */
+const UNTIMED_MS = 2 ** 31 - 1;
 
 /** A card's value is 8 × suit + rank. */
 export const DECK = Array.from({ length: 32 }, (_, value) => value);
@@ -43,7 +45,7 @@ export type Vote = (typeof VOTES)[number];
 export interface Game {
   /** Counts the hands at this table, from 1. */
   readonly number: number;
-  /** Empty until the cards are dealt. */
+  /** In the order of play. Empty until the cards are dealt. */
   hands: Map<string, Back[]>;
   middle: Back[];
   stock: Back[];
@@ -68,8 +70,10 @@ export interface Decision {
 
 /** How the rules reach this player's page. It gets copies, which it may change. */
 export interface View {
-  /** How long a player may think. */
+  /** How long a player may think. A vote may take ten times as long. */
   readonly turnMs: number;
+  /** Lifts the time limit of moves. Only tests do without it, because a liar chooses when the next player's clock starts. */
+  readonly isUntimed?: boolean;
   show(game: Game): void;
   /** The cards that are dealt to this player. */
   onDealt(values: Map<Back, number>): void;
@@ -86,12 +90,11 @@ export async function playHand(
   number: number,
   deck: readonly number[] = DECK,
 ): Promise<Game> {
-  const { members } = group;
   const game: Game = { number, hands: new Map(), middle: [], stock: [], open: new Map(), turn: 0 };
   const show = (): void => view.show(structuredClone(game));
 
-  async function deal(hand: Back[], seat: number): Promise<void> {
-    const values = await cards.show(hand, members[seat]);
+  async function deal(hand: Back[], holder: string): Promise<void> {
+    const values = await cards.show(hand, holder);
     if (values !== undefined) view.onDealt(new Map(hand.map((back, at) => [back, values[at]])));
   }
   async function turnUp(backs: readonly Back[]): Promise<void> {
@@ -101,19 +104,22 @@ export async function playHand(
 
   show();
   game.stock = await cards.deck(`deck ${number}`, deck);
+  // By its key, a liar could choose to have the first pick, or to sit behind a careless player. So the seats are drawn.
+  const members = seededRandom(await group.random(`order ${number}`)).shuffled(group.members);
   const hands = members.map(() => game.stock.splice(0, 3));
   game.middle = game.stock.splice(0, 3);
   // Awaited before the first question, or a liar could spend a player's time by withholding its shares.
-  await Promise.all([...hands.map(deal), turnUp(game.middle)]);
+  await Promise.all([...hands.map((hand, seat) => deal(hand, members[seat])), turnUp(game.middle)]);
   game.hands = new Map(members.map((member, seat) => [member, hands[seat]]));
 
   for (let passes = 0; passes < members.length; game.turn += 1) {
-    const seat = (number - 1 + game.turn) % members.length;
+    const seat = game.turn % members.length;
     const player = members[seat];
     if (player === game.knocker) break;
     game.player = player;
     show();
-    const question = { from: [player], schema: MOVE, timeoutMs: view.turnMs, onChange: view.onMove };
+    const timeoutMs = view.isUntimed ? UNTIMED_MS : view.turnMs;
+    const question = { from: [player], schema: MOVE, timeoutMs, onChange: view.onMove };
     const move = (await ask(group, `move ${number} ${game.turn}`, question)).answers.get(player);
     if (move === 'knock') game.knocker ??= player;
     swap(hands[seat], game.middle, move ?? 'pass');

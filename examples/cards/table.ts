@@ -6,7 +6,7 @@ import { type Back, CheatError, LIMITS, openCards } from './lib/cards.ts';
 import type { CardsOptions } from './lib/protocol.ts';
 
 export interface Settings extends Place, Pick<CardsOptions, 'cache' | 'compute'> {
-  /** How long this player lets another think. */
+  /** A vote may take ten times this long. Moves have no limit. */
   readonly turnMs: number;
 }
 
@@ -42,6 +42,7 @@ export async function openTable(
   const { state, update } = seat;
   const view: View = {
     turnMs,
+    isUntimed: true,
     show(game) {
       if (game.result) update({ decision: undefined, wins: [...(state.wins ?? []), ...game.result.winners] });
       update({ game, move: undefined, vote: undefined });

@@ -47,6 +47,7 @@ async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
   const answered = new Set<string>();
   const view: View = {
     turnMs: 60_000,
+    isUntimed: true,
     show(shown) {
       game = shown;
       if (game.result)

@@ -7,7 +7,8 @@ import { ask } from '../../../../src/group.ts';
 import { rehearse } from '../../../../src/rehearse.ts';
 import { runs } from '../../../kit/runs.ts';
 
-const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS } };
+/** The draw seats the players in the order of their names. */
+const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS }, random: () => [0, 1] };
 const TURN_MS = 5_000;
 
 /** A page that makes the move of each turn and the vote after each hand, and keeps all that it is shown. */
@@ -106,15 +107,19 @@ test('rules that the result of show steers are found out', async () => {
   await expect(rehearse(mistaken, DUEL)).rejects.toThrow(/cards\/1 share/);
 });
 
-test('three play on while a majority wants, and the next player begins', async () => {
+test('three play on while a majority wants, and a draw seats them for each hand', async () => {
   const votes = { anna: ['yes', 'yes'], ben: ['yes', 'no'], cleo: ['no', 'no'] };
   async function rules(group) {
     const page = pageWith(['knock', 'knock', 'pass'], votes[group.name]);
     const games = await playTable(group, await openCards(group), page, DECK.slice(0, 12));
-    return games.map(({ knocker }, at) => `${knocker} ${page.decisions[at].counts.get('yes')}`);
+    return games.map(
+      ({ knocker, hands }, at) =>
+        `${knocker} of ${[...hands.keys()]}: ${page.decisions[at].counts.get('yes')}`,
+    );
   }
-  const { result } = await rehearse(rules, { ...DUEL, members: Object.keys(votes) });
-  expect(result).toEqual(['anna 2', 'ben 1']);
+  const random = (topic) => (topic === 'order 1' ? [2, 1] : [0, 2]);
+  const { result } = await rehearse(rules, { ...DUEL, members: Object.keys(votes), random });
+  expect(result).toEqual(['cleo of cleo,ben,anna: 2', 'anna of anna,cleo,ben: 1']);
 });
 
 test('two agree on their table through delays, reloads and missed turns', async () => {
