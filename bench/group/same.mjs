@@ -16,6 +16,7 @@ const { outputFiles } = await build({
   write: false,
 });
 const { playDice, TURNS } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+const { ASK } = await importBuilt(ROOT, 'group/ask/ask.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
 
 const world = new GroupWorld(n, seed);
@@ -36,9 +37,9 @@ const SIX = Uint8Array.from({ length: 32 }, (_, at) => (at === 3 ? 6 : 0));
 const players = world.names.slice(0, 4);
 
 function play({ group }) {
-  const random = (topic) => group.random(topic).then(() => SIX);
+  const ask = async (topic, options) => ({ ...(await group[ASK](topic, options)), random: SIX });
   const gather = isChecked ? group.gather : async () => ({ contributions: [] });
-  return playDice({ ...group, random, gather }, 1, players, {
+  return playDice({ ...group, [ASK]: ask, gather }, 1, players, {
     turnMs: 30_000,
     show() {},
     onMove: ({ topic, answer }) => answer?.(topic.endsWith(' 1') ? 'roll' : 'hold'),
