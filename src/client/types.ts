@@ -79,7 +79,7 @@ export interface ClientOptions {
   readonly fetch?: Fetch;
 }
 
-/** The reason why a member was skipped. `docs/reference/library/client.md#members-that-misbehave` explains each kind. */
+/** The reason why a member was skipped. `docs/guides/clients.md#members-that-misbehave` explains each kind. */
 export type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
 
 /**

@@ -43,7 +43,7 @@ export async function withPostgres<Report>(
   if (target.ignored.length > 0)
     warn(
       `the URL has parameters without effect: ${target.ignored.join(', ')}`,
-      'see docs/reference/deployment.md#bridges-to-postgresql',
+      'see docs/guides/postgres.md#connecting',
     );
   if (target.demandsBinding)
     warn(

@@ -4,7 +4,7 @@ import { type ErrorDetails, QuorumcastError } from '../../base/quorumcast-error.
 export class SignInError extends QuorumcastError {
   /**
    * `denied`, `interrupted`, `browser`, `provider`, `member`, `not-set-up`, `token`, `not-staff`, `no-role`, `revoked`,
-   * `token-used`, `too-many-sessions` or `other-secret`. docs/guides/sign-in.md#when-sign-in-fails explains them. Later
+   * `token-used`, `too-many-sessions` or `other-secret`. docs/guides/users.md#when-sign-in-fails explains them. Later
    * releases may add others.
    */
   readonly reason: string;

@@ -38,7 +38,7 @@ export interface SignInOptions extends Omit<ClientOptions, 'key'> {
    * is set, even to `[]`, a response that has any other and no `iss` is refused. List none that a member's redirect URI has.
    */
   readonly responseParameters?: readonly string[] | undefined;
-  /** Asks the provider to prompt for a password, or for an account, although it remembers the user. On a shared computer that is not enough: docs/guides/sign-in.md#shared-computers. */
+  /** Asks the provider to prompt for a password, or for an account, although it remembers the user. On a shared computer that is not enough: docs/guides/users.md#shared-computers. */
   readonly prompt?: 'login' | 'select_account' | undefined;
 }
 

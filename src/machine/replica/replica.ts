@@ -831,7 +831,7 @@ function begunAnew(name: string): QuorumcastError {
     'ERR_DIVERGED',
     `the other members had no state "${name}" and have begun it anew from its initial value`,
     {
-      hint: 'this member keeps the old state, perhaps its last copy: docs/design/beginning.md#another-beginning, explains how to continue with either state',
+      hint: 'this member keeps the old state, perhaps its last copy: docs/guides/operations.md#reset-a-machine explains how to continue with either state',
     },
   );
 }

@@ -79,11 +79,11 @@ const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 
 /** By file: what holds for the state of each of its machines, whatever is sent. */
 const PROMISES = {
-  'docs/guides/functions.md': [({ left }) => left === 0 || left === 1],
   'docs/guides/rules.md': [hasOnlySeats, hasOnlySeats],
   'docs/guides/state.md': [hasOnlySeats],
-  'docs/reference/library/plain-object.md': [
+  'docs/guides/functions.md': [
     (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
+    ({ left }) => left === 0 || left === 1,
     ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),
   ],
   'examples/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],

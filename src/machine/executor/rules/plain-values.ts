@@ -105,7 +105,7 @@ function revivedJson(
 }
 
 const MOVE_HINT =
-  'move over to `transact`, whose state is on disk: docs/reference/library/plain-object.md#from-a-plain-object-to-transact';
+  'move over to `transact`, whose state is on disk: docs/guides/functions.md#from-a-plain-object-to-transact';
 
 function sizeWarning(name: string, length: number): RulesWarning {
   return {
