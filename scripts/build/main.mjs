@@ -9,7 +9,7 @@
  * It checks types only with `--check`, which doubles the compiler's time. `npm test` and the scripts that pack pass that option.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -62,6 +62,7 @@ function finish() {
 /** Leaves alone what is right already: tests run beside each other. @param {string} path @param {string} text */
 function emit(path, text) {
   const file = join(root, path);
+  mkdirSync(dirname(file), { recursive: true });
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }
 
@@ -75,6 +76,7 @@ if (typescript !== undefined) {
     await (await import('./rules-engine.mjs')).buildRulesEngine();
     await (await import('./rules-globals.mjs')).buildRulesGlobals();
     await (await import('./command.mjs')).buildCommand();
+    await (await import('./reference.mjs')).buildReference(emit);
     (await import('./declarations.mjs')).ignoreUnreachableDeclarations(root, manifest.exports);
     // Links that earlier installations have made lead to the command as the compiler wrote it.
     for (const program of [manifest.bin.quorumcast, 'dist/cli/main.js'])

@@ -56,13 +56,6 @@ describe('the program itself', () => {
     ]);
   });
 
-  test('docs/reference/cli.md equals the help of the commands', () => {
-    const script = fileURLToPath(new URL('../../scripts/generate/cli-docs.mjs', import.meta.url));
-    const { status, stderr } = spawnSync(process.execPath, [script, '--check'], { encoding: 'utf8' });
-    expect(stderr).toBe('');
-    expect(status).toBe(0);
-  });
-
   test('every command describes itself, its arguments and its options', () => {
     const bare: string[] = [];
     const visit = (command: ReturnType<typeof buildProgram>, path: string): void => {

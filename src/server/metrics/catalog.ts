@@ -366,7 +366,13 @@ const NODE: readonly MetricDefinition[] = [
   ),
 ];
 
-/** All metrics of the node, by name. `docs/reference/metrics.md` explains each. */
+/** A histogram, which is filled as messages are delivered. */
+export const DELIVERY_LATENCY: Pick<MetricDefinition, 'name' | 'help'> = {
+  name: 'quorumcast_delivery_latency_seconds',
+  help: 'From accepting an own message to delivering it here',
+};
+
+/** The metrics that are read from the node. The build lists them in the manual. */
 export const CATALOG: readonly MetricDefinition[] = [
   ...CLUSTER,
   ...PEERS,

@@ -10,7 +10,7 @@ import {
 import type { Evidence, NodeStatus, PeerView, QuorumcastNode } from '../../host/options/api.ts';
 import { hostLimits } from '../../host/platform/host-limits.ts';
 import { nodeBehind } from '../../node/node.ts';
-import { CATALOG } from './catalog.ts';
+import { CATALOG, DELIVERY_LATENCY } from './catalog.ts';
 import { LATENCY_BUCKETS, type MetricKind, type MetricSample, type NodeReading } from './metric.ts';
 import { publicCountsOf } from './public.ts';
 import { Samples } from './samples.ts';
@@ -39,8 +39,7 @@ export type Measured = Pick<QuorumcastNode, 'status' | 'peers' | 'evidence'>;
 export function createMetrics(node: Measured): NodeMetrics {
   const registry = Registry.merge([processMetrics()]);
   const latency = new Histogram({
-    name: 'quorumcast_delivery_latency_seconds',
-    help: 'From accepting an own message to delivering it here',
+    ...DELIVERY_LATENCY,
     buckets: [...LATENCY_BUCKETS],
     registers: [registry],
   });

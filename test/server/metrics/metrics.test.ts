@@ -125,16 +125,6 @@ describe('metrics', () => {
 });
 
 describe('docs/reference/metrics.md', () => {
-  test('explains exactly the existing metrics', async () => {
-    const node = await oneOf(1);
-    const names = createMetrics(node).names();
-    const document = await readFile(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
-    const rows = [...document.matchAll(/^\| `(quorumcast_\w+)(?:\{[a-z,]+\})?` \| .{10,} \|$/gm)];
-    expect(rows.map(([, name]) => name).sort()).toEqual(
-      names.filter((name) => name.startsWith('quorumcast_')).sort(),
-    );
-  });
-
   test('uses only existing metrics in queries and alerts', async () => {
     const node = await oneOf(1);
     const known = new Set(createMetrics(node).names());

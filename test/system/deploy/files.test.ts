@@ -201,15 +201,12 @@ describe('alerts and dashboard', () => {
     ...panels.flatMap(({ targets }) => targets.flatMap(({ expr }) => metricsIn(expr))),
   ]);
 
-  test('use only existing metrics, and all that are documented with them', async () => {
+  test('use only existing metrics, and all of them', async () => {
     const { port: at } = await stand();
     const scraped = (await ask(at, '/metrics')).text;
     const has = new Set([...scraped.matchAll(/^# TYPE (quorumcast_[a-z_]+)/gm)].map((match) => match[1]));
     expect([...used].filter((name) => !has.has(name))).toEqual([]);
-    const documented = readFileSync(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
-    const told = [...documented.matchAll(/^\| `(quorumcast_[a-z_]+)/gm)].map((match) => match[1] ?? '');
-    expect(told.filter((name) => !used.has(name))).toEqual([]);
-    expect([...has].filter((name) => !told.includes(name ?? ''))).toEqual([]);
+    expect([...has].filter((name) => !used.has(name ?? ''))).toEqual([]);
   });
 
   test('link to the explanation of an alert, if there is one', () => {

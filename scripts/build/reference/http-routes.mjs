@@ -1,13 +1,7 @@
-#!/usr/bin/env node
-/**
- * Writes docs/reference/http-routes.md from the OpenAPI description of a node. With --check it writes nothing and exits with 1 if the
- * file is not what it would write.
- */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { describeApi } from '../../dist/server/http/openapi.js';
-import { ROUTES } from '../../dist/server/http/routes/all.js';
+/** The page that lists all routes, made from the OpenAPI description of a node. */
+import { describeApi } from '../../../dist/server/http/openapi.js';
+import { ROUTES } from '../../../dist/server/http/routes/all.js';
 
-const PAGE = new URL('../../docs/reference/http-routes.md', import.meta.url);
 /** A parameter that this many routes have is explained once. */
 const COMMON_ROUTES_MIN = 4;
 
@@ -68,9 +62,9 @@ function itemOf({ method, path, summary, description, parameters, responses }) {
 
 const sectionOf = ({ path }) => Object.keys(SECTIONS).find((title) => SECTIONS[title].test(path));
 
-const page = `# HTTP routes
+export const page = `# HTTP routes
 
-<!-- Written by scripts/generate/http-docs.mjs. Change the descriptions in src/server/http/routes/. -->
+<!-- Written by the build. Change the descriptions in src/server/http/routes/. -->
 
 These are all routes of a node's interface for its operator. \`GET /openapi.json\` also describes every field. [HTTP](http.md) has examples, errors, limits, and
 the [routes of the public listener](http.md#public-routes).
@@ -91,11 +85,3 @@ ${Object.keys(SECTIONS)
         .join('\n')}\n`,
   )
   .join('\n')}`;
-
-if (!process.argv.includes('--check')) writeFileSync(PAGE, page);
-else if (readFileSync(PAGE, 'utf8') !== page) {
-  console.error(
-    'docs/reference/http-routes.md is not what the routes say: run node scripts/generate/http-docs.mjs',
-  );
-  process.exitCode = 1;
-}

@@ -1,15 +1,6 @@
-#!/usr/bin/env node
-/**
- * Writes the reference part of docs/reference/cli.md from the commands themselves. With --check it writes nothing and exits
- * with 1 if the file is not what it would write.
- */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { buildProgram } from '../../dist/cli/program.js';
-import { SETTINGS } from '../../dist/server/config/settings.js';
-
-const BEGIN = '<!-- reference: written by scripts/generate/cli-docs.mjs -->';
-const path = fileURLToPath(new URL('../../docs/reference/cli.md', import.meta.url));
+/** The page that lists all commands and their options, made from the commands themselves. */
+import { buildProgram } from '../../../dist/cli/program.js';
+import { SETTINGS } from '../../../dist/server/config/settings.js';
 
 /** @typedef {import('commander').Command} Command */
 
@@ -21,7 +12,7 @@ const program = buildProgram(() => () => Promise.resolve());
  */
 const pathOf = (command) => (command === null ? '' : `${pathOf(command.parent)} ${command.name()}`.trim());
 
-/** Options that the page explains once: how to reach a node, and the settings of a member. */
+/** Options that cli.md explains once: how to reach a node, and the settings of a member. */
 const REACH = ['--http <url>', '--token-file <file>'];
 const SETTING_FLAGS = SETTINGS.flatMap(({ flag = '' }) => [flag, flag.replace('--', '--no-')]);
 const CONFIGURED = ['quorumcast run', 'quorumcast doctor'];
@@ -47,7 +38,7 @@ function optionsOf(command) {
   const options = command.options.filter((option) => !option.hidden && !isElsewhere(option));
   return [
     ...options.map((option) => `\`${optionText(option)}\``),
-    ...(isConfigured ? ['[settings](#settings)'] : []),
+    ...(isConfigured ? ['[settings](cli.md#settings)'] : []),
   ];
 }
 
@@ -67,19 +58,13 @@ function linesOf(command) {
 const titles = [...new Set(program.commands.map((command) => command.helpGroup()))];
 const reference = titles.map((title) => {
   const commands = program.commands.filter((command) => command.helpGroup() === title);
-  return `### ${title.replace(/:$/, '')}\n\n${commands.flatMap(linesOf).join('\n')}\n`;
+  return `## ${title.replace(/:$/, '')}\n\n${commands.flatMap(linesOf).join('\n')}\n`;
 });
-const before = readFileSync(path, 'utf8');
-const [head = ''] = before.split(BEGIN);
-const after = `${head}${[BEGIN, ...reference].join('\n')}`.replace(`${BEGIN}\n`, `${BEGIN}\n\n`);
 
-if (process.argv.includes('--check')) {
-  if (before !== after) {
-    console.error(
-      'docs/reference/cli.md is not what the commands say: run node scripts/generate/cli-docs.mjs',
-    );
-    process.exitCode = 1;
-  }
-} else {
-  writeFileSync(path, after);
-}
+export const page = `# List of commands
+
+<!-- Written by the build. Change the descriptions in src/cli/surface/. -->
+
+\`quorumcast COMMAND --help\` explains each option. [The command line](cli.md) describes what all commands share.
+
+${reference.join('\n')}`;
