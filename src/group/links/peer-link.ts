@@ -126,6 +126,10 @@ export class PeerLink implements Claimant {
     return this.#active?.outgoing.queuedBytes ?? 0;
   }
 
+  get isHealthy(): boolean {
+    return this.#active !== undefined && this.#context.nowMs() - this.#active.heardMs < HEALTHY_MS;
+  }
+
   /** Whether to wait for what this peer is sending, instead of requesting this instance. */
   brings(sender: number, instance: number): boolean {
     return this.#active !== undefined && this.#arrival.awaits(sender, instance, this.#context.nowMs());
@@ -198,8 +202,7 @@ export class PeerLink implements Claimant {
 
   wants(handshake: SignedHandshake): boolean {
     const nowMs = this.#context.nowMs();
-    const isLinked = this.#active !== undefined && nowMs - this.#active.heardMs < HEALTHY_MS;
-    return this.#context.events() !== undefined && this.#handshakes.wants(handshake, isLinked, nowMs);
+    return this.#context.events() !== undefined && this.#handshakes.wants(handshake, this.isHealthy, nowMs);
   }
 
   onHandshake(handshake: SignedHandshake): void {
