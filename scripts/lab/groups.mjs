@@ -5,14 +5,16 @@
 //                    times: honest links, and liars that try to slow moves, draws and questions down
 //                    asks: a game on ask, with liars, reloads, trimmed logs, used-up quotas and members that leave
 //                    unanimous: a game of a unanimous group, which must finish without liars, and be safe with up to n-1
+//                    relays: a dishonest relay beside an honest one, with f liars and reloads. No timely answer may be lost
 //   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead, block or mixed. Default: the seed decides
-//   --members N      4 to 31, or from 2 with --only unanimous. Default: the seed decides
+//   --members N      4 to 31, or from 2 with --only unanimous or relays. Default: the seed decides
 //   --code CODE      what correct members run in the parts faults, asks and unanimous: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
 //   --json           a line of JSON for each run
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
+import { runRelays } from '../../dist/lab/campaigns/groups/relays-run.js';
 import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
 import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
 import { runTimed } from '../../dist/lab/campaigns/groups/timed-run.js';
@@ -25,6 +27,7 @@ const USAGE =
   'usage: npm run lab -- groups [FIRST_SEED] [RUNS] [--only PART] [--tactic NAME] [--members N] [--code CODE] [--minutes N] [--json]';
 const SIZES = [4, 4, 4, 4, 5, 6, 7, 4, 4, 4, 7, 8, 4, 4, 4, 9, 4, 4, 10];
 const UNANIMOUS_SIZES = [2, 3, 4, 2, 3, 7, 2, 3, 4, 2, 3, 4, 12];
+const RELAYS_SIZES = [4, 2, 4, 5, 4, 7, 3, 4, 6, 4, 10];
 const LIARS = [undefined, ...COMMON_STRATEGIES];
 /** The lengths of these two lists have no common divisor, so all combinations occur. */
 const TIMED_SIZES = [4, 7, 4, 10, 4, 7, 4];
@@ -83,7 +86,13 @@ async function unanimous(seed) {
   return { n, code, liar, run, summary };
 }
 
-const PARTS = { faults, times, asks, unanimous };
+async function relays(seed) {
+  const n = members ?? RELAYS_SIZES[seed % RELAYS_SIZES.length];
+  const run = await runRelays({ seed, n });
+  return { n, liar: `liars: ${run.liars}`, run, summary: `reached ${run.reached.join(', ')}` };
+}
+
+const PARTS = { faults, times, asks, unanimous, relays };
 const TEXT = { type: 'string' };
 const { values: flags, positionals } = flagsOf(
   () =>
@@ -105,7 +114,7 @@ const CHOICES = { only: Object.keys(PARTS), tactic: [...new Set(TIMED_LIARS)], c
 for (const [flag, choices] of Object.entries(CHOICES))
   if (flags[flag] !== undefined && !choices.includes(flags[flag]))
     refuse(`--${flag} ${flags[flag]}: it must be one of ${choices.join(', ')}`);
-const membersMin = flags.only === 'unanimous' ? 2 : 4;
+const membersMin = ['unanimous', 'relays'].includes(flags.only) ? 2 : 4;
 const members = numberIn(flags.members, 'members', membersMin);
 if (members !== undefined && !(Number.isInteger(members) && members <= 31))
   refuse(`--members ${members}: it must be a whole number from ${membersMin} to 31`);
