@@ -18,6 +18,7 @@
 //                       life       how many moves or draws a lobby's quota holds, in virtual time
 //                       writes     the bytes written for each of 2,000 sealed questions, in virtual time. It takes minutes
 //                       liars      a move, a draw and a question while f liars try to slow them down, in virtual time
+//                       relays     a turn through two relays, of which one may cheat or die, beside one relay, in virtual time
 //                       long       1 MiB, whole and in shards, in virtual time
 //                       downlink   1 MiB, where one member has a downlink of 1 Mbit/s and all other lines are wide, in virtual time
 //                       sockets    moves and 1 MiB among 16 members, over WebSockets behind a throttle
@@ -31,7 +32,7 @@
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
 //                       outages    Chromium: how soon a game goes on after two of four pages were frozen, or the relay was down
 //                       rehearse   a test of a time-out beside real time, ten times the turns, and games of dice
-//   --members N,...     only these sizes in waits, die, moves, computing, rounds, ask, same, sealing, life, writes, liars, long, downlink and members
+//   --members N,...     only these sizes in waits, die, moves, computing, rounds, ask, same, sealing, life, writes, liars, relays, long, downlink and members
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --apart MS,...      the one-way delays in relay and single. Default: 0,25
@@ -214,6 +215,10 @@ const PARTS = {
   liars: () =>
     forMembers([4, 7, 10], (n) => [
       [`${n} members, f liars`, { group: (seed) => inProcess({ n, seed }, 'liars.mjs') }],
+    ]),
+  relays: () =>
+    forMembers([4, 12], (n) => [
+      [`${n} members, 1000 kbit/s`, { group: (seed) => inProcess({ n, seed }, 'relays.mjs') }],
     ]),
   long: () =>
     forMembers([4, 7, 16], (n) =>
