@@ -1,35 +1,14 @@
 // Starts a relay and three players, each in a process of its own, and compares their outcomes.
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { startRelay } from 'quorumcast/relay';
+import { compile } from '../../kit/compile.mjs';
 
 const NAMES = ['anna', 'ben', 'cleo'];
 const LIAR = 'cleo';
 
 /** @typedef {{ line: string, publicKey: string, outcome: import('./player.ts').Outcome }} Reports */
-
-/** Node 20 cannot run TypeScript. Packages stay where they are installed. @param {string} outfile */
-async function compilePlayer(outfile) {
-  const { build, stop } = await import('esbuild-wasm').catch((cause) => {
-    throw new Error('the example needs esbuild-wasm, an optional dependency of quorumcast: install it', {
-      cause,
-    });
-  });
-  /** @type {import('esbuild-wasm').Plugin} */
-  const packages = {
-    name: 'packages',
-    setup: ({ onResolve }) =>
-      onResolve({ filter: /^(quorumcast|@noble|valibot)/ }, ({ path }) => ({
-        path: import.meta.resolve(path),
-        external: true,
-      })),
-  };
-  const entryPoints = [fileURLToPath(new URL('player.ts', import.meta.url))];
-  await build({ entryPoints, outfile, bundle: true, format: 'esm', platform: 'node', plugins: [packages] });
-  await stop();
-}
 
 /**
  * @template {keyof Reports} Field
@@ -47,7 +26,7 @@ function onReport(child, field, listener) {
  */
 export async function runInTerminal({ folder, hasLiar, say }) {
   const program = join(folder, 'player.mjs');
-  await compilePlayer(program);
+  await compile(new URL('player.ts', import.meta.url), program);
   const relay = await startRelay();
   const players = NAMES.map((name) => ({ name, isLiar: hasLiar && name === LIAR, child: fork(program) }));
   function stopPlayers() {
