@@ -1,0 +1,54 @@
+// The samples of docs/guides/signing.md and copies of the example, in a project with the small package.
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildSync } from 'esbuild';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startRelay } from '../../../../src/relay.ts';
+import { temporaryFolder } from '../../../kit/cli.ts';
+import { createDice } from '../../../kit/dice.ts';
+import { sampleOf } from '../../../kit/samples.ts';
+import { ROOT, read } from '../../../kit/tree.ts';
+import { bytes, identities, isValid, NAMES } from './parties.ts';
+
+const project = join(temporaryFolder(), 'wallet');
+const example = join(ROOT, 'examples/signing');
+const copy = (name: string) => copyFileSync(join(example, name), join(project, name));
+const run = (program: string, args: string[]) => spawnSync(program, args, { cwd: project, encoding: 'utf8' });
+
+beforeAll(() => createDice(project), 180_000);
+
+test('exchange.ts alone compiles strictly, and runs the protocol of the guide', () => {
+  expect(read('examples/signing/exchange.ts').match(/(?<=from ').*(?=')/g)).toEqual(['quorumcast/group']);
+  copy('exchange.ts');
+  const flags =
+    '--ignoreConfig --noEmit --strict --noUncheckedIndexedAccess --exactOptionalPropertyTypes --module preserve';
+  expect(run(join(ROOT, 'node_modules/.bin/tsc'), [...flags.split(' '), 'exchange.ts'])).toMatchObject({
+    status: 0,
+    stdout: '',
+  });
+  const stdin = { contents: sampleOf('signing', 'masks'), resolveDir: project };
+  buildSync({ stdin, outfile: join(project, 'sum.mjs'), bundle: true, format: 'esm', packages: 'external' });
+  const { stdout, stderr } = run(process.execPath, ['sum.mjs']);
+  expect([stderr, ...stdout.trim().split('\n').sort()]).toEqual(['', 'anna 42', 'ben 42', 'cleo 42']);
+});
+
+test('the wallet of the guide signs, with the versions that the guide installs', async () => {
+  const { dependencies } = JSON.parse(read('package.json'));
+  for (const name of ['@noble/curves', '@noble/hashes'])
+    expect(read('docs/guides/signing.md')).toContain(`${name}@${dependencies[name]}`);
+  for (const name of readdirSync(example)) if (name.endsWith('.ts')) copy(name);
+  writeFileSync(join(project, 'wallet.mjs'), sampleOf('signing', 'openWallet'));
+  const { openWallet } = await import(join(project, 'wallet.mjs'));
+  const relay = await startRelay();
+  onTestFinished(() => relay.close());
+  const { keys, members } = identities();
+  const [anna, , cleo] = await Promise.all(
+    NAMES.map((name) =>
+      openWallet({ members, key: keys[name], relay: relay.url, file: join(project, name) }),
+    ),
+  );
+  const request = { message: bytes('pay 100'), signers: ['anna', 'cleo'], attempt: crypto.randomUUID() };
+  const [signature] = await Promise.all([anna.sign(request), cleo.sign(request)]);
+  expect(isValid(anna.publicKey, request.message, signature)).toBe(true);
+});
