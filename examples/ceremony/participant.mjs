@@ -1,5 +1,5 @@
 // One participant's rules, without any input or output. It reads statements, and changes `state`: a JSON value that holds everything,
-// also the statements to send. docs/guides/ceremony.md explains the rounds.
+// also the statements to send. README.md explains the rounds.
 //
 // A participant is blamed only for what it has signed: a statement that is invalid in itself, or two that contradict each other.
 // So no number of liars can make a correct participant look guilty.
