@@ -21,6 +21,7 @@ const GUIDES = [
   'rehearse',
   'unanimous',
   'secrets',
+  'signing',
   'online',
   'relay',
   'transports',
