@@ -75,12 +75,15 @@ describe('a file', () => {
     ['renaming', (disk) => disk.rename('dir/other', 'dir/note'), 1],
     ['removal', (disk) => disk.remove('dir/note'), 1],
   ])('keeps its name and bytes after a failed %s, which can be repeated', async (_, change, rows) => {
-    const disk = await reload();
+    const database = await Database.open('member');
+    const disk = diskOf(database);
     const files = filesIn('dir', disk);
     for (const name of ['note', 'other']) await files.write(name, name);
+    const names = database.files;
     failOnce();
     await expect(change(disk)).rejects.toThrow('is full');
     expect([await files.read('note'), await files.read('other')]).toEqual(['note', 'other']);
+    expect(database.files).toEqual(names);
     await change(disk);
     expect(await countRows()).toBe(rows);
   });
@@ -160,23 +163,34 @@ describe('after a reload, the order', () => {
   });
 });
 
-test('a member that reloads reads its history and goes on, without writing that again', async () => {
+test('a member that reloads reads its history and goes on, and writes neither its log nor its books again', async () => {
   const keys = [generateKey(), generateKey()];
   const members = { anna: keys[0].publicKey, ben: keys[1].publicKey };
-  const options = { name: 'duel', members, unanimous: true, storage: 'indexeddb' };
-  const moves = [];
-  for (const letter of 'abc') {
-    writtenBytes = 0;
+  const options = { name: 'duel', members, unanimous: true, storage: 'indexeddb', retentionBytes: 2 ** 23 };
+  const history = [];
+  /** Joins, makes these moves, and returns the names of the files that have changed. */
+  async function play(...moves) {
+    const put = vi.mocked(IDBObjectStore.prototype.put).mockClear();
     const transport = createMemoryRelay();
     const groups = await Promise.all(keys.map((key) => startGroup({ ...options, key, transport }, PLATFORM)));
+    const readers = groups.map((group) => group.ordered());
+    async function read(move) {
+      for (const reader of readers) expect((await reader.next()).value.text()).toBe(move);
+    }
     try {
-      expect(writtenBytes).toBeLessThan(10_000);
-      moves.push(letter.repeat(40_000));
-      await groups[0].broadcast(moves.at(-1));
-      for (const reader of groups.map((group) => group.ordered()))
-        for (const move of moves) expect((await reader.next()).value.text()).toBe(move);
+      for (const move of history) await read(move);
+      for (const move of moves) await Promise.all([groups[0].broadcast(move), read(move)]);
+      history.push(...moves);
     } finally {
       await Promise.all(groups.map((group) => group.close()));
     }
+    return put.mock.calls.map(([{ path }]) => path?.split('/').at(-1));
+  }
+
+  expect(await play('a'.repeat(600_000), 'b'.repeat(600_000), 'c', 'd'.repeat(40_000))).toContain('rounds');
+  for (const move of ['e', 'f']) {
+    writtenBytes = 0;
+    expect(await play(move)).not.toContain('rounds');
+    expect(writtenBytes).toBeLessThan(30_000);
   }
 });
