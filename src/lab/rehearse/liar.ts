@@ -13,7 +13,7 @@ import { PATIENCE_MS, type Spread } from './spread.ts';
 import type { Player } from './types.ts';
 import { withAsk } from './watched-group.ts';
 
-const MILD_TACTICS = ['honest', 'odd', 'odd', 'odd'] as const;
+const MILD_TACTICS = ['honest', 'odd', 'odd', 'odd', 'copy'] as const;
 const QUICK_TACTICS = ['honest', 'odd', 'odd', 'copy'] as const;
 const TACTICS = [...QUICK_TACTICS, 'silent', 'late'] as const;
 /** Time-outs take most of a run's processor time, so a liar causes only this many. */
@@ -46,6 +46,14 @@ export function intercepting(
   };
 }
 
+function textOf(value: unknown): Uint8Array {
+  return encodeUtf8(JSON.stringify(value));
+}
+
+function isAccepted(value: unknown, schema: AskOptions['schema']): boolean {
+  return 'value' in readAnswer(textOf(value), schema);
+}
+
 export function lyingGroup(
   real: JoinedGroup,
   player: Player,
@@ -64,13 +72,12 @@ export function lyingGroup(
   }
 
   function oddAnswer(model: unknown, schema: AskOptions['schema']): unknown {
-    const textOf = (value: unknown): Uint8Array => encodeUtf8(JSON.stringify(value));
     const values = Array.from({ length: prng.chance(1, 4) ? 1 : TRIES }, () =>
       oddValue(prng, model, real.members),
     );
     const fitting = values.filter((value) => textOf(value).length <= ANSWER_BYTES_MAX);
-    const accepted = fitting.findIndex((value) => 'value' in readAnswer(textOf(value), schema));
-    return accepted < 0 && spread?.isMild ? model : fitting[Math.max(0, accepted)];
+    const accepted = fitting.findIndex((value) => isAccepted(value, schema));
+    return fitting[Math.max(0, accepted)];
   }
 
   function lyingAsk(topic: string, options: AskOptions): Promise<AskResult> {
@@ -101,7 +108,8 @@ export function lyingGroup(
         );
       const copied = known.at(-1 - prng.below(real.members.length)) ?? known.at(-1);
       const model = tactic === 'copy' ? (copied ?? honest) : (honest ?? copied);
-      const value = (tactic === 'odd' ? oddAnswer(model, options.schema) : model) ?? null;
+      const lie = (tactic === 'odd' ? oddAnswer(model, options.schema) : model) ?? null;
+      const value = spread?.isMild && !isAccepted(lie, options.schema) ? honest : lie;
       tell(`answers ${what}${tactic === 'late' ? ' at the deadline' : ''} with ${brief(value)}`);
       await answer(value);
     }

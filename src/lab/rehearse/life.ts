@@ -56,7 +56,9 @@ export class Life {
   readonly waits = new Map<Wait, number>();
   /** Undefined until the storage is open. */
   process: GroupProcess | undefined;
-  returned: { readonly value: unknown; readonly snapshot: Snapshot } | undefined;
+  returned:
+    | { readonly value: unknown; readonly snapshot: Snapshot; readonly freshRound: Wait | undefined }
+    | undefined;
   thrown: { readonly error: unknown } | undefined;
   /** Once this is set, none of its calls starts or settles, so its rules stop where they are. */
   end: 'reloaded' | 'left' | 'stopped' | undefined;
@@ -69,6 +71,8 @@ export class Life {
   readonly #callbackReaders = new Set<object>();
   /** The readers that were ever read while none was pending. Such a loop also goes on during a callback. */
   readonly #backgroundReaders = new WeakSet<object>();
+  /** The rounds that were begun since a call last settled. */
+  readonly #freshRounds: Wait[] = [];
   #callsAtOnce = 0;
   /** The calls that were made while time stood still. Real time decided their order among members, so they start later. */
   readonly #postponed: (() => void)[] = [];
@@ -105,6 +109,11 @@ export class Life {
     );
   }
 
+  /** An open round that may lack an `await`. Beside older ones the rules have awaited other calls, as in a race. */
+  get freshRound(): Wait | undefined {
+    return this.#freshRounds[0];
+  }
+
   beginCallback(): void {
     this.#callbacks += 1;
   }
@@ -132,6 +141,7 @@ export class Life {
       this.stopEndless(`calls ${wait.what} in a loop in which no time passes`);
     if (this.end !== undefined) return never();
     this.waits.set(wait, this.activeMs + (wait.ms ?? 0));
+    if (wait.kind === 'round') this.#freshRounds.push(wait);
     if (wait.reader !== undefined) this.#noteRead(wait.reader);
     const started = this.#context.isHeld
       ? new Promise<void>((resolve) => this.#postponed.push(resolve)).then(start)
@@ -145,6 +155,7 @@ export class Life {
       .finally(() => {
         if (this.end !== undefined) return never();
         this.waits.delete(wait);
+        this.#freshRounds.length = 0;
         return this.#noteActivity();
       });
     return tracked;

@@ -1,7 +1,7 @@
 /** Lets real time pass, while virtual time stands still, for members that await something outside the group. */
 
-import { setImmediate, setTimeout } from 'node:timers';
 import type { Life } from './life.ts';
+import { realPause } from './real-time.ts';
 import { isWebCryptoBusy } from './web-crypto.ts';
 
 // The limits count pauses, not the clock, so that computing and a busy machine use up nothing.
@@ -13,13 +13,6 @@ const DOUBTFUL_MS = 1_000;
 
 const ADVICE =
   'Timers are real in a rehearsal: use `player.after(ms)`, and keep pauses and clicks out of the rules';
-
-// Fake timers that are installed later must not stop a rehearsal.
-const [realImmediate, realTimeout] = [setImmediate, setTimeout];
-
-export function nextTask(): Promise<void> {
-  return new Promise((resolve) => realImmediate(resolve));
-}
 
 export class Outside {
   readonly #lives: readonly Life[];
@@ -39,7 +32,7 @@ export class Outside {
 
   /** Resolves when nothing is awaited, or `isOver`. Reports a member that waits for too long. */
   async wait(isOver: () => boolean): Promise<void> {
-    await nextTask();
+    await realPause();
     for (let ms = 0; this.isAwaited && !isOver(); ms += PAUSE_MS) {
       const doubtful = this.#lives.find((life) => this.#isDoubtful(life));
       if (doubtful !== undefined && (ms >= DOUBTFUL_MS || this.#waitedMs >= ALL_WAITS_MS)) {
@@ -63,7 +56,7 @@ export class Outside {
           `the rules have awaited something outside the group for ${time}. ${ADVICE}`,
         );
       }
-      await new Promise((resolve) => realTimeout(resolve, PAUSE_MS));
+      await realPause(PAUSE_MS);
       this.#waitedMs += PAUSE_MS;
     }
   }

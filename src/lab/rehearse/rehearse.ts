@@ -1,4 +1,5 @@
 import { type Setup, setupOf } from './options.ts';
+import { requireRealTicks } from './real-time.ts';
 import { type Played, Run } from './run.ts';
 import type { Rehearsal, RehearseOptions, Rules } from './types.ts';
 import { watchingWebCrypto } from './web-crypto.ts';
@@ -27,6 +28,7 @@ export async function rehearse<Result>(
   options: RehearseOptions = {},
 ): Promise<Rehearsal<Awaited<Result>>> {
   const setup = setupOf(rules, options);
+  await requireRealTicks();
   const rehearsal = await watchingWebCrypto(() => (setup.spread ? playSpread(setup) : playSeeds(setup)));
   return rehearsal as Rehearsal<Awaited<Result>>;
 }

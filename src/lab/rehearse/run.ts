@@ -6,7 +6,8 @@ import { abortError } from '../../node/calls/wait.ts';
 import { differentResults, firstParting, recentSteps, standings } from './compare.ts';
 import type { Finding, Life } from './life.ts';
 import { MISTAKES, type Setup } from './options.ts';
-import { nextTask, Outside } from './outside.ts';
+import { Outside } from './outside.ts';
+import { realPause } from './real-time.ts';
 import { PATIENCE_MS } from './spread.ts';
 import { Stage, type StageContext } from './stage.ts';
 import type { Rehearsal, RehearsalWarning } from './types.ts';
@@ -21,6 +22,8 @@ const GRANTED_TIME_OUTS = 100;
 /** After this many events the process's event loop gets a turn. */
 const EVENTS_IN_A_TASK = 5_000;
 const EVENTS_SHOWN = 10;
+const BACKGROUND_HINT =
+  'It ran beside other calls, as in a race. Before the rules return, let it finish or abort its `signal`';
 const READER_HINT =
   '. A reader has no time-out, and a rehearsal does not advance `AbortSignal.timeout`. If it runs in the background, the rules may await something outside the group, such as a real timer';
 
@@ -43,6 +46,7 @@ export class Run implements StageContext {
   #failure: (Finding & { readonly life?: Life }) | undefined;
   #aborted: { readonly error: unknown } | undefined;
   #isStopped = false;
+  #hasToldOfWait = false;
   /** When the game or the final reload began. */
   #startMs = 0;
 
@@ -123,7 +127,7 @@ export class Run implements StageContext {
         return this.#isOver() || this.#outside.isAwaited || events > EVENTS_IN_A_TASK;
       }, Number.POSITIVE_INFINITY);
       this.isHeld = true;
-      await (this.#isOver() ? nextTask() : this.#outside.wait(isStopped));
+      await (this.#isOver() ? realPause() : this.#outside.wait(isStopped));
       this.isHeld = false;
       if (signal?.aborted === true) throw abortError(signal, `the rehearsal with the seed ${this.#seed}`);
       for (const life of lives) life.startPostponed();
@@ -148,13 +152,16 @@ export class Run implements StageContext {
       if (life.isLiar) continue;
       isRunning ||= life.isRunning;
       if (life.returned === undefined) continue;
-      for (const { what, kind } of life.waits.keys())
-        if (kind === 'round')
-          life.report(
-            'open-call',
-            `the rules returned at ${life.label} while ${what} was open. Is an \`await\` missing?`,
-            life.steps.get(what)?.site,
-          );
+      const { freshRound } = life.returned;
+      const rounds = [...life.waits.keys()].filter(({ kind }) => kind === 'round');
+      const open = rounds.find((round) => round === freshRound) ?? rounds[0];
+      if (open === undefined) continue;
+      const advice = open === freshRound ? 'Is an `await` missing?' : BACKGROUND_HINT;
+      life.report(
+        'open-call',
+        `the rules returned at ${life.label} while ${open.what} was open. ${advice}`,
+        life.steps.get(open.what)?.site,
+      );
     }
     return this.#isStopped || !isRunning;
   }
@@ -196,6 +203,19 @@ export class Run implements StageContext {
         code: 'endless',
         message: `the rules do not end within ${limitMs} ms of virtual time. If the game is that long, raise \`withinMs\``,
       });
+    else if (limitMs - elapsedMs > PATIENCE_MS) this.#tellOfLongWait();
+  }
+
+  /** The result's warnings would come too late for a run that looks as if it hung. */
+  #tellOfLongWait(): void {
+    if (this.#hasToldOfWait) return;
+    const waits = this.#stage.lives.flatMap((life) => (life.isRunning ? [...life.waits.keys()] : []));
+    const long = waits.findLast(({ ms = 0 }) => ms > PATIENCE_MS);
+    if (long === undefined) return;
+    this.#hasToldOfWait = true;
+    process.emitWarning(
+      `the rehearsal with the seed ${this.#seed} waits up to ${long.ms} virtual ms for ${visible(long.what)}, which can take many real minutes. Pass a shorter \`timeoutMs\` in tests, or \`spread: true\``,
+    );
   }
 
   #errorOf({ code, message, cause, life }: Finding & { readonly life?: Life }): Error {

@@ -189,10 +189,11 @@ export class Stage {
     });
     try {
       const value = await (liars?.get(life.name) ?? rules)(group, player);
-      if (life.end === undefined) life.returned = { value, snapshot: snapshotOf(value) };
+      if (life.end === undefined)
+        life.returned = { value, snapshot: snapshotOf(value), freshRound: life.freshRound };
     } catch (error) {
       if (life.end === undefined) life.thrown = { error };
-      const open = [...life.waits.keys()].find(({ kind }) => kind === 'round');
+      const open = life.freshRound;
       const aside =
         open === undefined ? '' : `\n${open.what} was still open, so an \`await\` may be missing.`;
       // The stack of an error that the group has made may lack the rules.

@@ -1,7 +1,7 @@
 // What a failure must say to lead to its cause.
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { assertSame } from '../../../src/group.ts';
-import { ALONE, bid, DUEL, failureOf, numberOf, resultOf } from './rules.ts';
+import { ALONE, bid, DUEL, failureOf, LONGEST_TIMEOUT_MS, numberOf, resultOf } from './rules.ts';
 
 test('shows where the states of assertSame differ, as they were at the call', async () => {
   const { message } = await failureOf(async (group) => {
@@ -45,3 +45,49 @@ test.each([{ unanimous: true }, { payloadBytes: 3_000 }])(
     expect((await failureOf(() => 1, options)).message).toContain('belongs in the option `group`');
   },
 );
+
+const standingQuestion = (group, more = {}) =>
+  bid(group, 'resign', true, { timeoutMs: LONGEST_TIMEOUT_MS, onChange() {}, ...more });
+
+test.each([
+  ['threw', () => JSON.parse('{')],
+  ['open-call', () => 'the end'],
+])(
+  '%s suggests a missing await for a step that was just begun, and not for the loser of a race',
+  async (code, end) => {
+    const rules = (forgets) => async (group) => {
+      await Promise.race([standingQuestion(group), bid(group, 'move', 1)]);
+      if (forgets) void group.random('die');
+      return end();
+    };
+    expect(await failureOf(rules(false), DUEL)).toMatchObject({
+      code,
+      message: expect.not.stringContaining('`await`'),
+    });
+    expect(await failureOf(rules(true), DUEL)).toMatchObject({
+      code,
+      message: expect.stringMatching(/random "die" was .*`await`/),
+    });
+  },
+);
+
+test('rules pass that abort the loser of a race, as the failure advises', async () => {
+  async function rules(group) {
+    const over = new AbortController();
+    await Promise.race([standingQuestion(group, { signal: over.signal }), bid(group, 'move', 1)]);
+    over.abort();
+    return 'the end';
+  }
+  expect(await resultOf(rules, { ...DUEL, seeds: 12, spread: true, liars: {} })).toBe('the end');
+});
+
+test('a wait of weeks is announced, and with `spread` it fails', async () => {
+  const told = new AbortController();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => told.abort());
+  onTestFinished(() => warn.mockRestore());
+  const rules = (group) => standingQuestion(group);
+  const options = { ...ALONE, seeds: 1, withinMs: 10_000 };
+  expect((await failureOf(rules, { ...options, spread: true })).code).toBe('endless');
+  await failureOf(rules, { ...options, signal: told.signal });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('for ask "resign"')]]);
+});
