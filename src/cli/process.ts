@@ -1,10 +1,13 @@
 import { writeSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
+import { Writable } from 'node:stream';
 import { codeOf } from '../base/realm.ts';
 import { reasonOf } from '../base/reason.ts';
+import { appendToLog } from '../host/logging/log-pipe.ts';
 import { type CommandSet, runCommandLine } from './command-line.ts';
 import { EXIT } from './shell/exit.ts';
 import { endDespiteForeignCode } from './shell/foreign-code.ts';
+import type { Output } from './shell/terminal.ts';
 import { unexpectedErrorText } from './shell/unexpected.ts';
 import { endDespiteUnreadOutput } from './shell/unread-output.ts';
 
@@ -22,7 +25,7 @@ export function runProcess(commands: CommandSet): void {
   process.on('uncaughtException', (error) => {
     done = true;
     try {
-      writeSync(2, unexpectedErrorText(error, process.argv.includes('--json')));
+      writeLastWords(unexpectedErrorText(error, process.argv.includes('--json')));
     } finally {
       process.exit(EXIT.failed);
     }
@@ -38,7 +41,7 @@ export function runProcess(commands: CommandSet): void {
       return process.stdin;
     },
     stdout: process.stdout,
-    stderr: process.stderr,
+    stderr: stderrBehindLog(),
     env: process.env,
     cwd: process.cwd(),
   }).then((code) => {
@@ -49,6 +52,21 @@ export function runProcess(commands: CommandSet): void {
   });
 }
 
+/** Standard error, on which a message neither overtakes nor splits the lines that wait for the reader of the log. */
+function stderrBehindLog(): Output {
+  if (process.stderr.isTTY) return process.stderr;
+  return new Writable({
+    write(bytes: Uint8Array, _encoding, written): void {
+      if (!appendToLog(bytes)) process.stderr.write(bytes);
+      written();
+    },
+  });
+}
+
+function writeLastWords(text: string): void {
+  if (!appendToLog(Buffer.from(text))) writeSync(2, text);
+}
+
 /**
  * Exits when an output stream fails: quietly for a closed pipe, as in `quorumcast tail | head`, otherwise with an
  * error.
@@ -57,7 +75,7 @@ function endWithoutOutput(name: string, cause: Error): never {
   done = true;
   if (codeOf(cause) === 'EPIPE') process.exit(EXIT.ok);
   try {
-    writeSync(2, `ERR_CONFIG  ${name} cannot be written: ${reasonOf(cause)}\n`);
+    writeLastWords(`ERR_CONFIG  ${name} cannot be written: ${reasonOf(cause)}\n`);
   } catch {
     // Standard error is broken too, so the failure cannot be reported.
   }

@@ -7,8 +7,13 @@ import { stopBlocking } from '../platform/stop-blocking.ts';
 
 const WAITING_BYTES_MAX = 4 * 2 ** 20;
 const RETRY_MS = 10;
-/** How long an ending process waits for the reader. */
+/** How long an ending process waits for any reader, and for one that makes progress. */
 const EXIT_WAIT_MS = 1_000;
+const EXIT_WAIT_MS_MAX = 10_000;
+/** A reader has stopped if it takes nothing for this long. A slow one may take a whole buffer at once, and then pause. */
+const STOPPED_MS = 3_000;
+/** The exit code after a second Ctrl-C, which asks for haste. */
+const INTERRUPTED = 130;
 
 /** Writes without blocking, and returns the number of bytes that were taken. @throws EAGAIN if there is no room */
 type WriteSome = (bytes: Uint8Array) => number;
@@ -18,6 +23,7 @@ export class LogPipe {
   readonly #writeSome: WriteSome;
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
+  #progressMs = Number.NEGATIVE_INFINITY;
   #gap: { lines: number; readonly report: (lines: number) => void } | undefined;
   #retry: NodeJS.Timeout | undefined;
 
@@ -28,19 +34,26 @@ export class LogPipe {
   /** If this line begins a gap, `report` gets the number of dropped lines once the reader has caught up. */
   write(line: string, report: (lines: number) => void): void {
     if (this.#waitingBytes >= WAITING_BYTES_MAX) this.#gap ??= { lines: 0, report };
-    if (this.#gap !== undefined) this.#gap.lines += 1;
+    if (this.#gap === undefined) this.append(Buffer.from(line));
     else {
-      const bytes = Buffer.from(line);
-      this.#waiting.push(bytes);
-      this.#waitingBytes += bytes.length;
+      this.#gap.lines += 1;
+      this.#flush();
     }
+  }
+
+  /** Writes bytes that are never dropped, such as the error that ends the process. */
+  append(bytes: Uint8Array): void {
+    this.#waiting.push(bytes);
+    this.#waitingBytes += bytes.length;
     this.#flush();
   }
 
-  /** Blocks until all lines are written, for at most `waitMs`. */
-  finish(waitMs: number): void {
-    const untilMs = performance.now() + waitMs;
-    while (this.#waiting.length > 0 && performance.now() < untilMs) {
+  /** Blocks until all lines are written: for `waitMs`, and up to `waitMsMax` while the reader makes progress. */
+  finish(waitMs: number, waitMsMax = waitMs): void {
+    const startMs = performance.now();
+    const untilMs = (): number =>
+      Math.min(startMs + waitMsMax, Math.max(startMs + waitMs, this.#progressMs + STOPPED_MS));
+    while (this.#waiting.length > 0 && performance.now() < untilMs()) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
       this.#flush();
     }
@@ -50,6 +63,7 @@ export class LogPipe {
     for (let [bytes] = this.#waiting; bytes !== undefined; [bytes] = this.#waiting) {
       const taken = this.#offer(bytes);
       this.#waitingBytes -= taken;
+      if (taken > 0) this.#progressMs = performance.now();
       if (taken < bytes.length) {
         this.#waiting[0] = bytes.subarray(taken);
         this.#retry ??= setTimeout(() => this.#flush(), RETRY_MS).unref();
@@ -84,6 +98,14 @@ export function stderrPipe(): LogPipe | undefined {
     stopBlocking(process.stderr);
     return writeSync(2, bytes);
   });
-  process.once('exit', () => shared?.finish(EXIT_WAIT_MS));
+  process.once('exit', (code) =>
+    shared?.finish(EXIT_WAIT_MS, code === INTERRUPTED ? EXIT_WAIT_MS : EXIT_WAIT_MS_MAX),
+  );
   return shared;
+}
+
+/** Writes to standard error behind the log's waiting lines. Returns false, and writes nothing, if no log goes into a pipe. */
+export function appendToLog(bytes: Uint8Array): boolean {
+  shared?.append(bytes);
+  return shared !== undefined;
 }

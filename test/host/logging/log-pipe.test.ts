@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { LogPipe } from '../../../src/host/logging/log-pipe.ts';
 import { until } from '../../kit/until.ts';
 
@@ -47,4 +47,23 @@ test('nothing is kept for a reader that has closed the pipe', () => {
   reader.room = 100;
   write('read');
   expect(reader.text()).toBe('read\n');
+});
+
+test.each([
+  ['keeps reading gets every line', { lines: 4, readsForMs: 60_000 }, [4, 8_000]],
+  ['is too slow gets the longest wait', { lines: 100, readsForMs: 60_000 }, [5, 10_000]],
+  ['stops is given up', { lines: 100, readsForMs: 2_000 }, [1, 5_000]],
+])('at the exit, a reader that %s', (_, { lines, readsForMs }, expected) => {
+  const { reader, pipe, write } = logWith(1);
+  let nowMs = 0;
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
+  vi.spyOn(Atomics, 'wait').mockImplementation((_cells, _index, _value, ms) => {
+    nowMs += ms;
+    if (nowMs % 2_000 === 0 && nowMs <= readsForMs) reader.room += 'line\n'.length;
+  });
+  for (let count = 0; count < lines; count += 1) write('line');
+  pipe.finish(1_000, 10_000);
+  expect([reader.text().match(/\n/g).length, nowMs]).toEqual(expected);
+  reader.room = Number.POSITIVE_INFINITY;
 });

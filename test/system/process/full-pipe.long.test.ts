@@ -69,3 +69,26 @@ test.each([false, true])(
     expect(await exit).toEqual([0, null]);
   },
 );
+
+test.each([
+  ['of a command', '', 'ERR_USAGE'],
+  ['that nothing catches', "throw new Error('a surprise');", 'a surprise'],
+])('an error %s comes after the lines that wait for the reader', async (_, ending, text) => {
+  const built = (path) => JSON.stringify(new URL(`../../../dist/${path}.js`, import.meta.url));
+  const program = `
+    import { runProcess } from ${built('cli/process')};
+    import { ALL_COMMANDS } from ${built('cli/program')};
+    import { createLogger } from ${built('host/logging/logger')};
+    process.once('exit', () => console.log('ending'));
+    const logger = createLogger({ repeatsWindowMs: 0 });
+    for (let line = 0; line < 1000; line += 1) logger.info('filler', { line, text: 'x'.repeat(1000) });
+    process.argv = ['node', 'quorumcast', 'no-such-command'];
+    runProcess(ALL_COMMANDS);
+    ${ending}`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  await once(child.stdout, 'data');
+  const lines = (await child.stderr.toArray()).join('').split('\n');
+  expect(lines.slice(0, 1_000).map((line) => JSON.parse(line).line)).toEqual([...Array(1_000).keys()]);
+  expect(lines.slice(1_000).join('\n')).toContain(text);
+});
