@@ -86,7 +86,7 @@ export interface LoadedRules extends RulesSettings {
 export interface MigrationPlan {
   readonly kind: 'migrate' | 'keep' | 'refuse';
   readonly text: string;
-  /** What to do about a refusal. */
+  /** What to do about a refusal, or about a warning in `text`. */
   readonly hint?: string;
   /** Set if the machine has to take this revision to follow the plan. */
   readonly revision?: number;

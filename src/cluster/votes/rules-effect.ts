@@ -21,7 +21,7 @@ export interface RulesEffect {
   /** `new`: the machine has no state yet. `unknown`: this member cannot tell. */
   readonly kind: MigrationPlan['kind'] | 'new' | 'unknown';
   readonly text: string;
-  /** Present if the rules are refused, or if `text` warns that their migration may run twice. */
+  /** Present if the rules are refused, or if `text` has a warning. */
   readonly hint?: string | undefined;
   /**
    * The revision that the machine would adopt with the rules;

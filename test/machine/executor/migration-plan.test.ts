@@ -10,8 +10,9 @@ test.each([
   ['has run, and is now numbered', [EUROS, CENTS], { migration: 'times 100', stateVersion: 2 }, 'same text'],
   ['follows rules that are functions', [], { migration: 'times 100' }, 'are functions'],
 ])('voters are warned as needed of a migration that %s', (_, history, facts, warning) => {
-  const { kind, text } = planMigration(history, { digest: 'next', ...facts });
+  const { kind, text, hint } = planMigration(history, { digest: 'next', ...facts });
   expect([kind, text.split('WARNING')[1]]).toEqual(['migrate', warning && expect.stringContaining(warning)]);
+  expect(hint).toEqual(warning && expect.stringContaining('`stateVersion: 1`'));
 });
 
 test.each([
@@ -21,7 +22,8 @@ test.each([
   'with an unchanged `stateVersion`, voters are warned as needed of a migration that %s',
   (_, migration, warning) => {
     const history = [EUROS, { ...CENTS, stateVersion: 2 }];
-    const { kind, text } = planMigration(history, { digest: 'next', migration, stateVersion: 2 });
+    const { kind, text, hint } = planMigration(history, { digest: 'next', migration, stateVersion: 2 });
     expect([kind, text.split('WARNING')[1]]).toEqual(['keep', warning && expect.stringContaining(warning)]);
+    expect(hint).toEqual(warning && expect.any(String));
   },
 );

@@ -89,22 +89,29 @@ export function planMigration(
       `first propose the rules with \`stateVersion: ${present + 1}\`, or rename a field of your own`,
     );
   if (wanted > present && migration !== undefined)
-    return {
-      kind: 'migrate',
-      text: `\`migrate\` converts the state from \`stateVersion\` ${present} to ${wanted}${cautionFor(history, next)}`,
-    };
+    return planned(
+      'migrate',
+      `\`migrate\` converts the state from \`stateVersion\` ${present} to ${wanted}`,
+      cautionFor(history, next, present),
+    );
   const last = history.findLastIndex(({ digest }) => digest === next.digest);
   const isOutdated = last >= 0 && history.slice(last + 1).some(({ migrated }) => migrated);
   if (migration === undefined || next.stateVersion !== undefined) {
     const isNew = migration !== undefined && history.every((former) => former.migration !== migration);
     const caution = isOutdated
-      ? '. WARNING: the state was migrated after these rules were last in force'
+      ? {
+          text: 'the state was migrated after these rules were last in force',
+          hint: 'check that they fit the present state',
+        }
       : isNew
-        ? `. WARNING: \`migrate\` is new or edited, and runs only with \`stateVersion: ${present + 1}\``
-        : '';
+        ? {
+            text: `\`migrate\` is new or edited, and runs only with \`stateVersion: ${present + 1}\``,
+            hint: 'raise the number only if it has not run',
+          }
+        : undefined;
     const why =
       migration === undefined ? 'the rules have no `migrate`' : `it has \`stateVersion\` ${present} already`;
-    return { kind: 'keep', text: `the state is not migrated: ${why}${caution}` };
+    return planned('keep', `the state is not migrated: ${why}`, caution);
   }
   if (last >= 0 && !isOutdated)
     return {
@@ -115,7 +122,19 @@ export function planMigration(
   if (last >= 0) return repeated();
   if (isKnown && next.isInline === true)
     return skipsLeftovers && isLeftover(history, next) ? SKIPPED : repeated();
-  return { kind: 'migrate', text: `\`migrate\` converts the state${cautionFor(history, next)}` };
+  return planned('migrate', '`migrate` converts the state', cautionFor(history, next, present));
+}
+
+/** A warning about a plan, and what the operator can do. */
+interface Caution {
+  readonly text: string;
+  readonly hint: string;
+}
+
+function planned(kind: 'migrate' | 'keep', text: string, caution: Caution | undefined): MigrationPlan {
+  return caution === undefined
+    ? { kind, text }
+    : { kind, text: `${text}. WARNING: ${caution.text}`, hint: caution.hint };
 }
 
 const SKIPPED: MigrationPlan = {
@@ -130,12 +149,20 @@ function isLeftover(history: readonly FormerRules[], { migration }: RulesFacts):
 }
 
 /** Warns voters of a migration that may have run already, although the machine cannot be sure of that. */
-function cautionFor(history: readonly FormerRules[], { migration, stateVersion }: RulesFacts): string {
+function cautionFor(
+  history: readonly FormerRules[],
+  { migration, stateVersion }: RulesFacts,
+  present: number,
+): Caution | undefined {
+  const hint = `if \`migrate\` has run, give the rules \`stateVersion: ${present}\``;
   if (history.length === 0 && stateVersion === undefined)
-    return '. WARNING: the rules in force are functions, so check that they have not run this `migrate` already';
+    return {
+      text: 'the rules in force are functions, so check that they have not run this `migrate` already',
+      hint,
+    };
   if (history.some((former) => former.migration === migration))
-    return '. WARNING: earlier rules had a `migrate` with the same text';
-  return '';
+    return { text: 'earlier rules had a `migrate` with the same text', hint };
+  return undefined;
 }
 
 /** The refusal of rules without a `stateVersion` whose migration would run a second time. */
