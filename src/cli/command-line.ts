@@ -48,6 +48,7 @@ export async function runCommandLine(
 ): Promise<ExitCode> {
   let exit: ExitCode = EXIT.ok;
   let failing: Command | undefined;
+  let terminal: Terminal | undefined;
   const program: Command = programOf(
     commands,
     (load) =>
@@ -59,7 +60,8 @@ export async function runCommandLine(
         const literal = args.includes('--') ? args.slice(args.indexOf('--') + 1) : [];
         refuseEmpty(command);
         const { env, cwd } = world;
-        const cli: Cli = { terminal: terminalOf(program.opts(), world), env, cwd, literal, program };
+        terminal = terminalOf(program.opts(), world);
+        const cli: Cli = { terminal, env, cwd, literal, program };
         warnOfReplaced(cli.terminal, args);
         exit = await module.run(cli, command.args, optionsOf(command, program) as never);
       },
@@ -78,10 +80,12 @@ export async function runCommandLine(
     if (error instanceof CommanderError && error.exitCode === 0) return EXIT.ok;
     // A command group was called without a subcommand, and commander has already printed its help.
     if (error instanceof CommanderError && error.code === 'commander.help') return EXIT.usage;
-    const terminal = terminalOf(globalOptions(program, args), world);
+    terminal ??= terminalOf(globalOptions(program, args), world);
     const shown = error instanceof CommanderError ? usageError(error, failing ?? program) : error;
     const { code } = terminal.error(withoutPasswords(shown, args));
     return exitCodeOf(code, error);
+  } finally {
+    terminal?.flush();
   }
 }
 

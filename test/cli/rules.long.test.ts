@@ -185,7 +185,7 @@ describe('at a node', () => {
     expect(misnamed.stderr).toContain('a NEW machine "stat" with an empty state, beside state');
   });
 
-  test('a `migrate` without `stateVersion` warns all who take part, and asks those at a terminal', async () => {
+  test('a `migrate` without `stateVersion` warns all who take part, and asks nobody', async () => {
     const stage = await EpochCluster.make(['p0', 'p1'], true);
     const files = {
       'cents.rules': bankRules(100, toCents()),
@@ -202,28 +202,40 @@ describe('at a node', () => {
 
     const local = folderWith({}, stage.folder);
     const next = 'cluster next --rules cents.rules --rules-version 2 --out next.json';
-    expect(seen(await local(next, 'n\n'))).toBe('130 warned asked');
-    expect(seen(await local(next))).toBe('0 warned');
+    expect(seen(await local(next, ''))).toBe('0 warned');
     await writeIdentity(stage.key('p0'), join(stage.folder, 'signer.key'));
     expect(seen(await local('cluster sign next.json --key signer.key'))).toBe('0 warned');
 
     const propose = 'rules propose cents.rules --key p0.key';
-    for (const answer of ['', '\n', 'no\n'])
-      expect(seen(await p0.typed(propose, answer))).toBe('130 warned asked');
-    expect((await local(next, '')).stderr).toContain('[y/N] \n');
-    expect(p0.node.proposals().proposals).toEqual([]);
     expect(seen(await p0.typed('rules propose numbered.rules --key p0.key', ''))).toBe('0');
-    expect(seen(await p0.typed(propose, 'Y\n'))).toBe('0 warned asked');
+    expect(seen(await p0.typed(propose, ''))).toBe('0 warned');
     expect(seen(await p0.typed(`${propose} --yes`, ''))).toBe('0 warned');
     expect(seen(await p0.typed(propose))).toBe('0 warned');
     const { digest, warnings } = (await p0.typed(`${propose} --json`, '')).json;
-    expect(warnings).toMatchObject([{ message: expect.stringContaining(warning) }]);
+    expect(warnings).toMatchObject([
+      { message: expect.stringContaining(warning) },
+      { message: expect.stringContaining('the rules in force are functions') },
+    ]);
 
     const vote = `cluster vote ${digest} --key p1.key --wait`;
-    expect(seen(await p1.typed(vote, '\n'))).toBe('130 warned asked');
+    await until('the proposal has arrived', () =>
+      p1.node.proposals().proposals.some((one) => one.digest === digest),
+    );
     expect((await p1.typed('cluster proposals')).stdout).toContain(warning);
     expect(seen(await p1.typed(`rules show ${digest}`))).toBe('0 warned');
-    expect(seen(await p1.typed(`${vote} --quiet`))).toBe('0 warned');
+    expect(seen(await p0.typed(`cluster vote ${digest} --key p0.key --quiet`))).toBe('0 warned');
+    expect(seen(await p1.typed(vote, ''))).toBe('0 warned');
+
+    const repeat = (await p1.typed('rules propose numbered.rules --key p1.key --json')).json;
+    expect(repeat).toMatchObject({
+      effects: [{ kind: 'migrate' }],
+      warnings: [
+        {
+          message: expect.stringContaining('the same text'),
+          hint: expect.stringContaining('`stateVersion: 1`'),
+        },
+      ],
+    });
   });
 
   test('a number that functions may have had warns proposer and voter, and asks neither', async () => {

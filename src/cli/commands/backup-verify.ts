@@ -39,7 +39,7 @@ export async function run(
     const hasAllMessages = backup.firstIndex === 1 && payloads === backup.end.size;
     if (backup.lacking.length > 0 && !hasAllMessages) throw lacksStates(backup.lacking);
     const but = isUnsigned(backup) ? ', but for what no quorum has signed' : '';
-    terminal.emit(
+    terminal.conclude(
       { verified: true, ...backupJson(backup), payloads },
       [
         `verified${but}: ${visible(dir)} is whole up to index ${backup.end.index}`,

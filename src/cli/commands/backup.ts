@@ -52,7 +52,7 @@ export async function run(
     const { entries, payloads, stateBytes } = copied;
     const silent = unanswered?.members ?? [];
     const abandoned = unanswered?.abandoned ?? 0;
-    terminal.emit(
+    terminal.conclude(
       {
         event: 'saved',
         ...backupJson(backup),

@@ -33,7 +33,7 @@ export async function run(
   } else {
     const path = pathFrom(cwd, options.out);
     await writeCard(card, path);
-    terminal.emit({ event: 'created', name: card.name, card: path, addresses, url: card.url }, path);
+    terminal.conclude({ event: 'created', name: card.name, card: path, addresses, url: card.url }, path);
   }
   for (const address of addresses) remarkOnReach(terminal, card.name, address);
   return EXIT.ok;

@@ -42,7 +42,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterDea
   }
   for (const { share, file } of files) await writeCoinKeyShare(share, file);
   await replaceFile(path, serializeClusterDefinition(definition));
-  terminal.emit(
+  terminal.conclude(
     {
       event: 'dealt',
       file: path,

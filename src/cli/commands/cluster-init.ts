@@ -44,7 +44,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
         'name another file. This command makes a NEW cluster: `quorumcast cluster propose` changes one that runs',
       );
     await replaceFile(path, serializeClusterDefinition(definition));
-    terminal.emit({ event: 'created', file: path, ...clusterObject(definition) }, path);
+    terminal.conclude({ event: 'created', file: path, ...clusterObject(definition) }, path);
   }
   terminal.talk(`${describeCluster(definition, { withThresholds: true })}\n`);
   if (definition.committee.f === 0) {

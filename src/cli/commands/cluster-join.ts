@@ -33,7 +33,7 @@ export async function run(
   await replaceFile(path, serializeClusterDefinition(joined));
   const names = cards.map(({ name }) => name);
   const text = `${names.join(', ')} joined  digest ${joined.shortDigest}`;
-  terminal.emit({ event: 'joined', members: names, file: path, ...clusterObject(joined) }, text);
+  terminal.conclude({ event: 'joined', members: names, file: path, ...clusterObject(joined) }, text);
   terminal.talk(`${describeCluster(joined)}\n`);
   remarkOnMembers(terminal, joined);
   terminal.talk('next: pass this file on until all members are in it; then each compares the');

@@ -22,15 +22,14 @@ import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { memberHere } from '../member/member-here.ts';
 import { readAllRules, rulesOption } from '../rules/input.ts';
 import { withOriginals } from '../rules/originals.ts';
-import { confirmUnnumbered, warnOfUnnumbered } from '../rules/unnumbered.ts';
+import { warnOfUnnumbered } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
-import type { ConfirmOptions } from '../shell/confirm.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { clusterObject, describeCluster } from '../text/cluster-text.ts';
 
 /** Options of `cluster next`. */
-export interface ClusterNextOptions extends ChangeOptions, ConfirmOptions {
+export interface ClusterNextOptions extends ChangeOptions {
   readonly cluster: string;
   readonly dataDir?: string;
   readonly rulesVersion?: number;
@@ -55,8 +54,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
   };
   const next = nextCluster(current, wanted);
-  const warnings = warnOfUnnumbered(terminal, rules);
-  if (warnings.length > 0) await confirmUnnumbered(terminal, options);
+  warnOfUnnumbered(terminal, rules);
   const keyless = next.ordered && options.record !== false ? missingRecordKeys(current, wanted) : [];
   const changes = describeChanges(current, next);
   if (options.out === undefined) {
@@ -66,13 +64,13 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     if (await exists(path))
       throw usage(`${path} exists and is never overwritten`, 'name another file, or move the old one away');
     await replaceFile(path, serializeClusterDefinition(next));
-    terminal.emit(
+    terminal.conclude(
       {
         event: 'proposed',
         file: path,
         changes,
         missingRecordKeys: keyless,
-        warnings,
+        warnings: [],
         ...clusterObject(next),
       },
       path,
@@ -126,7 +124,8 @@ async function rulesAtHand(
   const file = current.rulesFiles.get(digest) ?? stored;
   if (file && rulesDigest(file, nativeSha256) === digest) return file;
   terminal.warn(
-    `\`migrate\` may run a second time: the rules have no \`stateVersion\`, and the present rules ${digest} are not here to compare with. Upgraded members compare them after the change, and then keep the present rules if it would\n  -> give the rules \`stateVersion: 1\` if it has run, or name a member's --data-dir`,
+    `\`migrate\` may run a second time: the rules have no \`stateVersion\`, and the present rules ${digest} are not here to compare with. Upgraded members compare them after the change, and then keep the present rules if it would`,
+    "give the rules `stateVersion: 1` if it has run, or name a member's --data-dir",
   );
   return undefined;
 }

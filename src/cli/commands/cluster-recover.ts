@@ -133,7 +133,7 @@ export async function run(
     throw error;
   });
   await replaceFile(path, serializeClusterDefinition(definition));
-  terminal.emit(
+  terminal.conclude(
     {
       event: 'recovered',
       file: path,

@@ -8,7 +8,7 @@ import { clusterObject, describeCluster } from '../text/cluster-text.ts';
 /** Prints the members of a cluster, its thresholds and its signatures. */
 export async function run(cli: Cli, args: readonly string[]): Promise<ExitCode> {
   const definition = await loadClusterDefinition(pathFrom(cli.cwd, args[0] ?? 'cluster.json'));
-  cli.terminal.emit(clusterObject(definition), describeCluster(definition, { withThresholds: true }));
+  cli.terminal.conclude(clusterObject(definition), describeCluster(definition, { withThresholds: true }));
   await remarkIfSuperseded(cli, definition);
   return EXIT.ok;
 }

@@ -63,7 +63,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
     terminal.talk(
       `You also sign for its rules: \`quorumcast rules show ${shellWord(args[0] ?? 'cluster.json')}\` prints them.\n`,
     );
-  const warnings = await warnOfUnnumberedIn(terminal, definition);
+  await warnOfUnnumberedIn(terminal, definition);
   tellReaders(terminal, name, definition, before);
   const ownIndex = await warnOfVoidedMessages(cli, definition);
   if (signs && before === undefined)
@@ -90,7 +90,6 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
       member: name,
       file: out,
       ownIndex,
-      ...(warnings.length > 0 && { warnings }),
       ...clusterObject(signed, before),
     },
     `${done}  digest ${signed.shortDigest}  ${state.join(';  ')}`,

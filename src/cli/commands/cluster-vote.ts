@@ -5,7 +5,6 @@ import { proposalNamed } from '../../cluster/votes/short-digests.ts';
 import { noteVote } from '../../host/membership/definition/approved.ts';
 import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
 import { shortDigest } from '../../host/membership/definition/definition.ts';
-import { confirmUnnumbered, warnOfEffects } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
@@ -56,13 +55,11 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
     return EXIT.ok;
   }
   const effects = proposal.rules === undefined ? [] : await voter.tellEffects(cli, digest);
-  const warnings = warnOfEffects(cli.terminal, effects);
-  if (effects.some(({ unnumbered }) => unnumbered)) await confirmUnnumbered(cli.terminal, options);
   await noteVote(
     voter.keyPath,
     { digest: bytesOf(view.digest), epoch: view.epoch },
     next,
     options.instead === true,
   );
-  return voter.report(cli, options, 'voted', digest, await voter.cast({ action: 'vote', digest }), warnings);
+  return voter.report(cli, options, 'voted', digest, await voter.cast({ action: 'vote', digest }), effects);
 }

@@ -143,7 +143,7 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
 function report({ terminal, loaded }: { terminal: Cli['terminal']; loaded: LoadedConfig | undefined }): void {
   const file = loaded?.file;
   terminal.emit(
-    { ok: true, file: file ?? null, warnings: loaded?.warnings ?? [] },
+    { ok: true, file: file ?? null, warnings: terminal.takeWarnings().map(({ message }) => message) },
     `ok  ${file ?? 'no config file'}`,
   );
 }

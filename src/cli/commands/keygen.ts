@@ -45,7 +45,7 @@ export async function run(cli: Cli, args: readonly string[], options: KeygenOpti
   // A service keeps all its keys, so an earlier card can be made again.
   if (service === undefined) await writeBoth(identity, keyPath, card, cardPath);
   else await replaceFile(cardPath, serializeCard(card));
-  terminal.emit(
+  terminal.conclude(
     {
       event: 'created',
       name,

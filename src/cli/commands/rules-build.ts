@@ -26,7 +26,7 @@ export async function run(cli: Cli, [source = '']: readonly string[], flags: Bui
       'name another file with --out, or remove this one',
     );
   await replaceFile(path, file);
-  for (const { message, hint } of warnings) terminal.warn(`${message}\n  -> ${hint}`);
+  for (const { message, hint } of warnings) terminal.warn(message, hint);
   const { digest, engine, limits, name: machine = 'state' } = rules;
   terminal.emit(
     { file: path, machine, digest, bytes: file.length, engine, limits, warnings },

@@ -4,7 +4,7 @@ import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { decodeRulesFile, type RulesFile, rulesDigest } from '../../machine/sandbox/rules-file.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { diffOfRules, linesOf } from '../rules/diff.ts';
-import { effectLines } from '../rules/effects.ts';
+import { printEffects } from '../rules/effects.ts';
 import { readRules } from '../rules/input.ts';
 import { findRules, findRulesInForce, type LookupOptions } from '../rules/lookup.ts';
 import type { Cli } from '../shell/cli.ts';
@@ -33,7 +33,7 @@ export async function run(cli: Cli, [what]: readonly string[], options: ShowOpti
   terminal.talk(
     `rules ${digest}\n  ${role}${formatBytes(file.length)}, engine ${engine}\n  ${limitsText.join(' ')}`,
   );
-  for (const line of effectLines(effects ?? [])) terminal.talk(`  ${line}`);
+  printEffects(terminal, effects ?? [], '  ');
   const path = options.out === undefined ? undefined : pathFrom(cwd, options.out);
   if (path !== undefined) {
     if (await exists(path))
@@ -73,7 +73,7 @@ export async function run(cli: Cli, [what]: readonly string[], options: ShowOpti
 /** The proposer controls every character, so escape those that could hide, move or reorder text on a terminal. */
 function printCode({ terminal }: Cli, facts: object, code: string): void {
   const lines = linesOf(code);
-  terminal.emit({ ...facts, code }, lines.map(visible).join('\n'));
+  terminal.conclude({ ...facts, code }, lines.map(visible).join('\n'));
   const suspect = lines.findIndex((line) => visible(line) !== line);
   if (suspect >= 0)
     terminal.warn(

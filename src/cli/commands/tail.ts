@@ -144,6 +144,7 @@ class Tail {
       this.#terminal.warn(
         `no member is called "${visible(name)}" now; the members are ${members.join(', ')}`,
       );
+    this.#terminal.flush();
   }
 
   readonly #isWanted = ({ senderName, base64 }: DeliveryLine): boolean =>

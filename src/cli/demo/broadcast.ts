@@ -142,7 +142,7 @@ class Demo {
         faulty > f
           ? `${faulty} faulty members are more than f=${f}: the guarantees no longer hold`
           : `the others continue without it: ${faulty} of at most f=${f} members are faulty`;
-      this.#cli.terminal.warn(`${failure.message}; ${promised}\n  -> ${failure.hint}`);
+      this.#cli.terminal.warn(`${failure.message}; ${promised}`, failure.hint);
       if (this.#cli.terminal.json)
         this.#cli.terminal.emit({ event: 'ended', member: name, why: failure.message }, '');
     }

@@ -2,6 +2,7 @@ import { visible } from '../../base/visible.ts';
 import type { RulesEffect } from '../../cluster/votes/rules-effect.ts';
 import type { NodeClient } from '../http/http-client.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
 /**
  * The timeout for asking what a proposal would do. It is long, because the node may have to download and load the
@@ -14,6 +15,14 @@ export async function effectsAt(node: NodeClient, proposal: string): Promise<rea
   const path = `/v1/proposals/${proposal}/effects`;
   const body = await node.bytesIfFound(path, { signal: interruptSignal(), timeoutMs: TIMEOUT_MS });
   return body === undefined ? [] : JSON.parse(body.toString()).effects;
+}
+
+/** Prints effects as remarks. Where remarks are hidden, it still prints the warnings among them. */
+export function printEffects(terminal: Terminal, effects: readonly RulesEffect[], indent = ''): void {
+  for (const line of effectLines(effects)) terminal.talk(`${indent}${line}`);
+  if (!terminal.quiet && !terminal.json) return;
+  for (const { machine, kind, text, hint } of effects)
+    if (kind !== 'refuse' && hint !== undefined) terminal.warn(visible(`${machine}: ${text}`), visible(hint));
 }
 
 export function effectLines(effects: readonly RulesEffect[]): string[] {

@@ -107,7 +107,7 @@ interface Loaded {
 async function build({ cwd, terminal }: Cli, path: string, onPath?: OnPath): Promise<Loaded> {
   const { buildRulesFile } = await import('../../host/bundler/build.ts');
   const built = await buildRulesFile(path, { cwd, onPath });
-  for (const { message, hint } of built.warnings) terminal.warn(`${message}\n  -> ${hint}`);
+  for (const { message, hint } of built.warnings) terminal.warn(message, hint);
   return built;
 }
 

@@ -20,7 +20,7 @@ export async function withOriginals(
     const { machine, hasMigrate, stateVersion } = rules;
     const mayRepeat = hasMigrate && stateVersion === undefined;
     const original = mayRepeat ? await originalOf(rules, deployed(machine), find) : undefined;
-    if (original !== undefined) terminal.warn(`${originalText(machine, original)}\n  -> ${NEW_BUILD_HINT}`);
+    if (original !== undefined) terminal.warn(originalText(machine, original), NEW_BUILD_HINT);
     replaced.push({ ...rules, ...original });
   }
   return replaced;

@@ -23,6 +23,12 @@ export interface TerminalOptions {
   readonly color: boolean;
 }
 
+/** An entry of `warnings` in a command's JSON. */
+interface Warning {
+  readonly message: string;
+  readonly hint: string;
+}
+
 const STYLES = { bold: '1', dim: '2', red: '31', green: '32', yellow: '33' } as const;
 
 /** A text style. */
@@ -37,11 +43,18 @@ const OWN_STYLE = new RegExp(`(\u001b\\[(?:0|${Object.values(STYLES).join('|')})
  *
  * `runCli` creates one and hands it to the command, which prints results with `emit` or `table`, and remarks with
  * `talk` or `warn`. `runCli` passes what the command throws to `error`.
+ *
+ * With `json`, warnings become the `warnings` of the first result or error, so that a script still reads one object. Those that
+ * come later, or before `raw` output, are lines of their own on stderr.
  */
 export class Terminal {
   readonly json: boolean;
   readonly quiet: boolean;
   readonly #options: TerminalOptions;
+  /** The warnings that wait for the first object. Undefined once the output has begun. */
+  #warnings: Warning[] | undefined = [];
+  /** The result that waits for further warnings. */
+  #conclusion: object | undefined;
 
   constructor(options: TerminalOptions) {
     this.#options = options;
@@ -61,7 +74,34 @@ export class Terminal {
 
   /** Prints a result: as a JSON object, or as text. */
   emit(value: object, text: string): void {
-    this.raw(`${this.json ? jsonLine(value) : this.#harmless('stdout', text)}\n`);
+    this.raw(`${this.json ? jsonLine(this.#withWarnings(value)) : this.#harmless('stdout', text)}\n`);
+  }
+
+  /** Like `emit`, for a command's only result if warnings may follow it. The JSON waits for those until `flush`. */
+  conclude(value: object, text: string): void {
+    if (this.json) this.#conclusion = value;
+    else this.emit(value, text);
+  }
+
+  /** Prints what `json` has held back. Later warnings are printed at once. */
+  flush(): void {
+    const conclusion = this.#conclusion;
+    this.#conclusion = undefined;
+    if (conclusion !== undefined) this.emit(conclusion, '');
+    for (const { message, hint } of this.takeWarnings()) this.warn(message, hint);
+  }
+
+  /** Hands the warnings that `json` has held back to a caller that prints them itself. */
+  takeWarnings(): readonly Warning[] {
+    const warnings = this.#warnings ?? [];
+    this.#warnings = undefined;
+    return warnings;
+  }
+
+  #withWarnings(value: object): object {
+    if (Array.isArray(value)) return value;
+    const warnings = this.takeWarnings();
+    return warnings.length === 0 ? value : { ...value, warnings };
   }
 
   /**
@@ -83,12 +123,14 @@ export class Terminal {
 
   /** Writes bytes to stdout unchanged. */
   raw(bytes: string | Uint8Array): void {
+    this.flush();
     this.#options.stdout.write(bytes);
   }
 
   /** Like `raw`, but resolves once the bytes are written; to false if stdout is closed. */
   writeAndFlush(bytes: string | Uint8Array): Promise<boolean> {
     const { stdout } = this.#options;
+    this.flush();
     return new Promise((resolve) => {
       stdout.write(bytes, (error) => resolve(error === undefined || error === null));
     });
@@ -117,17 +159,21 @@ export class Terminal {
   }
 
   /** Prints a warning. */
-  warn(text: string): void {
-    if (this.json) return;
-    const label = this.#style('stderr', 'yellow', 'warning');
-    this.#options.stderr.write(`${label}  ${this.#harmless('stderr', text)}\n`);
+  warn(message: string, hint = ''): void {
+    const { stderr } = this.#options;
+    if (!this.json) {
+      const label = this.#style('stderr', 'yellow', 'warning');
+      const text = hint === '' ? message : `${message}\n  -> ${hint}`;
+      stderr.write(`${label}  ${this.#harmless('stderr', text)}\n`);
+    } else if (this.#warnings !== undefined) this.#warnings.push({ message, hint });
+    else stderr.write(`${jsonLine({ event: 'warning', message, hint })}\n`);
   }
 
   /** Prints an error: the problem and its cause, then the remedy. */
   error(error: unknown): DescribedError {
     const described = describeError(error);
     if (this.json) {
-      this.#options.stderr.write(`${jsonLine({ event: 'error', ...described })}\n`);
+      this.#options.stderr.write(`${jsonLine(this.#withWarnings({ event: 'error', ...described }))}\n`);
     } else {
       const code = this.#style('stderr', 'red', described.code);
       // Escape control characters, because the text may come from a file, a node or another member.

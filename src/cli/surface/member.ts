@@ -185,7 +185,7 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
       'the one after that in force, if the rules before have failed or were functions',
       integer(1, 65_535),
     )
-    .option('--yes', 'do not ask about a `migrate` without `stateVersion`')
+    .option('--yes', 'has no effect: this command asks nothing')
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',

@@ -24,7 +24,7 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
       'a name that returns continues its message numbers; upgrade all members first',
     );
   ballotOptions(propose)
-    .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL},"warnings":[]}`)
+    .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL},"effects":[],"warnings":[]}`)
     .action(lazily(() => import('../commands/cluster-propose.ts')));
   const proposals = group
     .command('proposals')
@@ -40,7 +40,10 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
     .argument('<digest>', 'the digest of the proposal; the whole digest if it adds a key')
     .option('--withdraw', 'withdraw the vote, and the proposal if it is yours');
   ballotOptions(vote)
-    .addHelpText('after', `\nWith --json: {"event":"voted"|"withdrawn",${PROPOSAL},"warnings":[]}`)
+    .addHelpText(
+      'after',
+      `\nWith --json: {"event":"voted"|"withdrawn",${PROPOSAL},"effects":[],"warnings":[]}`,
+    )
     .action(lazily(() => import('../commands/cluster-vote.ts')));
   const fetch = group
     .command('fetch')
@@ -60,7 +63,7 @@ export function ballotOptions(command: Command): Command {
   command
     .option('-k, --key <file>', 'the key of your member; default: that of the settings')
     .option('--instead', 'vote although this key has approved a file, which no node has received')
-    .option('--yes', 'do not ask about a `migrate` without `stateVersion`')
+    .option('--yes', 'has no effect: this command asks nothing')
     .option('--wait', 'wait until it is in force; exit code 1 if its rules fail, 2 at the timeout')
     .option('-t, --timeout <duration>', 'how long to wait; default 1m', duration);
   return reach(command);

@@ -16,16 +16,14 @@ import { interrupted, NodeClient } from '../http/http-client.ts';
 import { presentAt } from '../http/present.ts';
 import { exists } from '../input/files.ts';
 import { awaitRules, type RulesProgress } from '../rules/await-rules.ts';
-import { effectLines, effectsAt } from '../rules/effects.ts';
+import { effectsAt, printEffects } from '../rules/effects.ts';
 import { type RulesInput, rulesOption } from '../rules/input.ts';
 import { download } from '../rules/lookup.ts';
 import { withOriginals } from '../rules/originals.ts';
-import type { MigrationWarning } from '../rules/unnumbered.ts';
 import { ownKeys } from '../service/own-keys.ts';
 import { keyIn } from '../service/settings.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
-import type { ConfirmOptions } from '../shell/confirm.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -33,7 +31,7 @@ import { listMachines } from '../state/client.ts';
 import { describeProposal } from '../text/proposal-text.ts';
 
 /** The options of `cluster propose` and `cluster vote`. */
-export interface BallotOptions extends ReachOptions, ConfirmOptions {
+export interface BallotOptions extends ReachOptions {
   readonly key?: string;
   readonly instead?: boolean;
   readonly wait?: boolean;
@@ -136,7 +134,7 @@ export class Voter {
   /** Tells the operator whether the rules of an open proposal would migrate the state. */
   async tellEffects({ terminal }: Cli, digest: string): Promise<readonly RulesEffect[]> {
     const effects = await effectsAt(this.#client, digest);
-    for (const line of effectLines(effects)) terminal.talk(line);
+    printEffects(terminal, effects);
     return effects;
   }
 
@@ -147,7 +145,7 @@ export class Voter {
     event: string,
     digest: string,
     answer: ProposalsView,
-    warnings: readonly MigrationWarning[] = [],
+    effects: readonly RulesEffect[] = [],
   ): Promise<ExitCode> {
     const short = shortDigest(fromHex(digest) ?? new Uint8Array(0));
     const find = (view: ProposalsView): ProposalView | undefined =>
@@ -171,7 +169,10 @@ export class Voter {
     }
     const open = hasLeft ? undefined : find(view);
     if (open !== undefined) {
-      terminal.emit({ event, ...open, votesNeeded, warnings }, describeProposal(open, votesNeeded));
+      terminal.emit(
+        { event, ...open, votesNeeded, effects, warnings: [] },
+        describeProposal(open, votesNeeded),
+      );
       return options.wait === true ? EXIT.unknown : EXIT.ok;
     }
     if (!hasLeft && view.digest !== digest) {
@@ -192,7 +193,18 @@ export class Voter {
     const troubles = progress.filter(({ code }) => code !== EXIT.ok);
     const reasons = troubles.map((one) => one.text);
     terminal.emit(
-      { event, ...voted, digest, shortDigest: short, epoch, state, reasons, votesNeeded, warnings },
+      {
+        event,
+        ...voted,
+        digest,
+        shortDigest: short,
+        epoch,
+        state,
+        reasons,
+        votesNeeded,
+        effects,
+        warnings: [],
+      },
       [text, ...progress.map((one) => one.text)].join('\n'),
     );
     return troubles[0]?.code ?? EXIT.ok;
