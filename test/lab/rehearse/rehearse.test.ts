@@ -87,3 +87,8 @@ test('an assignment to a negative or far index of an array is a difference', () 
   }
   expect(firstDifference([snapshotOf(new Array(1)), snapshotOf([undefined])])).toBeUndefined();
 });
+
+test('a failure says that members have asked with different options', async () => {
+  const { message } = await failureOf((group) => bid(group, 'a', 1, { from: [group.name] }), DUEL);
+  expect(message).toContain('Their arguments differ');
+});
