@@ -189,7 +189,7 @@ interface RehearseOptions {
     readonly withinMs?: number | undefined;
     readonly withinSteps?: number | undefined;
     readonly allow?: readonly string[] | undefined;
-    readonly group?: Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'storage'>> | undefined;
+    readonly group?: Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'moreTransports' | 'storage'>> | undefined;
     readonly signal?: Signal | undefined;
 }
 interface RehearsalWarning {

@@ -53,7 +53,9 @@ export interface RehearseOptions {
   /** The codes of mistakes that are intended, such as `topic-repeated`. They become warnings. */
   readonly allow?: readonly string[] | undefined;
   /** Options of `joinGroup`. `f`, `quotaBytes` and `shards` have the defaults of a lobby. */
-  readonly group?: Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'storage'>> | undefined;
+  readonly group?:
+    | Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'moreTransports' | 'storage'>>
+    | undefined;
   /** Ends the rehearsal, for example when its test has timed out. */
   readonly signal?: Signal | undefined;
 }

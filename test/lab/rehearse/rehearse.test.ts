@@ -56,6 +56,7 @@ test.each([
   [{ ...ALONE, random: () => 0.5 }, 'must return an integer'],
   [{ ...ALONE, random: () => new Uint8Array(1) }, '32 bytes'],
   [{ group: { storage: 'indexeddb' } }, 'rehearse provides'],
+  [{ group: { moreTransports: [] } }, 'rehearse provides'],
   [{ group: { unanimos: true } }, 'no option "unanimos"'],
   [{ group: { f: 2 } }, '`f` must be'],
 ])('refuses the options %j', async (options, text) => {
