@@ -31,9 +31,9 @@ export const COSTS_FILE = new URL('../../../.ci/costs.json', import.meta.url);
 /** What a check is taken to cost until it has been measured. */
 const UNMEASURED_SECONDS = 20;
 
-/** The long tests of groups, their rounds, their relay and their campaigns. */
+/** The long tests of groups, their rounds, their relay, their campaigns, what a rehearsal finds, and the proofs of cards. */
 export const GROUP_TESTS =
-  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|browser-code))/;
+  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|browser-code)|lab\/rehearse\/mistakes|system\/examples\/cards\/proofs)/;
 
 /** The parts of every release that always run. */
 export const RELEASED_ALWAYS = ['data', 'types'];
