@@ -17,7 +17,6 @@ const GUIDES = [
   'lobby',
   'ask',
   'rounds',
-  'same-state',
   'rehearse',
   'unanimous',
   'secrets',
