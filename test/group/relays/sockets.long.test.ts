@@ -173,7 +173,7 @@ test('a relay that sends pings and reads nothing does not fill the memory of a m
   // The pongs for the long ones fill the kernel's buffers. Each flood ends with the response to a probe.
   for (let count = 0; count < 100; count += 1) flood(Buffer.of(0x89, 125, ...Buffer.alloc(125)), 500);
   for (let count = 0; count < 50; count += 1) flood(Buffer.of(0x89, 0), 10_000);
-  // The member stops reading, and so misses the responses.
+  // `ws` ends a connection whose pongs pile up.
   const outcomes = [once(bad.server, 'connection').then(() => 'reconnects'), once(member, 'exit')];
   expect(await Promise.race(outcomes)).toBe('reconnects');
 });
