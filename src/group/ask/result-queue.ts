@@ -2,11 +2,19 @@
  * Hands out the results of `ask` in the sequence in which their rounds closed. It hands out one in each task, so that the calls
  * which follow from one result are known before the next is chosen.
  *
- * Invariant: a result waits for every called round that has closed earlier, even if that still lacks its keys. An open round will
+ * Invariant: a result waits for every called round that has closed earlier, even if that still lacks its keys or its draw. An open round will
  * close at a higher index, and so holds up nothing.
  */
 
+import { codeOf } from '../../base/realm.ts';
 import type { NodeClock } from '../../node/clock.ts';
+
+/** These can arise after a race was decided, and a liar can cause a conflict at any time. After a reload they must not win it. */
+const REFUSALS: readonly unknown[] = [
+  'ERR_IDEMPOTENCY_CONFLICT',
+  'ERR_BACKLOG_FULL',
+  'ERR_PAYLOAD_TOO_LARGE',
+];
 
 interface WaitingCall {
   /** Returns the index at which the round has closed; undefined if it has not. */
@@ -27,7 +35,7 @@ export class ResultQueue {
     this.#soon = soon;
   }
 
-  /** Resolves like `work`, once it is its turn. A rejection does not wait. */
+  /** Settles like `work`, once it is its turn. The refusal of an open round follows all closed ones; other errors do not wait. */
   async inTurn<Result extends { readonly index: number }>(
     work: Promise<Result>,
     closedAt: WaitingCall['closedAt'],
@@ -36,16 +44,22 @@ export class ResultQueue {
     this.#calls.add(call);
     try {
       const result = await work;
-      call.index = result.index;
-      await new Promise<void>((release) => {
-        call.release = release;
-        this.#schedule();
-      });
+      await this.#turnOf(call, result.index);
       return result;
+    } catch (error) {
+      if (REFUSALS.includes(codeOf(error))) await this.#turnOf(call, closedAt() ?? Number.MAX_SAFE_INTEGER);
+      throw error;
     } finally {
       this.#calls.delete(call);
       this.#schedule();
     }
+  }
+
+  #turnOf(call: WaitingCall, index: number): Promise<void> {
+    return new Promise((release) => {
+      Object.assign(call, { index, release });
+      this.#schedule();
+    });
   }
 
   #schedule(): void {
