@@ -94,12 +94,16 @@ interface AskResult<Output = unknown> {
     readonly answers: Map<string, Output>;
     readonly index: number;
 }
-declare function ask<Input = unknown, Output = Input>(group: Group, topic: string, options: AskOptions<Input, Output> & {
-    readonly random: true;
-}): Promise<AskResult<Output> & {
+interface Drawn {
     readonly random: Uint8Array;
-}>;
-declare function ask<Input = unknown, Output = Input>(group: Group, topic: string, options: AskOptions<Input, Output>): Promise<AskResult<Output>>;
+}
+declare function ask<Input = unknown, Output = Input, _Added extends Drawn = Drawn>(group: Group, topic: string, options: AskOptions<Input, Output> & {
+    readonly random?: false | undefined;
+}): Promise<AskResult<Output>>;
+declare function ask<Input = unknown, Output = Input, Added extends Drawn = Drawn>(group: Group, topic: string, options: AskOptions<Input, Output> & {
+    readonly random: true;
+}): Promise<AskResult<Output> & Added>;
+declare function ask<Input = unknown, Output = Input, _Added extends Drawn = Drawn>(group: Group, topic: string, options: AskOptions<Input, Output>): Promise<AskResult<Output>>;
 
 // group/join
 declare function joinGroup<_Result extends JoinedGroup = JoinedGroup>(options: GroupOptions & {

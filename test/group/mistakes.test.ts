@@ -93,3 +93,21 @@ test.each([
   for (let count = 0; count < 200; count += 1) await call(group);
   expect(warnings).toEqual([`topic-repeated: ${kind} "move" has repeated its result 100 times`]);
 });
+
+test('`gather` warns if it drops a changed value, in an open round and after a restart', async () => {
+  const world = new GroupWorld(2, 1);
+  const [anna, ben] = await world.startAll({ unanimous: true });
+  const warned = [expect.stringMatching(/^value-changed: gather "commit"/)];
+  const before = warningsOf(ben);
+  const calls = ['first', 'second'].map((value) => ben.group.gather('commit', value));
+  await world.pass(100);
+  expect(before).toEqual(warned);
+  await world.wait(Promise.all([...calls, anna.group.gather('commit', 'other')]));
+  ben.kill();
+  const again = await world.start(1, { unanimous: true });
+  const after = warningsOf(again);
+  await world.wait(again.group.gather('commit', 'first'));
+  expect(after).toEqual([]);
+  await world.wait(again.group.gather('commit', 'second'));
+  expect(after).toEqual(warned);
+});

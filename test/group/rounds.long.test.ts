@@ -281,13 +281,13 @@ async function nearlySpent(world, leftBytes) {
 }
 const drawOrCode = (member) => draw(member, 'last').catch(({ code }) => code);
 
-test('members whose quota ends before they reveal come to rest, and a second call has the result', async () => {
+test('members whose quota ends before they reveal come to rest, and get no result that a reload would lose', async () => {
   const world = new GroupWorld(4, 15);
   const members = await nearlySpent(world, 10_000);
   const codes = Promise.all(members.map(drawOrCode));
   expect(await comesToRest(world)).toBe(true);
   expect(await codes).toEqual(Array(4).fill('ERR_PAYLOAD_TOO_LARGE'));
-  expect(await common(world, members, drawOrCode)).toMatch(/^[0-9a-f]{64}$/);
+  expect(await common(world, members, drawOrCode)).toBe('ERR_PAYLOAD_TOO_LARGE');
 });
 
 test('members whose quota ends before they confirm get the error at every call', async () => {

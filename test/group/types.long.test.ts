@@ -70,6 +70,20 @@ const PROGRAM = `
     return [group, await group.random('roll'), (await group.close()).leftBehind, sharded.gather, asserted.gather, leftBehind];
   }
 
+  export const askDouble: typeof ask = async () => ({ answers: new Map(), index: 1 });
+  export const askWrapper: typeof ask = (group, topic, options) => ask(group, topic, { ...options, timeoutMs: 1 });
+  export const askPassed: typeof ask = (...call) => ask(...call);
+
+  export async function rolling(group: Group): Promise<readonly [number | undefined, Uint8Array]> {
+    // @ts-expect-error only the option brings the bytes
+    (await ask(group, 'plain', { timeoutMs: 1 })).random;
+    (await ask<number>(group, 'typed', { timeoutMs: 1, random: true })).random.length;
+    const { answers, random } = await ask(group, 'roll', { schema: v.number(), timeoutMs: 1, random: true, onChange: ({ own }) => own?.toFixed() });
+    // @ts-expect-error the bytes have their type
+    random.toFixed();
+    return [answers.get('anna'), random];
+  }
+
   export async function asking(group: Group, show: (question: Question) => void): Promise<readonly [number | undefined, unknown]> {
     const schema = v.pipe(v.string(), v.transform(Number));
     const { answers } = await ask(group, 'bid', { schema, timeoutMs: 1, onChange({ own, answer }) {

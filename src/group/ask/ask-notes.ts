@@ -22,11 +22,14 @@ interface SavedTexts {
 interface SavedNotes extends SavedTexts {
   readonly deadlines: readonly (readonly [id: string, at: number, isFixed?: true])[];
   readonly textFiles?: number;
+  readonly drawsMax?: number;
 }
 
 export class AskNotes {
   /** By id: when this member's time is up in a round that is not finished. */
   readonly deadlines: Map<string, StoredDeadline>;
+  /** The most draws of questions that this member has had open at once. A start keeps room for them until it has read the log. */
+  drawsMax: number;
   readonly #files: MemberFiles;
   /** By id: the unsealed answers of finished rounds whose outcomes the saved book lacks, as far as `ask-notes` has them. */
   readonly #recent: Map<string, Texts>;
@@ -42,6 +45,7 @@ export class AskNotes {
   private constructor(files: MemberFiles, saved: SavedNotes | undefined) {
     this.#files = files;
     this.deadlines = new Map(saved?.deadlines.map(([id, at, isFixed = false]) => [id, { at, isFixed }]));
+    this.drawsMax = saved?.drawsMax ?? 0;
     this.#recent = new Map(saved?.texts);
     this.#textFiles = saved?.textFiles ?? 0;
   }
@@ -84,6 +88,13 @@ export class AskNotes {
     this.#writing ??= this.#write();
   }
 
+  /** Raises `drawsMax`, and resolves once that is stored. */
+  async raiseDraws(count: number): Promise<void> {
+    this.drawsMax = count;
+    this.save();
+    await this.#writing;
+  }
+
   /** Resolves once the changes so far are written. Later ones are not. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -108,6 +119,7 @@ export class AskNotes {
       deadlines: [...this.deadlines].map(([id, { at, isFixed }]) => (isFixed ? [id, at, true] : [id, at])),
       texts: [...this.#recent],
       ...(this.#textFiles > 0 && { textFiles: this.#textFiles }),
+      ...(this.drawsMax > 0 && { drawsMax: this.drawsMax }),
     } satisfies SavedNotes);
   }
 

@@ -3,7 +3,7 @@
  *
  * Invariants:
  * - Nothing is sent or computed before the book knows the stored order and this member's stored messages.
- * - This member enters a round only if its quota has room for all its messages in that round, and other messages leave that room.
+ * - This member enters a round only if its quota has room for all its messages in that round and its draw, and other messages leave that room.
  */
 
 import { bytesEqualAt, concatBytes } from '../../base/bytes.ts';
@@ -22,6 +22,7 @@ import { CatchUp } from '../books/catch-up.ts';
 import { compute } from '../books/key-exchange.ts';
 import { type FollowerOptions, OrderFollower } from '../books/order-follower.ts';
 import { broadcastOfRound, isTemporary, RETRY_MS, unorderedMessages } from '../books/own-messages.ts';
+import type { QuotaReserve } from '../books/quota-reserve.ts';
 import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 import type { AskNotes } from './ask-notes.ts';
@@ -39,6 +40,7 @@ export interface AskRunnerOptions extends FollowerOptions {
   /** The content of the file `asks`, if there is one. */
   readonly saved: string | undefined;
   readonly notes: AskNotes;
+  readonly reserve: QuotaReserve;
 }
 
 /** What a runner reports. */
@@ -47,6 +49,8 @@ export interface AskListener {
   onStep(): void;
   /** Called as soon as a round has finished. By the next step, the rest of a burst may have evicted its outcome. */
   onFinished(id: string, outcome: AskOutcome): void;
+  /** This member's entry into a round is accepted for broadcast. */
+  onEntered(id: string): void;
   /** This member's answer in a round is stored. */
   onAnswered(id: string): void;
   /** A message of this round cannot be sent, and the call is withdrawn. */
@@ -79,8 +83,8 @@ export class AskRunner {
   #isComputing = false;
   /** Nothing is sent after a refusal, until it has been handled. A later message must not overtake the refused one. */
   #isPausing = false;
-  /** Whether the message that is being sent has room reserved for it. */
-  #isUsingReserve = false;
+  /** How many writes of `AskNotes.drawsMax` are under way. Nothing is sent meanwhile. */
+  #noting = 0;
 
   constructor(options: AskRunnerOptions, listener: AskListener) {
     const { plan, node, secret, notes } = options;
@@ -157,21 +161,32 @@ export class AskRunner {
     });
   }
 
+  /** Makes sure that a reload keeps room for this many draws, before another question is entered. */
+  noteDraws(count: number): void {
+    const { plan, notes } = this.#options;
+    if (plan.quotaBytes === undefined || count <= notes.drawsMax) return;
+    this.#noting += 1;
+    void notes.raiseDraws(count).then(() => {
+      this.#noting -= 1;
+      this.step();
+    });
+  }
+
   /** The lengths of the messages for which a new one must leave room in the quota. */
   reservedBytes(): readonly number[] {
     if (!this.isReady) return this.#reservedAtStart();
-    if (this.#isUsingReserve || this.book.rounds.size === 0) return [];
+    if (this.book.rounds.size === 0) return [];
     return [...this.book.rounds.values()].flatMap((round) =>
       round.owedBytes().map((bytes) => messageBytesOf(round.topic, bytes)),
     );
   }
 
-  /** Until the book is restored, each stored deadline stands for a round with the longest answer, a vote and a key. */
+  /** Until the book is restored, each stored deadline or draw stands for a round with the longest answer, a vote and a key. */
   #reservedAtStart(): readonly number[] {
     const { plan, notes } = this.#options;
     const bodies = [answerBytes(plan.cluster.committee, true, ANSWER_BYTES_MAX), 0, FIELD_BYTES];
     const messages = bodies.map((bytes) => messageBytesOf('', TOPIC_BYTES_MAX + bytes));
-    return [...notes.deadlines].flatMap(() => messages);
+    return Array.from({ length: notes.deadlines.size + notes.drawsMax }, () => messages).flat();
   }
 
   get #isRunning(): boolean {
@@ -184,7 +199,7 @@ export class AskRunner {
         this.#restore(this.#earlier);
       this.#listener.onStep();
       this.changed.notify();
-      if (!this.#isRunning) return;
+      if (!this.#isRunning || this.#noting > 0) return;
       for (const round of this.book.rounds.values())
         for (let message = round.due(); message !== undefined && !this.#isPausing; message = round.due())
           this.#send(round, message);
@@ -217,21 +232,20 @@ export class AskRunner {
   }
 
   #send(round: AskRound, message: AskMessage): void {
-    const { node, plan } = this.#options;
+    const { node, plan, reserve } = this.#options;
     const { publisher } = node.current;
     const payload = allowReserved(concatBytes(ASK_MARKER, encodeAsk(round.topic, message)));
     if (message.type === 'key' && thresholdsOf(plan.cluster.committee).hasEarlyResults)
       for (const peer of this.#channel.peers()) this.#channel.send(peer, payload);
     const before = publisher.lastSeq;
-    this.#isUsingReserve = message.type !== 'enter';
-    const accepted = broadcastOfRound(this.#options, payload);
-    this.#isUsingReserve = false;
+    const accepted = reserve.spend(message.type !== 'enter', () => broadcastOfRound(this.#options, payload));
     if (publisher.lastSeq === before) {
       this.#isPausing = true;
       accepted.catch((error: unknown) => this.#onRefused(round, error));
       return;
     }
     round.sent(message);
+    if (message.type === 'enter') this.#listener.onEntered(round.id);
     // If it cannot be stored, the member stops.
     accepted.then(
       () => void ('text' in message && this.#listener.onAnswered(round.id)),

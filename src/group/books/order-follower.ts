@@ -120,12 +120,13 @@ export class OrderFollower {
       this.failure = forGroups(asFailure(this.#book, error));
       this.save();
     }
+    this.#advanced.notify();
     this.#book.onStopped();
   }
 
-  /** Resolves once the book has seen this index. It never settles if the follower stops before. */
+  /** Resolves once the book has seen this index, or the follower has stopped. */
   async reach(index: number): Promise<void> {
-    while (this.#index < index) await this.#advanced.wait();
+    while (this.#index < index && this.failure === undefined) await this.#advanced.wait();
   }
 
   /** Waits while `isAhead`. Gives up after `timeoutMs`, or once too few members are connected. Resolves to the time spent. */

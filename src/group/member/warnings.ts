@@ -30,6 +30,8 @@ const MISTAKES = {
     'use arrays and plain objects, such as `[...set]` or `Object.fromEntries(map)`, and await a promise first',
   'topic-repeated':
     'a topic has one result for good, so a loop that waits for another never ends. Put a counter into the topic',
+  'value-changed':
+    'only the first value for a topic counts, also after a restart. Use a new topic, or store a random value before you contribute it. Never store or reuse a signing nonce: begin a new attempt',
 } as const;
 /** How many warnings are given for each kind of mistake and each member that causes it, and how long their messages can be. */
 const MISTAKES_MAX = 3;

@@ -77,6 +77,8 @@ class Account {
 export class Quota {
   /** The payload bytes of all instances that were in the log at the start, or have been delivered since. */
   payloadBytes = 0;
+  /** The lengths of the messages that a question's draw needs room for; none unless the application asks with `random`. */
+  drawBytes: () => readonly number[] = () => [];
   readonly #epoch: RunningEpoch;
   readonly #files: MemberFiles;
   readonly #bytesMax: number;
@@ -142,7 +144,8 @@ export class Quota {
    * never exceeds its quota, so it stops with a small rest.
    */
   isExhaustedBy(member: NodeId): boolean {
-    return this.leftBytes(member) < ROUNDS_LEFT_MIN * roundBytes(this.#n) || this.isExceededBy(member);
+    const needed = ROUNDS_LEFT_MIN * roundBytes(this.#n) + this.#costOfAll(this.drawBytes());
+    return this.leftBytes(member) < needed || this.isExceededBy(member);
   }
 
   /** Whether this member refuses the next message of a sender. */
@@ -180,7 +183,7 @@ export class Quota {
     const { open } = this.#ownAccount();
     const { messages: waiting, bytes: waitingBytes } = member.pending;
     const refund = this.#openMarksCost();
-    const kept = reserved().reduce((sum, length) => sum + this.#costOf(FRAMING_BYTES + length), 0);
+    const kept = this.#costOfAll(reserved());
     const cost = messages.reduce((sum, { length }) => sum + this.#costOf(FRAMING_BYTES + length), kept);
     if (this.#fits(self, cost + waiting * this.#costOf(FRAMING_BYTES) + waitingBytes - refund)) return;
     if (this.#fits(self, cost + waitingBytes - open.size * this.#costOf(markPayloadBytesMax(this.#n))))
@@ -215,6 +218,11 @@ export class Quota {
 
   #costOf(payloadBytes: number): number {
     return roundBytes(this.#n) + payloadBytes;
+  }
+
+  /** What messages of these lengths cost, each in an instance of its own. */
+  #costOfAll(lengths: readonly number[]): number {
+    return lengths.reduce((sum, length) => sum + this.#costOf(FRAMING_BYTES + length), 0);
   }
 
   #fits(sender: NodeId, cost: number): boolean {

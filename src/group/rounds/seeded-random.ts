@@ -15,7 +15,7 @@ const WORD_VALUES = 0x1_0000_0000;
 /**
  * Turns the 32 bytes of `group.random` into any number of unbiased integers and shuffles. The same bytes and the same sequence of
  * calls give the same results in every engine and release. Whoever knows the bytes knows all results, so draw anew for anything
- * that must not be known yet.
+ * that must not be known yet. Pass an unchanged draw, and hash anything else first: similar seeds begin with the same results.
  * @throws QuorumcastError ERR_USAGE, also from its functions
  * @example
  * ```ts

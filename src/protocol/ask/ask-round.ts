@@ -145,6 +145,11 @@ export class AskRound {
     return (this.#ownEntry ?? this.#call)?.terms;
   }
 
+  /** Whether this member has yet to broadcast its entry. */
+  get owesEntry(): boolean {
+    return !this.isClosed && this.#ownEntry === undefined;
+  }
+
   /** This member's answer, which may not be ordered yet; undefined if it has given none. */
   get ownText(): Uint8Array | undefined {
     const { self, secret } = this.#context;

@@ -4,12 +4,12 @@ const file = 'protocol/rounds/draw.js';
 /** Makes a member also publish its points of `dealers`, once, before all f+1 are chosen. */
 const publishEarly = (dealers) => ({
   file,
-  find: 'return [...this.#supply(), ...this.#confirm()];',
+  find: 'return messages;',
   replace: `
     const { deals, chosen } = this.state;
-    const points = this.isOut ? [] : ${dealers}.map((dealer) => [dealer, this.#open(dealer, deals[dealer])]);
+    const points = this.isOut || this.#isChosen ? [] : ${dealers}.map((dealer) => [dealer, this.#open(dealer, deals[dealer])]);
     this.isOut ||= points.length > 0;
-    return [...this.#supply(), ...this.#confirm(), ...(points.length > 0 ? [{ type: 'reveal', points }] : [])];`,
+    return [...messages, ...(points.length > 0 ? [{ type: 'reveal', points }] : [])];`,
   correctDealers: 1,
 });
 
