@@ -1,0 +1,124 @@
+// Questions with `random` at the end of the quota, and at the limits on open rounds.
+import { describe, expect, test } from 'vitest';
+import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
+import { spendQuota } from '../../../src/lab/campaigns/groups/hardships.ts';
+import { isolate, sentBy } from '../asking.ts';
+import { AT_ONCE, isSettled, QUOTA, roll, sameResult, seated, topics, watch } from './table.ts';
+
+const gatherEnd = ({ group }) => watch(group.gather('end', '').then(({ index }) => index));
+
+describe('other messages leave room for the draw', () => {
+  const BID = { sealed: true, from: ['p01'], timeoutMs: 30_000 };
+
+  test.each([
+    ['before', 1],
+    ['after', 2],
+  ])('%s its deals are chosen', async (_, callers) => {
+    const { world, members } = await seated(2, QUOTA);
+    const calls = members.slice(0, callers).map((member) => roll(member, 'bid', BID));
+    await world.pass(2_000);
+    await world.wait(spendQuota(members[0]));
+    await sameResult(world, [...calls, roll(members[1], 'bid', BID)]);
+  });
+
+  test('at once after a reload, although the question has not opened', async () => {
+    const { world, members, reload } = await seated(2, QUOTA);
+    roll(members[0], 'bid', BID);
+    await world.pass(2_000);
+    function onStarted({ node, quota }) {
+      for (let bytes = quota.leftBytes(0); bytes > 1_000_000; bytes -= 500)
+        watch(node.broadcast(new Uint8Array(bytes)));
+    }
+    await reload(0, { onStarted });
+    await world.pass(2_000);
+    expect(sentBy(members[0])).toBe(3);
+    await sameResult(
+      world,
+      members.map((member) => roll(member, 'bid', BID)),
+    );
+  });
+
+  test('so that a reload does not leave the die to a liar', async () => {
+    const { world, members, reload } = await seated(4, QUOTA);
+    // The liar's deal is chosen, and only p01 and p02 hold points of it.
+    lieInDraws(members[3].parts, (message) =>
+      message.type === 'confirm'
+        ? { ...message, deals: message.deals.filter(([dealer]) => dealer !== 1) }
+        : DRAW_LIES['deals a bad point'](message),
+    );
+    const calls = members.slice(1).map((member) => roll(member, 'bid', BID));
+    await world.pass(2_000);
+    const [{ round }] = members[1].parts.rounds.book.unresolved().values();
+    expect(round.state.chosen).toContain(3);
+    await world.wait(spendQuota(members[2]));
+    await sameResult(world, [...calls, roll(members[0], 'bid', BID)]);
+    await sameResult(world, [calls[0], roll(await reload(1), 'bid', BID)]);
+  });
+});
+
+test('the others learn that a member has too little quota for a question with its draw', async () => {
+  const { world, members } = await seated(2, QUOTA);
+  await world.wait(
+    members[0].group.broadcast(new Uint8Array(QUOTA.quotaBytes - 12_000), { waitFor: 'ordered' }),
+  );
+  expect(members[1].group.status().quota.exhausted).toEqual([]);
+  const [refused] = members.map((member) => roll(member, 'move'));
+  await world.pass(2_000);
+  expect([refused.error?.code, members[1].group.status().quota.exhausted]).toEqual([
+    'ERR_PAYLOAD_TOO_LARGE',
+    ['p00'],
+  ]);
+});
+
+test('a member with 32 open rounds is refused before it enters, and can ask again', async () => {
+  const { world, members } = await seated(4);
+  members.pop().kill();
+  const gather = ({ group }) => Promise.all(topics(32).map((topic) => group.gather(topic, '')));
+  void gather(members[0]);
+  const refused = roll(members[0], 'move', AT_ONCE);
+  await world.pass(2_000);
+  expect([refused.error?.code, sentBy(members[0])]).toEqual(['ERR_BACKLOG_FULL', 32]);
+  await world.wait(Promise.all(members.map(gather)));
+  await sameResult(
+    world,
+    members.map((member) => roll(member, 'move', { ...AT_ONCE, from: ['p01'] })),
+  );
+});
+
+test('refused questions leave no draws behind', async () => {
+  const { world, members, reload } = await seated(2);
+  for (const topic of topics(32, 'open ')) roll(members[0], topic, { random: false });
+  const refused = topics(32).map((topic) => roll(members[0], topic));
+  await world.pass(2_000);
+  expect(refused.map(({ error }) => error?.code)).toEqual(Array(32).fill('ERR_BACKLOG_FULL'));
+  await reload(0);
+  await sameResult(world, members.map(gatherEnd));
+});
+
+test('nor do aborted ones', async () => {
+  const { world, members, reload } = await seated(2);
+  const view = new AbortController();
+  for (const member of members)
+    for (const topic of topics(32)) roll(member, topic, { timeoutMs: 2_000, signal: view.signal });
+  await world.pass(1_000);
+  view.abort();
+  await world.pass(5_000);
+  await reload(0);
+  await sameResult(world, members.map(gatherEnd));
+});
+
+test('a member that was cut off gets more than 32 results, and sends nothing for them', async () => {
+  const { world, members } = await seated(4, QUOTA);
+  const reconnect = isolate(world, members[3]);
+  await world.pass(60_000);
+  const turns = [];
+  for (const topic of topics(34)) {
+    const calls = members.map((member) => roll(member, topic, { ...AT_ONCE, from: ['p00'] }));
+    await world.until(() => isSettled(calls[0]));
+    turns.push(calls);
+  }
+  await world.pass(2_000);
+  reconnect();
+  for (const calls of turns) await sameResult(world, calls);
+  expect(sentBy(members[3])).toBe(0);
+});
