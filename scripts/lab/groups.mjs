@@ -4,16 +4,18 @@
 //   --only PART      faults: a hostile relay, crashes and the simulator's liars
 //                    times: honest links, and liars that try to slow moves, draws and questions down
 //                    asks: a game on ask, with liars, reloads, trimmed logs, used-up quotas and members that leave
+//                    dice: questions with random until a quota ends, with liars that try to open each die early
 //                    unanimous: a game of a unanimous group, which must finish without liars, and be safe with up to n-1
 //                    relays: a dishonest relay beside an honest one, with f liars and reloads. No timely answer may be lost
 //   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead, block or mixed. Default: the seed decides
-//   --members N      4 to 31, or from 2 with --only unanimous or relays. Default: the seed decides
-//   --code CODE      what correct members run in the parts faults, asks and unanimous: node or browser. Default: browser for every third seed
+//   --members N      4 to 31, or from 2 with --only dice, unanimous or relays. Default: the seed decides
+//   --code CODE      what correct members run in the parts faults, asks, dice and unanimous: node or browser. Default: browser for every third seed
 //   --minutes N      begins no seed after that time
 //   --json           a line of JSON for each run
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
+import { runDice } from '../../dist/lab/campaigns/groups/dice-run.js';
 import { runRelays } from '../../dist/lab/campaigns/groups/relays-run.js';
 import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
 import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
@@ -78,6 +80,13 @@ async function asks(seed) {
   };
 }
 
+async function dice(seed) {
+  const n = members ?? (seed % 5 < 2 ? 2 + (seed % 5) : SIZES[seed % SIZES.length]);
+  const { code, run } = await onChosenCode(runDice, { seed, n });
+  const summary = `${run.dice} dice, reached ${run.reached.join(', ')}`;
+  return { n, code, liar: `${run.ending}, each liar ${run.lie}`, run, summary };
+}
+
 async function unanimous(seed) {
   const n = members ?? UNANIMOUS_SIZES[seed % UNANIMOUS_SIZES.length];
   const { code, run } = await onChosenCode(runUnanimous, { seed, n });
@@ -92,7 +101,7 @@ async function relays(seed) {
   return { n, liar: `liars: ${run.liars}`, run, summary: `reached ${run.reached.join(', ')}` };
 }
 
-const PARTS = { faults, times, asks, unanimous, relays };
+const PARTS = { faults, times, asks, dice, unanimous, relays };
 const TEXT = { type: 'string' };
 const { values: flags, positionals } = flagsOf(
   () =>
@@ -114,7 +123,7 @@ const CHOICES = { only: Object.keys(PARTS), tactic: [...new Set(TIMED_LIARS)], c
 for (const [flag, choices] of Object.entries(CHOICES))
   if (flags[flag] !== undefined && !choices.includes(flags[flag]))
     refuse(`--${flag} ${flags[flag]}: it must be one of ${choices.join(', ')}`);
-const membersMin = ['unanimous', 'relays'].includes(flags.only) ? 2 : 4;
+const membersMin = ['dice', 'unanimous', 'relays'].includes(flags.only) ? 2 : 4;
 const members = numberIn(flags.members, 'members', membersMin);
 if (members !== undefined && !(Number.isInteger(members) && members <= 31))
   refuse(`--members ${members}: it must be a whole number from ${membersMin} to 31`);

@@ -11,6 +11,7 @@ import { ORDER_MUTANTS } from '../../protocol/order/mutants.ts';
 import { DRAW_MUTANTS } from '../../protocol/rounds/mutants.ts';
 import { SUBSET_MUTANTS } from '../../protocol/subset/mutants.ts';
 import { NO_CODED_ECHO, NO_ECHO } from '../explorer/mutants.ts';
+import { DICE_MUTANTS } from '../virtual/dice-mutants.ts';
 import { ASK_MUTANTS, BROWSER_MUTANTS, GROUP_MUTANTS, TIMED_MUTANTS } from '../virtual/group-mutants.ts';
 import { LEDGER_MUTANTS } from '../virtual/ledger-mutants.ts';
 import { ASSERTED_MUTANTS, QUORUM_MUTANTS } from '../virtual/quorum-mutants.ts';
@@ -28,6 +29,7 @@ describe.each([
   ['the draw', DRAW_MUTANTS],
   ['the sealing', [...LEAKS, UNCOMPARED_BOXES]],
   ['games on ask', ASK_MUTANTS],
+  ['games with dice', DICE_MUTANTS],
   ['the ledger', LEDGER_MUTANTS],
   ['changes with a quorum', QUORUM_MUTANTS],
   ['the assertions', ASSERTED_MUTANTS.map((one) => ({ ...one, find: one.find + (one.after ?? '') }))],
