@@ -30,7 +30,8 @@ export interface RehearseOptions {
   readonly liars?: Readonly<Record<string, Rules>> | undefined;
   /**
    * Chooses the result of `group.random`: the first integer that `seededRandom` makes of it, a list of up to eight of them, or all
-   * 32 bytes. Undefined keeps the real draw. It is called once for each topic of a run.
+   * 32 bytes. Undefined keeps the real draw. It is called once for each draw of a run, also for that of `ask` with `random`,
+   * where it gets the question's topic.
    */
   readonly random?: ((topic: string) => number | readonly number[] | Uint8Array | undefined) | undefined;
   /** The integer that decides keys, draws and disturbances. Default 1. */

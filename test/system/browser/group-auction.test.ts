@@ -175,12 +175,13 @@ test("the README's auction, in the lobby of the guide, draws a tie, and survives
   ]) {
     const bidding = guests.map(async (lobby) => {
       const group = await lobby.group;
-      const { answers } = await ask(group, lot, {
+      const { answers, random } = await ask(group, lot, {
+        random: true,
         sealed: true,
         timeoutMs: 60_000,
         onChange: ({ answer }) => answer?.(2),
       });
-      winnerOfTie = lobby.nameOf(seededRandom(await group.random(lot)).shuffled(answers.keys())[0]);
+      winnerOfTie = lobby.nameOf(seededRandom(random).shuffled(answers.keys())[0]);
     });
     await tab.see('#bidButton', lot);
     await tab.fill('#bidInput', `${own}`);
