@@ -1,9 +1,9 @@
-// `rehearse` runs the rules at every player in virtual time, so a time-out takes no real time. It fails by itself if players come to
+// `rehearse` runs the rules at every player in virtual time, so a timeout takes no real time. It fails by itself if players come to
 // different results, also after a reload. Unless a test names others, the players are anna, ben, cleo and dan.
 import { ask, assertSame, type JoinedGroup } from 'quorumcast/group';
 import { type Player, rehearse } from 'quorumcast/rehearse';
 import { expect, test } from 'vitest';
-import { playDice, playTable, TURNS, type View } from './game.ts';
+import { type Game, playDice, playTable, TURNS, type View } from './game.ts';
 import { LIMITS } from './seat.ts';
 
 const TURN_MS = 30_000;
@@ -113,11 +113,12 @@ test('nobody misses a game by checking the list slowly, or by a short absence be
 });
 
 // Raise `seeds` after a change of the rules. Each is another run with delays, reloads, missed turns and a liar.
+// `spread` lets them strike anywhere in the game.
 test.each([
   ['two', TWO],
   ['four', FOUR],
 ])('%s players come to the same end, whatever disturbs them', async (_, table) => {
   await expect(
-    rehearse((group) => playTable(group, viewOf(1)), { ...table, seeds: 3 }),
+    rehearse((group) => playTable(group, viewOf(1)), { ...table, seeds: 3, spread: true }),
   ).resolves.toBeDefined();
 });

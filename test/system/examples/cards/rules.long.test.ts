@@ -130,6 +130,6 @@ test('two agree on their table through delays, reloads and missed turns', async 
       pageWith(['all', 'knock', 'pass'], [group.name === 'anna' ? 'yes' : 'no']),
       DECK.slice(0, 9),
     );
-  const { result } = await rehearse(rules, { ...DUEL, liars: {}, seeds: 1 + runs(8) });
+  const { result } = await rehearse(rules, { ...DUEL, liars: {}, seeds: 1 + runs(8), spread: true });
   expect(result).toHaveLength(1);
 });
