@@ -3,7 +3,10 @@ import type { JoinedGroup } from 'quorumcast/group';
 import { createInvitation, joinLobby, type LobbyOptions } from 'quorumcast/lobby';
 
 /** Where this player meets the others, and keeps its data. */
-export type Place = Pick<LobbyOptions, 'relay' | 'storage' | 'profile' | 'group' | 'unanimousUpTo'>;
+export type Place = Pick<
+  LobbyOptions,
+  'relay' | 'relays' | 'storage' | 'profile' | 'group' | 'unanimousUpTo'
+>;
 
 /** What a game demands of a table. */
 export interface Terms {

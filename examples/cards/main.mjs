@@ -15,7 +15,7 @@ Three processes play a hand of Thirty-One without a dealer, and hold a secret ba
   --serve    serves the game as a page for 2 to 6 players instead, on 127.0.0.1:7491
   --phones   serves that page to your local network, with HTTPS on port 8443
 
-The variable PORT chooses another port.
+The variable PORT chooses another port. VITE_RELAYS names further relays for the page, separated by commas.
 Exit codes: 0 the players agree on the result or on the liar, 1 failure, 64 wrong usage.`;
 
 /** @typedef {Partial<Record<'liar' | 'json' | 'serve' | 'phones' | 'help', boolean>>} Options */

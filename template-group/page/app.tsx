@@ -1,11 +1,13 @@
 // The frame of the page: it opens the table that the address names, and draws after every change. Nothing here depends on the game.
-import type { ComponentType } from 'react';
+import type { ComponentType, ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { invite, type Place, type Seat, type Terms } from '../seat.ts';
+import { keepFocusIn } from './focus.ts';
 import { Checking, Waiting } from './lobby.tsx';
 import { type GoTo, Notices } from './notices.tsx';
 import { Action, Problem } from './parts.tsx';
-import { NoRelay } from './share.tsx';
+import { home, INVITATION, placeOfPage } from './place.ts';
+import { NoRelay, Relays } from './share.tsx';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 
 /** What a game puts into the frame. */
@@ -20,27 +22,24 @@ interface App<Table extends Seat> {
   /** Shown above the rules on the first page. */
   readonly Welcome: ComponentType;
   readonly Rules: ComponentType;
-  /** Shown once this player has accepted the list. */
-  readonly Board: ComponentType<{ table: Table; goTo: GoTo }>;
+  /** Shown once this player has accepted the list. It puts `notices` below its buttons, which a liar could otherwise shift under a finger. */
+  readonly Board: ComponentType<{ table: Table; goTo: GoTo; notices: ReactNode }>;
+  /** What a link for watching opens. */
+  readonly Screen?: ComponentType<{ code: string }>;
 }
 
-/** Some mail filters turn a link's # into %23. `joinLobby` refuses such a link, and says what to do. */
-const INVITATION = /(#|%(25)*23).*/;
-const home = location.href.replace(INVITATION, '');
-const relay: string = import.meta.env.VITE_RELAY || new URL('relay/', home).href.replace('http', 'ws');
-const place: Place = {
-  relay,
-  storage: 'indexeddb',
-  // With ?player=2 a tab is another person.
-  profile: new URLSearchParams(location.search).get('player') ?? '',
-};
+const place = placeOfPage();
 
 export async function startPage<Table extends Seat>(app: App<Table>): Promise<void> {
-  const root = createRoot(document.querySelector('main') as HTMLElement);
+  const main = document.querySelector('main') as HTMLElement;
+  const root = createRoot(main);
+  keepFocusIn(main);
+  const code = app.Screen && /^#watch-(\w*)/.exec(location.hash)?.[1];
   let table: Table | undefined;
   let failure: Error | undefined;
 
   function content() {
+    if (app.Screen && code !== undefined) return <app.Screen code={code} />;
     if (!INVITATION.test(location.href)) return <Start app={app} />;
     const error = failure ?? table?.state.error;
     // Once there is a board, no error hides it: a loser could cause one.
@@ -60,7 +59,7 @@ export async function startPage<Table extends Seat>(app: App<Table>): Promise<vo
   // For the countdown, and for who is online.
   setInterval(draw, 1_000);
   draw();
-  if (!INVITATION.test(location.href)) return;
+  if (code !== undefined || !INVITATION.test(location.href)) return;
   try {
     table = await app.open(place, location.href, draw);
     history.replaceState(null, '', `#${table.lobby.invitation}`);
@@ -72,13 +71,13 @@ export async function startPage<Table extends Seat>(app: App<Table>): Promise<vo
 
 function Start<Table extends Seat>({ app }: { app: App<Table> }) {
   return (
-    <section>
+    <>
       <app.Welcome />
       <app.Rules />
       <Action look="main" run={async () => location.assign(`#${await invite(place, app.terms)}`)}>
         Open a table
       </Action>
-    </section>
+    </>
   );
 }
 
@@ -87,7 +86,7 @@ function Failure({ error }: { error: Error }) {
     <section>
       <Problem error={error} />
       <Action run={() => location.reload()}>Try again</Action>
-      <a href={home}>Begin a new game</a>
+      <a href={home()}>Begin a new game</a>
     </section>
   );
 }
@@ -102,7 +101,7 @@ function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: T
   const warning = unanimous ? 'Leave, and end this game for everybody?' : 'Leave this table for good?';
   const mayLeave = () => isOver || !isOpen || confirm(warning);
   async function leave(): Promise<void> {
-    if (mayLeave()) await table.leave().finally(() => location.replace(home));
+    if (mayLeave()) await table.leave().finally(() => location.replace(home()));
   }
   async function goTo(invitation?: string): Promise<void> {
     if (!mayLeave()) return;
@@ -115,12 +114,18 @@ function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: T
   if (isLeaving) return <p role="status">Leaving the table…</p>;
   return (
     <>
-      {waitingFor === 'relay' && <NoRelay relay={relay} />}
+      {waitingFor === 'relay' && <NoRelay />}
       {group ? (
-        <>
-          {error ? <Failure error={error} /> : <Notices seat={table} isOver={isOver} goTo={goTo} />}
-          <app.Board table={table} goTo={goTo} />
-        </>
+        <app.Board
+          table={table}
+          goTo={goTo}
+          notices={
+            <>
+              <Relays seat={table} />
+              {error ? <Failure error={error} /> : <Notices seat={table} isOver={isOver} goTo={goTo} />}
+            </>
+          }
+        />
       ) : (
         <>
           {state === 'started' ? (
@@ -128,6 +133,7 @@ function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: T
           ) : (
             <Waiting seat={table} phonesCommand={app.phonesCommand} />
           )}
+          {waitingFor !== 'relay' && <Relays seat={table} />}
           <app.Rules />
         </>
       )}

@@ -1,42 +1,70 @@
 // The page during the game, and at its end.
-import { type Game, TERMS, TURNS } from '../game.ts';
+import type { ReactNode } from 'react';
+import { TERMS, TURNS } from '../game.ts';
 import type { Table } from '../table.ts';
 import { Die } from './die.tsx';
+import { Felt, Scores } from './felt.tsx';
 import { type GoTo, NewTables, Stall } from './notices.tsx';
-import { Action, delayOf, Fingerprint, listOf, timeLeft, useHasLasted } from './parts.tsx';
+import { Action, delayOf, Fingerprint, listOf, progressOf, secondsLeft, useHasLasted } from './parts.tsx';
+import { type Scene, sceneOf } from './scene.ts';
+import { Watchers } from './screen.tsx';
 
 /** How long the page waits for the last comparison, before it names the winner without it. */
 const COMPARISON_MS = 3_000;
 
 interface Props {
   readonly table: Table;
-  readonly game: Game;
+  readonly scene: Scene;
 }
 
 const isOpen = (table: Table): boolean => !table.state.isClosed && !table.missing().isDeserted;
 
-export function Board({ table, goTo }: { table: Table; goTo: GoTo }) {
+export function Board({ table, goTo, notices }: { table: Table; goTo: GoTo; notices: ReactNode }) {
   const { game } = table.state;
   const stall = isOpen(table) && <Stall seat={table} goTo={goTo} />;
   if (game === undefined)
     return (
       <>
         {isOpen(table) && <Gathering table={table} />}
+        {notices}
         {stall}
         <Rules />
       </>
     );
+  const scene = sceneOf(table, game, table.lobby.member);
   return (
     <>
       {game.turn ? (
-        // Also if too many have left: a liar could return once this player's time is up.
-        !table.state.isClosed && <Turn table={table} game={game} />
+        // Also if too many have left: they could return.
+        !table.state.isClosed && <Turn table={table} scene={scene} />
       ) : (
-        <Ending table={table} game={game} goTo={goTo} />
+        <Ending table={table} scene={scene} />
       )}
+      {notices}
       {game.turn && stall}
-      <Scores table={table} game={game} />
+      <Scores scene={scene} />
+      {!game.turn && <NewTables seat={table} goTo={goTo} />}
+      <details>
+        <summary>The rules, and this table's code</summary>
+        <Rules />
+        <Fingerprint seat={table} />
+      </details>
+      <Watchers seat={table} scene={sceneOf(table, game)} />
     </>
+  );
+}
+
+export function Welcome() {
+  return (
+    <div className="felt stage">
+      <div className="throw">
+        <Die value={3} />
+        <Die value={6} />
+        <Die value={1} />
+      </div>
+      <h2>Push your luck</h2>
+      <p>Send a link, and play. All players roll each die together, and no server has a say.</p>
+    </div>
   );
 }
 
@@ -49,14 +77,6 @@ export function Rules() {
   );
 }
 
-function newsOf({ table, game: { last } }: Props): string {
-  if (last === undefined) return 'Nobody has rolled yet.';
-  const name = listOf(table, [last.player]);
-  if (last.move === undefined) return `${name} ran out of time, and keeps ${last.pot}.`;
-  if (last.move === 'hold') return `${name} held ${last.pot}.`;
-  return last.die === 1 ? `${name} rolled a 1, and lost ${last.pot}.` : `${name} rolled a ${last.die}.`;
-}
-
 /** Shown from this player's yes until the first turn. */
 function Gathering({ table }: { table: Table }) {
   const { rollCall } = table.state;
@@ -66,72 +86,52 @@ function Gathering({ table }: { table: Table }) {
       <h2>Waiting for {awaited.length > 0 ? listOf(table, awaited) : 'the others'}</h2>
       <p>The game begins when everybody has checked this code.</p>
       <Fingerprint seat={table} />
-      {rollCall?.dueAt !== undefined && <small>{timeLeft(rollCall)}, then it begins without them.</small>}
+      {rollCall?.dueAt !== undefined && (
+        <small>{secondsLeft(rollCall)} s left, then it begins without them.</small>
+      )}
     </section>
   );
 }
 
-function Turn({ table, game }: Props) {
-  const { lobby, state } = table;
-  const { move } = state;
-  const { player = '', pot = 0, lap } = game.turn ?? {};
-  // Once the question has closed, the rules wait for the die.
-  const isRolling = move !== undefined && (move.own === 'roll' || move.awaited.length === 0);
-  const facts = [
-    `Turn ${lap} of ${TURNS}`,
-    `${pot} at stake`,
-    isRolling ? 'rolling…' : move && timeLeft(move),
-  ];
+function Turn({ table, scene }: Props) {
+  const answer = table.state.move?.answer;
+  const delay = delayOf(table);
   return (
-    <section className="turn">
-      <h2 aria-live="polite">
-        {player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`}
-      </h2>
-      <Die value={game.last?.die} isRolling={isRolling} />
-      <p role="status">{newsOf({ table, game })}</p>
-      <small>{delayOf(table) ?? facts.filter(Boolean).join(' · ')}</small>
+    <div className={answer ? 'turn own-turn' : 'turn'}>
+      <Felt scene={scene} />
       <div className="row">
-        <Action look="main" disabled={!move?.answer} run={() => move?.answer?.('roll')}>
+        <Action look="main" disabled={!answer} run={() => answer?.('roll')}>
           Roll
         </Action>
-        <Action disabled={!move?.answer || pot === 0} run={() => move?.answer?.('hold')}>
+        <Action disabled={!answer || scene.turn?.pot === 0} run={() => answer?.('hold')}>
           Hold
         </Action>
       </div>
-    </section>
+      {delay && <small>{delay}</small>}
+    </div>
   );
 }
 
-function Ending({ table, game, goTo }: Props & { goTo: GoTo }) {
-  const isOverdue = useHasLasted(!game.isCompared, COMPARISON_MS);
-  if (!game.isCompared && !isOverdue)
-    return (
-      <section className="turn">
-        <h2 aria-live="polite">Comparing the scores…</h2>
-        <p role="status">{newsOf({ table, game })}</p>
-      </section>
-    );
-  const best = Math.max(...game.scores.values());
-  const winners = [...game.scores.keys()].filter((member) => game.scores.get(member) === best);
+function Ending({ table, scene }: Props) {
+  const isCompared = table.state.game?.isCompared;
+  const isOverdue = useHasLasted(!isCompared, COMPARISON_MS);
+  if (!isCompared && !isOverdue) return <Felt scene={{ ...scene, headline: 'Comparing the scores…' }} />;
   return (
-    <section className="turn" id="ending">
-      <h2 aria-live="polite">
-        {listOf(table, winners)} {winners.length === 1 ? 'wins' : 'win'}
-      </h2>
-      <p role="status">{newsOf({ table, game })}</p>
-      {isOverdue && <small>Not all pages have confirmed these scores.</small>}
+    <div className="turn" id="ending">
+      <Felt scene={scene} />
       {isOpen(table) ? <Offer table={table} /> : <small>There is no further game at this table.</small>}
+      {isOverdue && <small>Not all pages have confirmed these scores.</small>}
       {table.state.isQuotaLow && <p>This table is nearly out of storage. Go on at a new one.</p>}
-      <NewTables seat={table} goTo={goTo} />
-    </section>
+    </div>
   );
 }
 
 function Offer({ table }: { table: Table }) {
   const { offer, wantsAgain, isChoiceFinal } = table.state;
   const wish = isChoiceFinal ? 'You want another game.' : 'Sending your choice…';
-  let progress = 'Seeing who is still here…';
-  if (offer?.awaited.length) progress = `Waiting for ${listOf(table, offer.awaited)}. ${timeLeft(offer)}`;
+  const progress = offer?.awaited.length
+    ? progressOf(table, offer)
+    : (delayOf(table) ?? 'Seeing who is still here…');
   return (
     <>
       {wantsAgain === undefined ? (
@@ -142,37 +142,9 @@ function Offer({ table }: { table: Table }) {
           <Action run={() => table.playAgain(false)}>Not me</Action>
         </div>
       ) : (
-        <p>{wantsAgain ? wish : 'Keep this page open: the others may need it to play on.'}</p>
+        <p role="status">{wantsAgain ? wish : 'Keep this page open: the others may need it to play on.'}</p>
       )}
-      <small>{delayOf(table) ?? progress}</small>
+      <small>{progress}</small>
     </>
-  );
-}
-
-function Scores({ table, game }: Props) {
-  const { lobby, state } = table;
-  const { away, left } = table.missing();
-  const notesOn = (member: string) => [
-    member === lobby.member && 'you',
-    away.includes(member) && (left.includes(member) ? 'has left' : 'away'),
-    !game.scores.has(member) && 'not playing',
-  ];
-  return (
-    <section>
-      <ul id="scores">
-        {state.group?.members.map((member) => (
-          <li key={member} aria-current={member === game.turn?.player}>
-            <bdi>{lobby.nameOf(member)}</bdi>
-            <small>{notesOn(member).filter(Boolean).join(', ')}</small>
-            <b>{game.scores.get(member)}</b>
-          </li>
-        ))}
-      </ul>
-      <details>
-        <summary>The rules, and this table's code</summary>
-        <Rules />
-        <Fingerprint seat={table} />
-      </details>
-    </section>
   );
 }

@@ -9,14 +9,13 @@ export function Die({ value = 0, isRolling = false }: { value?: number; isRollin
       role="img"
       aria-label={`Die: ${shown || 'not rolled'}`}
     >
-      <rect width="12" height="12" rx="2.4" />
       {shown === 0 && (
         <text x="6" y="8.5" fontSize="7" fontWeight="bold" textAnchor="middle">
           ?
         </text>
       )}
       {PIPS[shown]?.map((at) => (
-        <circle key={at} cx={3 + 3 * (at % 3)} cy={3 + 3 * Math.floor(at / 3)} r="1.1" />
+        <circle key={at} cx={3 + 3 * (at % 3)} cy={3 + 3 * Math.floor(at / 3)} r={shown === 1 ? 1.8 : 1.15} />
       ))}
     </svg>
   );

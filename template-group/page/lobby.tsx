@@ -1,7 +1,7 @@
 // The page before the game: who has come, and the check of the final list.
 import { useState } from 'react';
 import type { Seat } from '../seat.ts';
-import { Action, Fingerprint, Problem, sentence } from './parts.tsx';
+import { Action, Avatar, Fingerprint, Problem, sentence } from './parts.tsx';
 import { Link } from './share.tsx';
 
 export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: string }) {
@@ -14,12 +14,13 @@ export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: st
   if (state === 'unnamed') progress = '';
   return (
     <>
-      {state === 'unnamed' ? <NameForm seat={seat} /> : <Link lobby={lobby} phonesCommand={phonesCommand} />}
-      <section hidden={seats.length === 0 && progress === '' && waitingFor === undefined}>
+      {state === 'unnamed' && <NameForm seat={seat} />}
+      <section className="felt" hidden={seats.length === 0 && progress === '' && waitingFor === undefined}>
         <h2>At the table</h2>
-        <ul>
+        <ul className="seats">
           {seats.map(({ member, name, isPresent }, at) => (
             <li key={member}>
+              <Avatar name={name} />
               <bdi>{name}</bdi>
               <small>
                 {[at === 0 && 'host', member === lobby.member && 'you', !isPresent && 'away']
@@ -28,7 +29,8 @@ export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: st
               </small>
               {lobby.isHost && at > 0 && (
                 <Action look="quiet" run={() => lobby.remove(member)}>
-                  Remove
+                  <span aria-hidden>✕</span>
+                  <span className="spoken">Remove {name}</span>
                 </Action>
               )}
             </li>
@@ -36,12 +38,13 @@ export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: st
         </ul>
         <p role="status">{waitingFor === undefined ? progress : sentence(reason)}</p>
         {waitingFor === 'host' && <small>Ask the host to return to this page, and to keep it open.</small>}
-        {lobby.isHost && (
-          <Action look="main" disabled={missing > 0} run={() => lobby.start()}>
-            Start
-          </Action>
-        )}
       </section>
+      {state !== 'unnamed' && <Link lobby={lobby} phonesCommand={phonesCommand} />}
+      {lobby.isHost && state !== 'unnamed' && (
+        <Action look="main" disabled={missing > 0} run={() => lobby.start()}>
+          Start
+        </Action>
+      )}
     </>
   );
 }
@@ -76,7 +79,7 @@ function NameForm({ seat: { lobby } }: { seat: Seat }) {
 function safetyOf({ lobby }: Seat): string {
   const { unanimous, seats } = lobby.status();
   if (unanimous)
-    return 'Nobody can cheat you at this table, however many try, but any one player can stop the game.';
+    return 'Nobody can rig this table, but any one player can stop the game: a loser can withhold the result, or never move. Turns have no time limit.';
   const liars = Math.floor((seats.length - 1) / 3);
   const who = liars === 1 ? '1 player who cheats or leaves' : `${liars} players who cheat or leave`;
   return `This table withstands ${who}, but ${liars + 1} together could rig or stop the game.`;
@@ -87,24 +90,27 @@ export function Checking({ seat }: { seat: Seat }) {
   const objection = seat.objection();
   const { accept } = seat.state;
   return (
-    <section>
-      <h2>Check before you play</h2>
-      <p className="note">{safetyOf(seat)}</p>
-      <p>Is each of these a different person whom you know?</p>
-      <ul>
-        {lobby.status().seats.map(({ member, name }) => (
-          <li key={member}>
-            <bdi>{name}</bdi>
-            <small>{member === lobby.member && 'you'}</small>
-          </li>
-        ))}
-      </ul>
-      <p>Ask them: do they all read this code?</p>
-      <Fingerprint seat={seat} />
-      {objection !== undefined && <p role="alert">{objection}</p>}
+    <>
+      <section id="check">
+        <h2>Check before you play</h2>
+        <p className="note">{safetyOf(seat)}</p>
+        <p>Is each of these {lobby.status().seats.length} a different person whom you know?</p>
+        <ul className="seats">
+          {lobby.status().seats.map(({ member, name }) => (
+            <li key={member}>
+              <Avatar name={name} />
+              <bdi>{name}</bdi>
+              <small>{member === lobby.member && 'you'}</small>
+            </li>
+          ))}
+        </ul>
+        <p>Ask them: do they all read this code?</p>
+        <Fingerprint seat={seat} />
+        {objection !== undefined && <p role="alert">{objection}</p>}
+      </section>
       <Action look="main" disabled={accept === undefined || objection !== undefined} run={() => accept?.()}>
         Yes to both: play
       </Action>
-    </section>
+    </>
   );
 }

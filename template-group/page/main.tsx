@@ -1,8 +1,8 @@
 import { TERMS } from '../game.ts';
 import { openTable } from '../table.ts';
 import { startPage } from './app.tsx';
-import { Board, Rules } from './board.tsx';
-import { Die } from './die.tsx';
+import { Board, Rules, Welcome } from './board.tsx';
+import { Screen } from './screen.tsx';
 
 await startPage({
   title: 'Dice',
@@ -10,7 +10,8 @@ await startPage({
   phonesCommand: 'npm run phones',
   open: (place, invitation, onChange) => openTable({ ...place, turnMs: 30_000 }, invitation, onChange),
   isOver: ({ state: { game } }) => game !== undefined && game.turn === undefined,
-  Welcome: () => <Die value={5} />,
+  Welcome,
   Rules,
   Board,
+  Screen,
 });

@@ -27,7 +27,7 @@ export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
   const isLongPause = useHasLasted(isPaused, haveArrived ? PAUSE_MS : ARRIVAL_MS);
   let halt: string | undefined;
   if (isDeserted) {
-    const outcome = isOver ? 'for another game' : 'to finish this game';
+    const outcome = isOver ? 'for another game' : 'to finish this game, unless somebody returns';
     halt = `${listOf(seat, left)} ${left.length === 1 ? 'has' : 'have'} left. Too few players remain ${outcome}.`;
   } else if (isClosed) halt = isOver ? undefined : 'This table cannot go on.';
   else if (isLongPause)
@@ -40,7 +40,7 @@ export function Notices({ seat, isOver, goTo }: Props & { isOver: boolean }) {
           The pages disagree, and cannot tell which is right. This page shows what it has counted.
         </p>
       )}
-      {halt && <p role="status">{halt}</p>}
+      {halt && <p role="alert">{halt}</p>}
       {!isOver && <NewTables seat={seat} goTo={goTo} />}
     </section>
   );
@@ -53,7 +53,7 @@ export function Stall({ seat, goTo }: Props) {
   if (!useHasLasted(isWaiting, STALL_MS)) return null;
   return (
     <section>
-      <p role="status">
+      <p role="alert">
         The game needs every player's page, and one does not answer. You can wait, or begin again.
       </p>
       <NewTables seat={seat} goTo={goTo} />

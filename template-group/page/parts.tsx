@@ -3,12 +3,47 @@ import type { Question } from 'quorumcast/group';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { Seat } from '../seat.ts';
 
-/** Isolates each name, so that one in a right-to-left script does not reorder the sentence. */
-export const listOf = ({ lobby }: Seat, members: readonly string[]): string =>
-  new Intl.ListFormat('en').format(members.map((member) => `\u2068${lobby.nameOf(member)}\u2069`));
+/** Isolates each name, so that one in a right-to-left script does not reorder the sentence. `viewer` is called "you". */
+export const listOf = ({ lobby }: Seat, members: readonly string[], viewer?: string): string =>
+  new Intl.ListFormat('en').format(
+    members.map((member) => (member === viewer ? 'you' : `\u2068${lobby.nameOf(member)}\u2069`)),
+  );
 
-export function timeLeft({ dueAt }: Pick<Question, 'dueAt'>): string {
-  return dueAt === undefined ? '' : `${Math.max(0, Math.ceil((dueAt - Date.now()) / 1_000))} s left`;
+/** Sets the names of `listOf` apart, and shortens them. So "Nobody" cannot pose as the page's own word, and no name can fill the screen. */
+export function Prose({ text }: { text: string }) {
+  return [...text.split(/(\u2068.*?\u2069)/).entries()].map(([at, part]) =>
+    at % 2 === 0 ? (
+      part
+    ) : (
+      <bdi key={at} className="name">
+        {part}
+      </bdi>
+    ),
+  );
+}
+
+/** A token whose colour follows from the name, so that it is the same on every page. */
+export function Avatar({ name }: { name: string }) {
+  const letters = [...name];
+  const hue = letters.reduce((sum, letter) => (37 * sum + letter.charCodeAt(0)) % 359, 0);
+  return (
+    <span
+      className="avatar"
+      data-letter={letters[0]}
+      style={{ background: `hsl(${hue} 75% 80%)` }}
+      aria-hidden
+    />
+  );
+}
+
+export function secondsLeft({ dueAt }: { dueAt?: number } = {}): number | undefined {
+  return dueAt === undefined ? undefined : Math.max(0, Math.ceil((dueAt - Date.now()) / 1_000));
+}
+
+/** Says whose answers are missing, and how long they have. */
+export function progressOf(seat: Seat, question: Pick<Question, 'awaited' | 'dueAt'>): string {
+  const time = question.dueAt === undefined ? '' : ` ${secondsLeft(question)} s left`;
+  return `Waiting for ${listOf(seat, question.awaited, seat.lobby.member)}.${time}`;
 }
 
 /** Says why nothing moves, if the group knows. */
@@ -55,11 +90,12 @@ interface ActionProps {
   readonly children: ReactNode;
 }
 
-/** A button that waits for its work, and shows what went wrong. */
+/** A button that waits for its work, and shows what went wrong. It is never `disabled` in HTML, which would drop the keyboard's focus. */
 export function Action({ run, look = 'plain', disabled = false, children }: ActionProps) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
   async function onClick(): Promise<void> {
+    if (disabled || isBusy) return;
     setBusy(true);
     setError(undefined);
     await (async () => run())().catch(setError);
@@ -67,7 +103,7 @@ export function Action({ run, look = 'plain', disabled = false, children }: Acti
   }
   return (
     <>
-      <button type="button" className={look} disabled={disabled || isBusy} onClick={onClick}>
+      <button type="button" className={look} aria-disabled={disabled || isBusy} onClick={onClick}>
         {children}
       </button>
       <Problem error={error} />

@@ -1,45 +1,54 @@
-// How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relay.
+// How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relays.
 import type { Lobby } from 'quorumcast/lobby';
 import { useEffect, useMemo, useState } from 'react';
 import { renderSVG } from 'uqr';
-import { Action } from './parts.tsx';
+import type { Seat } from '../seat.ts';
+import { Action, useHasLasted } from './parts.tsx';
+import { relaysOfPage } from './place.ts';
 
 /** A connection that is only slow gets this long before the page offers help. */
 const PATIENCE_MS = 3_000;
 
-export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: string }) {
-  const { invitation, isHost } = lobby;
+const isLocal = (): boolean => /^((.*\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
+
+/** A link to this page, to scan or to copy. */
+export function Address({ fragment, label }: { fragment: string; label: string }) {
   const [isCopied, setCopied] = useState(false);
-  const link = `${location.origin}${location.pathname}#${invitation}`;
-  const isLocal = /^((.*\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
+  const link = `${location.origin}${location.pathname}#${fragment}`;
   const code = useMemo(
     () => `data:image/svg+xml,${encodeURIComponent(renderSVG(link, { border: 4 }))}`,
     [link],
   );
   return (
-    <section>
-      <label htmlFor="link">
-        {isLocal ? 'This link works only on this computer' : 'Share this with the players, and nobody else'}
-      </label>
-      {isLocal ? (
-        <small>
-          For friends on your network, run <kbd>{phonesCommand}</kbd>.
-        </small>
-      ) : (
-        <img className="qr" src={code} alt="QR code of the link" />
-      )}
+    <>
+      <label htmlFor="link">{isLocal() ? 'This link works only on this computer' : label}</label>
+      {!isLocal() && <img className="qr" src={code} alt="QR code of the link" />}
       <div className="row">
         <input id="link" value={link} readOnly onFocus={(event) => event.target.select()} />
         <Action run={() => navigator.clipboard.writeText(link).then(() => setCopied(true))}>
           {isCopied ? 'Copied' : 'Copy'}
         </Action>
       </div>
+    </>
+  );
+}
+
+export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: string }) {
+  const { invitation, isHost } = lobby;
+  return (
+    <section>
+      <Address fragment={invitation} label="Share this only with the players" />
+      {isLocal() && (
+        <small>
+          For friends on your network, run <kbd>{phonesCommand}</kbd>
+        </small>
+      )}
       {isHost && (
         <p className="note">
           Come back to this page after you send the link. Nobody can sit down while you are away.
         </p>
       )}
-      {(isLocal || import.meta.env.DEV) && (
+      {(isLocal() || import.meta.env.DEV) && (
         <Action look="quiet" run={() => open(`?player=${Date.now()}#${invitation}`, '_blank', 'noopener')}>
           Open a tab for another player
         </Action>
@@ -48,11 +57,25 @@ export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: st
   );
 }
 
+/** One of several relays is enough, so only the loss of all is a warning. */
+export function Relays({ seat }: { seat: Seat }) {
+  const { transports = [] } = (seat.state.group ?? seat.lobby).status();
+  const down = transports.filter(({ connected }) => !connected).length;
+  const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
+  if (!useHasLasted(down > 0, PATIENCE_MS)) return null;
+  if (isCutOff) return <p role="alert">No relay answers. This page keeps trying.</p>;
+  return (
+    <small id="relays">
+      {down} of {transports.length} relays {down === 1 ? 'is' : 'are'} down. One is enough to play.
+    </small>
+  );
+}
+
 /**
- * Shown while the relay cannot be reached. iOS is reported to load a page after a warning about its certificate, and still to refuse
+ * Shown in the lobby while no relay can be reached. iOS is reported to load a page after a warning about its certificate, and still to refuse
  * `wss:`. Only the server of `npm run phones` has a certificate to offer.
  */
-export function NoRelay({ relay }: { relay: string }) {
+export function NoRelay() {
   const [help, setHelp] = useState<'certificate' | 'address'>();
   useEffect(() => {
     const timer = setTimeout(async () => {
@@ -64,8 +87,8 @@ export function NoRelay({ relay }: { relay: string }) {
     return () => clearTimeout(timer);
   }, []);
   if (help === undefined) return null;
-  if (help === 'address')
-    return <p role="alert">The relay at {relay.replace(/\?.*/, '')} does not answer.</p>;
+  const addresses = relaysOfPage().map((relay) => relay.replace(/\?.*/, ''));
+  if (help === 'address') return <p role="alert">No relay answers at {addresses.join(' or ')}.</p>;
   return (
     <section id="trust">
       <h2>This browser refuses to connect</h2>

@@ -64,7 +64,7 @@ export async function serve(project: string, [program, ...args]: string[], env =
     void closed.then(([code]) => reject(new Error(`${program} has ended with ${code}: ${output}`)));
   });
   /** Signals the process alone, as a platform does, or all its processes, as Ctrl-C does. Resolves to the exit code once all have ended. */
-  async function stop(signal: 'SIGTERM' | 'SIGINT') {
+  async function stop(signal: 'SIGTERM' | 'SIGINT' | 'SIGKILL') {
     process.kill(signal === 'SIGINT' ? -child.pid : child.pid, signal);
     return (await closed)[0];
   }

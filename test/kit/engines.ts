@@ -26,6 +26,12 @@ interface Driver {
   screenshot(): Promise<string>;
 }
 
+interface Settings {
+  readonly width: number;
+  /** For a server with a certificate that the test has made. */
+  readonly acceptInsecureCerts: boolean;
+}
+
 const onPath = (name: string) =>
   (process.env.PATH ?? '')
     .split(delimiter)
@@ -95,10 +101,11 @@ async function commandsAt(url: string) {
     });
 }
 
-async function chromium(home: string, width: number): Promise<Driver> {
+async function chromium(home: string, { width, acceptInsecureCerts }: Settings): Promise<Driver> {
   const flags =
     `--headless --no-sandbox --disable-gpu --no-first-run --no-proxy-server --disable-sync --disable-component-update
     --disable-background-networking --disable-dev-shm-usage --remote-debugging-port=0`.split(/\s+/);
+  if (acceptInsecureCerts) flags.push('--ignore-certificate-errors');
   const onlyLoopback = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost';
   const child = start(
     findBrowser(),
@@ -123,7 +130,7 @@ async function chromium(home: string, width: number): Promise<Driver> {
   };
 }
 
-async function firefox(home: string, width: number): Promise<Driver> {
+async function firefox(home: string, { width, acceptInsecureCerts }: Settings): Promise<Driver> {
   const preferences = {
     // Firefox's own services are not looked up.
     'network.dns.disabled': true,
@@ -137,7 +144,7 @@ async function firefox(home: string, width: number): Promise<Driver> {
   const flags = ['--headless', '--no-remote', '--profile', home, '--remote-debugging-port=0', 'about:blank'];
   const child = start(onPath('firefox-esr') ?? 'firefox', flags, home);
   const command = await commandsAt(`${await firstMatch(child.stderr, /ws:\S+/)}/session`);
-  await command('session.new', { capabilities: {} });
+  await command('session.new', { capabilities: { alwaysMatch: { acceptInsecureCerts } } });
   const [{ context }] = (await command('browsingContext.getTree')).contexts;
   await command('browsingContext.setViewport', { context, viewport: { width, height: 800 } });
   return {
@@ -149,7 +156,7 @@ async function firefox(home: string, width: number): Promise<Driver> {
   };
 }
 
-async function webkit(home: string): Promise<Driver> {
+async function webkit(home: string, { acceptInsecureCerts }: Settings): Promise<Driver> {
   const screen = start('Xvfb', ['-displayfd', '1', '-nolisten', 'tcp', '-screen', '0', '1400x1000x24'], home);
   const DISPLAY = `:${await firstMatch(screen.stdout, /\d+/)}`;
   // The driver cannot choose a port itself.
@@ -168,6 +175,7 @@ async function webkit(home: string): Promise<Driver> {
   }
   await vi.waitFor(() => request('status'), WAIT);
   const alwaysMatch = {
+    acceptInsecureCerts,
     'webkitgtk:browserOptions': { binary: miniBrowser(), args: ['--automation'] },
     timeouts: { script: 2 * WAIT.timeout },
   };
@@ -180,10 +188,14 @@ async function webkit(home: string): Promise<Driver> {
 }
 
 /** Starts a browser with a new profile and one tab, which shows `url`. It ends with the test. WebKit ignores `width`. */
-export async function openIn(engine: Engine, url: string, { width = 1_280 } = {}) {
+export async function openIn(
+  engine: Engine,
+  url: string,
+  { width = 1_280, acceptInsecureCerts = false } = {},
+) {
   const home = mkdtempSync(join(tmpdir(), 'qc-'));
   onTestFinished(() => rmSync(home, { recursive: true, force: true, maxRetries: 10 }));
-  const driver = await { chromium, firefox, webkit }[engine](home, width);
+  const driver = await { chromium, firefox, webkit }[engine](home, { width, acceptInsecureCerts });
 
   /** Runs an expression, or a function with arguments, in the page. Arguments and the awaited result travel as JSON. */
   async function evaluate(code: string | ((...args: never[]) => unknown), ...args: unknown[]) {
@@ -217,7 +229,7 @@ export async function openIn(engine: Engine, url: string, { width = 1_280 } = {}
   /** Waits for a visible and enabled element, and applies `action` to it. */
   const act = (selector: string, text: string, action: string) =>
     waitFor(`[...document.querySelectorAll(${JSON.stringify(selector)})]
-      .filter((element) => element.getClientRects().length > 0 && !element.disabled)
+      .filter((element) => element.getClientRects().length > 0 && !element.disabled && element.ariaDisabled !== 'true')
       .filter((element) => element.textContent.includes(${JSON.stringify(text)}))
       .some((element) => { ${action}; return true; })`);
 

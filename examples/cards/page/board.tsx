@@ -1,20 +1,20 @@
 // The page from the first shuffle on.
 import type { ReactNode } from 'react';
 import { type GoTo, Stall } from '../../../template-group/page/notices.tsx';
-import { delayOf, Fingerprint, listOf, useHasLasted } from '../../../template-group/page/parts.tsx';
+import { delayOf, Fingerprint, listOf, Prose, useHasLasted } from '../../../template-group/page/parts.tsx';
 import { TERMS } from '../game.ts';
 import type { Table } from '../table.ts';
 import { Fan } from './card.tsx';
 import { Showdown, tallyOf } from './showdown.tsx';
 import { Turn } from './turn.tsx';
 
-export function Board({ table, goTo }: { table: Table; goTo: GoTo }): ReactNode {
+export function Board({ table, goTo, notices }: { table: Table; goTo: GoTo; notices: ReactNode }): ReactNode {
   const { game, caught, isClosed } = table.state;
   const isOpen = !isClosed && !table.missing().isDeserted;
   function scene(): ReactNode {
     if (game?.result)
       return <Showdown table={table} game={game} result={game.result} isOpen={isOpen} goTo={goTo} />;
-    // Also if a player has left: a liar could return once this player's time is up.
+    // Also if a player has left: it could return.
     if (game?.player) return <Turn table={table} game={game} isOpen={!isClosed} />;
     return isOpen && (game ? <Shuffling table={table} /> : <Gathering table={table} />);
   }
@@ -23,12 +23,13 @@ export function Board({ table, goTo }: { table: Table; goTo: GoTo }): ReactNode 
       {caught && (
         <section id="cheat" role="alert">
           <h2>
-            {listOf(table, [caught.cheat])} has sent an invalid {caught.kind}
+            The player <Prose text={listOf(table, [caught.cheat])} /> has sent an invalid {caught.kind}
           </h2>
           <p>This page has refused it, and has ended the game. A correct page never sends one.</p>
         </section>
       )}
       {scene()}
+      {notices}
       {isOpen && <Stall seat={table} goTo={goTo} />}
       <details>
         <summary>The rules, and this table's code</summary>
@@ -90,7 +91,9 @@ function Shuffling({ table }: { table: Table }): ReactNode {
   return (
     <section className="felt stage" id="shuffling">
       <Fan />
-      <h2 aria-live="polite">{heading}…</h2>
+      <h2 aria-live="polite">
+        <Prose text={heading} />…
+      </h2>
       <div className="chips">
         {members.map((member, at) => (
           <span key={member} aria-current={member === shuffler}>

@@ -13,17 +13,17 @@ const RANK_NAMES: Record<string, string> = { J: 'jack', Q: 'queen', K: 'king', A
 
 export const scoreText = (score: number): string => `${score}`.replace('.5', '½');
 
+export function cardName(value: number): string {
+  const { rank, suit } = faceOf(value);
+  return `${RANK_NAMES[rank] ?? rank} of ${suit}`;
+}
+
 /** Without a value it lies face down. */
 export function Card({ value }: { value?: number }): ReactNode {
   if (value === undefined) return <span className="card back" />;
   const { rank, suit } = faceOf(value);
   return (
-    <svg
-      className={`card ${suit}`}
-      viewBox="0 0 50 70"
-      role="img"
-      aria-label={`${RANK_NAMES[rank] ?? rank} of ${suit}`}
-    >
+    <svg className={`card ${suit}`} viewBox="0 0 50 70" role="img" aria-label={cardName(value)}>
       <text x="5" y="19">
         {rank}
       </text>

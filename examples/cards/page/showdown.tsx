@@ -1,7 +1,7 @@
 // The end of a hand: everybody's cards, and the vote on another.
 import type { ReactNode } from 'react';
 import { type GoTo, NewTables } from '../../../template-group/page/notices.tsx';
-import { Action, delayOf, listOf, timeLeft } from '../../../template-group/page/parts.tsx';
+import { Action, delayOf, listOf, Prose, progressOf } from '../../../template-group/page/parts.tsx';
 import { type Decision, type Game, HANDS_MAX } from '../game.ts';
 import type { Table } from '../table.ts';
 import { Card, scoreText } from './card.tsx';
@@ -16,7 +16,8 @@ interface Props {
 
 export function tallyOf(table: Table, { voters, counts }: Decision): string {
   const idle = table.state.group?.members.filter((member) => !voters.includes(member)) ?? [];
-  if (counts === undefined) return `No vote came from ${listOf(table, idle)}, so none was counted.`;
+  if (counts === undefined)
+    return `No vote came from ${listOf(table, idle, table.lobby.member)}, so none was counted.`;
   const [yes = 0, no = 0] = [counts.get('yes'), counts.get('no')];
   const spoilt = voters.length - yes - no;
   return `${yes} voted for another hand, and ${no} against.${spoilt > 0 ? ` Spoilt votes: ${spoilt}.` : ''}`;
@@ -34,7 +35,9 @@ export function Showdown({ table, game, result: { scores, winners }, isOpen, goT
   return (
     <>
       <section className="felt" id="showdown">
-        <h2 aria-live="polite">{isOwnWin ? 'You win!' : `${listOf(table, winners)} ${verb}`}</h2>
+        <h2>
+          <Prose text={isOwnWin ? 'You win!' : `${listOf(table, winners)} ${verb}`} />
+        </h2>
         <ul>
           {[...scores]
             .sort(([, a], [, b]) => b - a)
@@ -54,7 +57,7 @@ export function Showdown({ table, game, result: { scores, winners }, isOpen, goT
       </section>
       <section className="turn" id="vote">
         {isOpen ? <Voting table={table} isSecret={scores.size > 2} /> : <h2>{ending}</h2>}
-        {state.decision && <p>{tallyOf(table, state.decision)}</p>}
+        <p role="status">{state.decision && tallyOf(table, state.decision)}</p>
         {game.number === HANDS_MAX && <p>A table ends after {HANDS_MAX} hands.</p>}
         {(!isOpen || table.missing().isPaused) && <NewTables seat={table} goTo={goTo} />}
       </section>
@@ -65,7 +68,7 @@ export function Showdown({ table, game, result: { scores, winners }, isOpen, goT
 function Voting({ table, isSecret }: { table: Table; isSecret: boolean }): ReactNode {
   const { vote, shuffler } = table.state;
   let progress = delayOf(table) ?? (vote && 'Counting…');
-  if (vote?.awaited.length) progress = `Waiting for ${listOf(table, vote.awaited)}. ${timeLeft(vote)}`;
+  if (vote?.awaited.length) progress = progressOf(table, vote);
   if (shuffler !== undefined) progress = `${listOf(table, [shuffler])} is shuffling the votes…`;
   return (
     <>

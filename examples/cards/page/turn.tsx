@@ -1,24 +1,33 @@
 // The table while the players move.
 import { type ReactNode, useState } from 'react';
-import { Action, delayOf, listOf, timeLeft } from '../../../template-group/page/parts.tsx';
+import { Action, delayOf, listOf, Prose } from '../../../template-group/page/parts.tsx';
 import { type Game, type Move, scoreOf, swap } from '../game.ts';
 import type { Back } from '../lib/cards.ts';
 import type { Table } from '../table.ts';
-import { Card, Fan, scoreText } from './card.tsx';
+import { Card, cardName, Fan, scoreText } from './card.tsx';
 
 interface Props {
   readonly table: Table;
   readonly game: Game;
 }
 
-function newsOf({ table, game: { last, knocker, number } }: Props): string {
+function newsOf({ table, game: { last, knocker, number, hands, middle, open } }: Props): string {
   if (last === undefined) return `Hand ${number} is dealt.`;
   if (last.isRenewed) return 'All have passed, so the middle is new.';
   const { player, move = 'late' } = last;
-  const knock = player === knocker ? 'knocked' : 'passed';
-  const deeds = { late: 'ran out of time', pass: 'passed', all: 'swapped all three', knock };
   const who = player === table.lobby.member ? 'You' : listOf(table, [player]);
-  return `${who} ${typeof move === 'object' ? 'swapped a card' : deeds[move]}.`;
+  // Both sides of a swap have lain in the middle, so they are open.
+  const named = (...backs: Back[]): string =>
+    backs
+      .flatMap((back) => open.get(back) ?? [])
+      .map(cardName)
+      .join(', ');
+  const hand = hands.get(player) ?? [];
+  if (typeof move === 'object')
+    return `${who} swapped the ${named(middle[move.take])} for the ${named(hand[move.give])}.`;
+  if (move === 'all') return `${who} swapped all three for ${named(...hand)}.`;
+  const deeds = { late: 'ran out of time', pass: 'passed', knock: player === knocker ? 'knocked' : 'passed' };
+  return `${who} ${deeds[move]}.`;
 }
 
 export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): ReactNode {
@@ -40,15 +49,16 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
   }
   function cardsTo(use: 'give' | 'take', values: readonly number[]): ReactNode {
     const current = { give, take }[use];
-    return values.map((value, at) => (
+    // A button stays when its card changes, and so keeps the focus.
+    return [...values.entries()].map(([at, value]) => (
       <button
-        key={value}
+        key={at}
         type="button"
         aria-pressed={at === current}
-        disabled={!answer}
-        onClick={() => setPicked({ turn, give, take, [use]: at === current ? undefined : at })}
+        aria-disabled={!answer}
+        onClick={() => answer && setPicked({ turn, give, take, [use]: at === current ? undefined : at })}
       >
-        <Card value={value} />
+        <Card key={value} value={value} />
       </button>
     ));
   }
@@ -61,6 +71,11 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
   return (
     <>
       <section className={answer ? 'felt own-turn' : 'felt'}>
+        {isOpen && (
+          <h2>
+            <Prose text={heading} />
+          </h2>
+        )}
         <Opponents table={table} game={game} />
         <fieldset id="middle" aria-label="The middle">
           <span className="card back" role="img" aria-label={`${game.stock.length} cards in the stock`}>
@@ -68,24 +83,24 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
           </span>
           {cardsTo('take', middle)}
         </fieldset>
-        <p role="status">
-          {newsOf({ table, game })} {knocker && <b>Last moves!</b>}
+        <p role="status" className="news">
+          <Prose text={newsOf({ table, game })} />
+          <span className="spoken">
+            {isOpen &&
+              ` The middle has ${middle.map(cardName).join(', ')}. ${heading}. ${knocker ? 'Last moves!' : ''}`}
+          </span>
         </p>
         <fieldset id="hand" aria-label="Your hand">
           {cardsTo('give', hand)}
         </fieldset>
         <p>
-          You have <b>{scoreAfter('pass')}</b> points
+          You have <b>{scoreAfter('pass')}</b> points{knocker && <b> · Last moves!</b>}
         </p>
       </section>
       {isOpen && (
         <div id="moves">
-          <header>
-            <h2 aria-live="polite">{heading}</h2>
-            <small>{delay ?? (isThinking && state.move && timeLeft(state.move))}</small>
-          </header>
           <Action look="main" disabled={!answer || !chosen} run={() => chosen && answer?.(chosen)}>
-            {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Tap a card in each row to swap'}
+            {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Pick a card in each row to swap'}
           </Action>
           <Action disabled={!answer} run={() => answer?.('all')}>
             Swap all
@@ -96,6 +111,7 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
           <Action disabled={!answer || knocker !== undefined} run={() => answer?.('knock')}>
             Knock
           </Action>
+          {delay && <small>{delay}</small>}
         </div>
       )}
     </>

@@ -1,4 +1,4 @@
-// The page of examples/cards at 360 pixels. With SCREENSHOTS=FOLDER the tests save a picture of each scene.
+// The page of examples/cards at 360 × 640 pixels, played by keyboard. With SCREENSHOTS=FOLDER the tests save a picture of each scene.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { TERMS } from '../../../examples/cards/game.ts';
@@ -11,7 +11,7 @@ import { serve } from '../../kit/dice.ts';
 import { missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
 import { ROOT } from '../../kit/tree.ts';
-import { expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
+import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
 const PATIENT = { timeout: 600_000, interval: 200 };
 const SLOW = { timeout: 900_000 };
@@ -42,7 +42,7 @@ async function openWith(names: string[], { compute = computeHere, colorScheme = 
     await table.lobby.setName(name);
     others.push(table);
   }
-  const viewport = { width: 360, height: 700 };
+  const viewport = { width: 360, height: 640 };
   const { page, complaints, strangers } = await openTab(url, {
     viewport,
     colorScheme,
@@ -55,7 +55,7 @@ async function openWith(names: string[], { compute = computeHere, colorScheme = 
     expect([...complaints.filter((text) => !text.startsWith('quorum-lost:')), ...strangers]).toEqual([]),
   );
   await page.addInitScript(recordJobs);
-  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+  const press = (name) => page.getByRole('button', { name, exact: true, disabled: false }).press('Enter');
   await page.getByText('Cards without a dealer').waitFor();
   await inspect(page, 'welcome');
   const link = `${url}?player=1#${invitation}`;
@@ -90,6 +90,7 @@ async function inspect(page, scene: string) {
   if (process.env.SCREENSHOTS)
     await page.screenshot({ path: join(process.env.SCREENSHOTS, `${scene}.png`), fullPage: true });
   await expectNoSidewaysScrolling(page);
+  await expectInView(page, 'button.main');
   expect(await seriousFindings(page)).toEqual([]);
 }
 
@@ -138,6 +139,8 @@ test(
     expect(await page.evaluate(cardsIn, '#hand')).toEqual(hand);
     expect(await page.evaluate('[...jobs]')).toEqual(['announceKey', 'checkKey', 'faceUp', 'read']);
 
+    expect(await page.textContent('.news')).toContain(`The middle has ${middle.join(', ')}. Your turn.`);
+    expect(await page.textContent('main')).not.toContain('s left');
     await press(hand[0]);
     await press(middle[2]);
     await inspect(page, 'turn');
@@ -145,8 +148,9 @@ test(
       await second.screenshot(join(process.env.SCREENSHOTS, `${second.engine}.png`));
     await press(/^Swap, for/);
     await expect.poll(() => page.evaluate(cardsIn, '#hand'), PATIENT).toEqual(hand.with(0, middle[2]));
+    expect(await page.evaluate('document.activeElement.className')).toBe('main');
     await press('Knock');
-    await page.locator('#vote button:enabled').first().waitFor();
+    await page.locator('#vote button[aria-disabled=false]').first().waitFor();
     await inspect(page, 'showdown');
     await second.reload();
     await second.click('#vote button', 'No');
@@ -182,7 +186,7 @@ test('six players fit the page, begin a second hand, and learn who has left', {
   await page.locator('.own-turn').waitFor();
   await inspect(page, 'six');
   await press('Knock');
-  await page.locator('#vote button:enabled').first().waitFor();
+  await page.locator('#vote button[aria-disabled=false]').first().waitFor();
   await inspect(page, 'six-showdown');
   await press('No');
   await page.locator('#shuffling', { hasText: '5 voted for another hand, and 1 against.' }).waitFor();

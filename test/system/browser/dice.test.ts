@@ -13,9 +13,9 @@ import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
 import { missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE, variants } from '../../kit/runs.ts';
+import { finish, PATIENT, playOn, sit } from './dice-players.ts';
 
 const NAMES = ['Zoë', '<img src=x>', 'Maximiliane von Hohenzollern-Sig', '李明'];
-const PATIENT = { timeout: 600_000, interval: 200 };
 const project = join(temporaryFolder(), 'dice');
 
 /** The exports of the project's game.ts, seat.ts and table.ts. */
@@ -103,18 +103,6 @@ async function seatBrowsers(url: string, engines: string[], safety: string) {
   return tabs;
 }
 
-async function sit(tab, name: string): Promise<void> {
-  await tab.fill('#name', name);
-  await tab.click('button', 'Sit down');
-}
-
-/** Runs in a page. Whoever is on turn rolls once, and holds. Returns the scores once the game is over. */
-function playOn() {
-  if (document.querySelector('#ending') !== null)
-    return [...document.querySelectorAll('#scores b')].map((score) => score.textContent).join();
-  [...document.querySelectorAll('.turn button')].findLast((button) => !button.disabled)?.click();
-}
-
 /** Runs in a page. Holds up all writes to IndexedDB, as a busy disk does, until `isStalled` is set to false. */
 async function stallStorage() {
   globalThis.isStalled = true;
@@ -127,18 +115,6 @@ async function stallStorage() {
     hold();
     request.result.close();
   }
-}
-
-/** Plays to the end, and returns the scores, which all pages must show alike. */
-async function finish(tabs): Promise<string> {
-  let scores = [];
-  const isOver = async () => {
-    scores = await Promise.all(tabs.map((tab) => tab.evaluate(playOn)));
-    return scores.every(Boolean);
-  };
-  await expect.poll(isOver, PATIENT).toBe(true);
-  expect(new Set(scores).size).toBe(1);
-  return scores[0];
 }
 
 test('a guest reads the rules, keeps the code within reach, reloads, finishes, and opens a new table', {

@@ -104,3 +104,14 @@ export async function expectNoSidewaysScrolling(page: Page): Promise<void> {
   );
   expect(content).toBeLessThanOrEqual(window);
 }
+
+/** Checks that all such elements are wholly in the window, without scrolling. */
+export async function expectInView(page: Page, selector: string): Promise<void> {
+  const outside = await page.$$eval(selector, (elements) => {
+    scrollTo(0, 0);
+    return elements
+      .filter((element) => element.getBoundingClientRect().bottom > innerHeight)
+      .map((element) => element.textContent);
+  });
+  expect(outside).toEqual([]);
+}

@@ -33,6 +33,26 @@ test('a new table is offered when a connected opponent withholds a roll, but not
   expect([undefined, running, ended].map(offersIn)).toEqual([1, 1, 1]);
 });
 
+/** The text of anna's board, while the group waits for ben. */
+function textOf(state, status = {}) {
+  const group = { status: () => ({ peers: [{ state: 'connected' }], waitingFor: ['ben'], ...status }) };
+  const lobby = { member: 'anna', nameOf: String, status: () => ({}) };
+  const table = { lobby, state: { group, ...state }, missing: () => ({ away: [], left: [] }) };
+  return renderToStaticMarkup(createElement(Board, { table })).replace(/<[^>]*>|[\u2068\u2069]/g, '');
+}
+
+test('a delay hides neither the turn, the stake nor the time limit, and a unanimous table shows no limit', () => {
+  const game = { scores: new Map(), turn: { lap: 1, player: 'anna', pot: 7 } };
+  const state = { game, move: { awaited: ['anna'], dueAt: 0 } };
+  expect(textOf(state)).toMatch(/0 s left.*Your turn.*7 at stake.*Waiting for ben/);
+  expect(textOf(state, { unanimous: true })).not.toMatch(/s left/);
+});
+
+test('the page does not wait for its own player by name', () => {
+  const state = { game: { scores: new Map() }, offer: { awaited: ['ben', 'anna'] } };
+  expect(textOf(state)).toContain('Waiting for ben and you.');
+});
+
 test.each([
   [{ isDeserted: true }, true],
   [{ isOver: true }, true],

@@ -64,6 +64,21 @@ test('a connected liar that stalls any step makes the page offer a new table', (
   }
 });
 
+test.each([
+  [{ give: 0, take: 2 }, 'ben swapped the 9 of clubs for the 10 of clubs.'],
+  ['all', 'ben swapped all three for 10 of clubs, jack of clubs, queen of clubs.'],
+])('the news of the move %j names the cards', (move, news) => {
+  const hands = new Map(game.hands).set('ben', ['d', 'e', 'f']);
+  const open = new Map([...'abcdef'].map((back, value) => [back, value]));
+  const html = draw({ game: { ...game, hands, open, player: 'anna', last: { player: 'ben', move } } });
+  expect(html.replace(/<[^>]*>/g, '')).toContain(news);
+});
+
+test('a cheat cannot hide behind the name Nobody', () => {
+  const html = draw({ caught: { cheat: 'Nobody', kind: 'key' }, isClosed: true });
+  expect(html).toContain('The player <bdi class="name">Nobody</bdi> has sent');
+});
+
 test('a device that fails in the vote does not declare the table finished', () => {
   const closed = { game: { ...game, result }, isClosed: true };
   expect(draw(closed)).toContain('the last hand');

@@ -1,0 +1,79 @@
+// Draws a scene, for players and for those who watch.
+import { TURNS } from '../game.ts';
+import { Die } from './die.tsx';
+import { Avatar, Prose } from './parts.tsx';
+import type { Scene } from './scene.ts';
+
+const HURRY_SECONDS = 10;
+/** The bars of the scores are full at this many points, or at the best score. */
+const BAR_POINTS = 40;
+const CUP =
+  'M6 2h12v2h4v3a5 5 0 0 1-4.7 5A6 6 0 0 1 13 15v3h3l1 4H7l1-4h3v-3a6 6 0 0 1-4.3-3A5 5 0 0 1 2 7V4h4ZM4 6v1a3 3 0 0 0 2 2.8V6Zm14 0v3.8A3 3 0 0 0 20 7V6Z';
+
+export function Felt({ scene: { headline, news, die, turn } }: { scene: Scene }) {
+  const isUrgent = (turn?.seconds ?? Infinity) <= HURRY_SECONDS;
+  return (
+    <section className="felt">
+      {turn && (
+        <div className="facts">
+          <small>
+            Turn {turn.lap} of {TURNS}
+          </small>
+          {turn.seconds !== undefined && (
+            <small role="timer" className={isUrgent ? 'urgent' : undefined}>
+              {turn.seconds} s left
+            </small>
+          )}
+        </div>
+      )}
+      <h2>
+        <Prose text={headline} />
+      </h2>
+      {turn ? (
+        <div className="throw">
+          {/* With a new key the die lands again, also on the same number. */}
+          <Die key={`${news} ${turn.pot}`} value={die} isRolling={turn.isRolling} />
+          <p id="stake">
+            <b>{turn.pot}</b> at stake
+          </p>
+        </div>
+      ) : (
+        <svg className="cup" viewBox="0 0 24 24" aria-hidden="true">
+          <path d={CUP} fillRule="evenodd" />
+        </svg>
+      )}
+      <p role="status" className="news">
+        <Prose text={news} />
+        <span className="spoken">{` ${headline}. ${turn ? `${turn.pot} at stake.` : ''}`}</span>
+      </p>
+      <span role="status" className="spoken">
+        {isUrgent && `${HURRY_SECONDS} seconds left`}
+      </span>
+    </section>
+  );
+}
+
+export function Scores({ scene: { players, turn } }: { scene: Scene }) {
+  const pot = turn?.pot ?? 0;
+  const full = Math.max(
+    BAR_POINTS,
+    ...players.map(({ score = 0, isMarked }) => score + (isMarked ? pot : 0)),
+  );
+  const widthOf = (points = 0) => ({ width: `${(100 * points) / full}%` });
+  return (
+    <ul id="scores" aria-label="Scores">
+      {[...players.entries()].map(([seat, { name, note, score, isMarked }]) => (
+        <li key={seat} aria-current={isMarked}>
+          <Avatar name={name} />
+          <bdi>{name}</bdi>
+          <small>{note}</small>
+          <b>{score}</b>
+          <span className="bar">
+            <span style={widthOf(score)} />
+            <span style={widthOf(isMarked ? pot : 0)} />
+          </span>
+        </li>
+      ))}
+    </ul>
+  );
+}
