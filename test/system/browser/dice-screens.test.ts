@@ -1,0 +1,199 @@
+// The dice page on a small phone, by keyboard, and for those who watch. With SCREENSHOTS=FOLDER it saves a picture of each screen.
+import { join } from 'node:path';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { openTable } from '../../../template-group/table.ts';
+import { createCode, publish } from '../../../template-group/watch.ts';
+import { temporaryFolder } from '../../kit/cli.ts';
+import { createDice, npm, serve } from '../../kit/dice.ts';
+import { FULL_SIZE, variants } from '../../kit/runs.ts';
+import { finish, PATIENT, playUntil } from './dice-players.ts';
+import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
+
+const NAMES = [
+  'Anna',
+  'Ben',
+  'Cleo',
+  'Dan',
+  'Eve',
+  'Fay',
+  'Gustav',
+  'Hana',
+  'Ivo',
+  'Jasmin',
+  'שרה',
+  'W'.repeat(32),
+];
+const PHONE = { viewport: { width: 360, height: 640 }, deviceScaleFactor: process.env.SCREENSHOTS ? 2 : 1 };
+const TELEVISION = { viewport: { width: 1_280, height: 720 } };
+const SLOW = { timeout: 1_200_000 };
+const project = join(temporaryFolder(), 'dice');
+const openTab = useBrowser();
+
+beforeAll(async () => {
+  await createDice(project);
+  await npm(project, ['run', 'build']);
+}, 300_000);
+
+async function startSite() {
+  const { url } = await serve(project, ['node', 'server/start.js'], { HOST: '127.0.0.1', PORT: '0' });
+  return { url, relay: `${url.replace('http', 'ws')}relay/` };
+}
+
+async function open(url: string, device = PHONE) {
+  const { page } = await openTab(url, { ...device, reducedMotion: 'reduce' });
+  page.setDefaultTimeout(PATIENT.timeout);
+  return page;
+}
+
+const focusOf = (page) => page.evaluate('document.activeElement.textContent');
+const scoresOn = async (page) => (await page.locator('#scores b').allTextContents()).join();
+
+/** Waits for an enabled control, reaches it by Tab, and presses Enter. */
+async function press(page, name: string): Promise<void> {
+  await page.locator('button[aria-disabled=false], summary', { hasText: name }).waitFor();
+  for (let tabs = 0; (await focusOf(page)) !== name; tabs += 1) {
+    expect(tabs, `presses of Tab to reach ${name}`).toBeLessThan(30);
+    await page.keyboard.press('Tab');
+  }
+  await page.keyboard.press('Enter');
+}
+
+async function typeName(page, name: string): Promise<void> {
+  await page.waitForSelector('#name:focus');
+  await expectInView(page, 'button.main');
+  await page.keyboard.type(`${name}\n`);
+  await page.waitForSelector('.seats small:has-text("you")');
+}
+
+async function look(page, name: string, selector = 'button.main, h2, #stake, [role=timer]'): Promise<void> {
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
+  await expectInView(page, selector);
+  await expectNoSidewaysScrolling(page);
+  expect(await seriousFindings(page)).toEqual([]);
+}
+
+/** Seats pages, each with a storage of its own, and starts their game. */
+async function seatPages(url: string, count: number) {
+  const pages = [];
+  for (const name of NAMES.slice(0, count)) {
+    const page = await open(pages[0]?.url() ?? url);
+    if (pages.push(page) === 1) await press(page, 'Open a table');
+    await typeName(page, name);
+  }
+  await look(pages[0], `lobby-of-${count}`);
+  await press(pages[0], 'Start');
+  for (const page of pages) await expect.poll(() => focusOf(page), PATIENT).toBe('Check before you play');
+  await Promise.all(pages.map((page) => press(page, 'Yes to both: play')));
+  return pages;
+}
+
+async function linkForWatching(page): Promise<string> {
+  await page.click('text=Let others watch');
+  await page.click('text=Create a link for watching');
+  return page.inputValue('#link');
+}
+
+test('a turn is announced, and the focus stays on Roll', SLOW, async () => {
+  const pages = await seatPages((await startSite()).url, 2);
+  const player = await Promise.any(pages.map((page) => page.waitForSelector('.own-turn').then(() => page)));
+  const other = pages.find((page) => page !== player);
+  expect(await focusOf(player)).toBe('Your turn');
+  await press(player, 'Roll');
+  const news = /rolled a (1, and lost 0\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
+  await other.getByRole('status').filter({ hasText: news }).waitFor();
+  await player.getByText('rolled a').waitFor();
+  expect(await focusOf(player)).toBe('Roll');
+  expect(await player.getByRole('timer').count()).toBe(0);
+  await look(player, 'roll');
+
+  await finish(pages);
+  await look(player, 'ending-of-2');
+  await press(player, 'Play again');
+  await player.getByText('You want another game').waitFor();
+  expect(await player.evaluate('document.activeElement.tagName')).toBe('H2');
+});
+
+test.each(variants([2, 6]))(
+  '%i browsers play with reloads, and a watcher comes late and reloads',
+  SLOW,
+  async (count) => {
+    const pages = await seatPages((await startSite()).url, count);
+    const [host, guest] = pages;
+    await playUntil(2, pages);
+    const screen = await open(`${await linkForWatching(host)}.`, TELEVISION);
+    await screen.waitForSelector('#stake');
+    expect(await screen.evaluate('indexedDB.databases()')).toEqual([]);
+    await look(screen, `watching-${count}`, 'main');
+    for (const page of [host, guest]) {
+      await page.reload();
+      await page.waitForSelector('#scores');
+    }
+    await look(guest, `turn-of-${count}`);
+    const scores = await finish(pages);
+    await screen.waitForSelector('.cup');
+    expect(await scoresOn(screen)).toBe(scores);
+    await screen.reload();
+    await expect.poll(() => scoresOn(screen), PATIENT).toBe(scores);
+
+    await press(host, 'Let others watch');
+    await press(host, 'Turn this link off');
+    await screen.getByText('Waiting for the player').waitFor();
+    await press(host, 'Create a link for watching');
+    expect(screen.url()).not.toContain(await host.inputValue('#link'));
+    await look(host, 'link-for-watching');
+    await press(host, 'Leave');
+    await host.getByText('Open a table').waitFor();
+    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([]);
+  },
+);
+
+test('a screen shows a forged view as text, and names a damaged link', SLOW, async () => {
+  const { url, relay } = await startSite();
+  const code = await createCode();
+  const sending = new AbortController();
+  onTestFinished(() => sending.abort());
+  const text = '<img src=x>';
+  const player = { name: text, note: text, isMarked: true };
+  (await publish([relay], code, sending.signal))({ headline: text, news: text, players: [player, player] });
+  const screen = await open(`${url}#watch-${code}`);
+  expect(await screen.textContent('h2')).toBe(text);
+  expect(await screen.locator('img').count()).toBe(0);
+  const cut = await open(`${url}#watch-${code.slice(0, -1)}`);
+  expect(await cut.textContent('[role=alert]')).toContain('damaged');
+});
+
+test('among twelve, each screen shows its main button without scrolling', SLOW, async () => {
+  const { url, relay } = await startSite();
+  const page = await open(url, { ...PHONE, colorScheme: 'dark' });
+  await page.waitForSelector('button.main');
+  await look(page, 'welcome');
+  await press(page, 'Open a table');
+  await typeName(page, NAMES[0]);
+  const others = [];
+  let isPlaying = false;
+  function act({ state } = { state: {} }) {
+    state.accept?.();
+    if (isPlaying) void state.move?.answer?.('hold');
+  }
+  for (const [at, name] of NAMES.slice(1).entries()) {
+    others[at] = await openTable({ relay, storage: 'memory', turnMs: 600_000 }, page.url(), () =>
+      act(others[at]),
+    );
+    onTestFinished(others[at].lobby.close);
+    await others[at].lobby.setName(name);
+  }
+  await page.waitForSelector('.seats li:nth-child(12)');
+  await look(page, 'lobby-of-12');
+  await press(page, 'Start');
+  await page.waitForSelector('#check');
+  await look(page, 'check-of-12');
+  await press(page, 'Yes to both: play');
+  await page.waitForSelector('[role=timer]');
+  await look(page, 'turn-of-12');
+  // Below full size, the tests above look at the ending.
+  if (!FULL_SIZE) return;
+  isPlaying = true;
+  others.forEach(act);
+  await finish([page]);
+  await look(page, 'ending-of-12');
+});
