@@ -25,7 +25,7 @@ const ELSEWHERE = [
   [/^template-group\//, /^test\/system\/browser\/(dice|group-auction)/],
   [
     /^(examples\/cards|template-group)\/|^docs\/guides\/secrets\./,
-    /^test\/system\/(browser\/cards|examples\/cards\/guide)\./,
+    /^test\/system\/(browser\/cards|examples\/(cards\/guide|untimed-turns))\./,
   ],
   [/^template\//, /^test\/system\/browser\/tutorial\./],
   [/^web\//, /^test\/system\/browser\//],
