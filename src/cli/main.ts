@@ -1,5 +1,6 @@
 #!/usr/bin/env node
+import { appendToLog } from '../host/logging/log-pipe.ts';
 import { runProcess } from './process.ts';
 import { ALL_COMMANDS } from './program.ts';
 
-runProcess(ALL_COMMANDS);
+runProcess(ALL_COMMANDS, appendToLog);

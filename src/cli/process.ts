@@ -3,7 +3,6 @@ import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { Writable } from 'node:stream';
 import { codeOf } from '../base/realm.ts';
 import { reasonOf } from '../base/reason.ts';
-import { appendToLog } from '../host/logging/log-pipe.ts';
 import { type CommandSet, runCommandLine } from './command-line.ts';
 import { EXIT } from './shell/exit.ts';
 import { endDespiteForeignCode } from './shell/foreign-code.ts';
@@ -12,9 +11,12 @@ import { unexpectedErrorText } from './shell/unexpected.ts';
 import { endDespiteUnreadOutput } from './shell/unread-output.ts';
 
 let done = false;
+/** Writes behind the waiting lines of the log. Returns false if no log goes into a pipe. */
+let appendToLog = (_bytes: Uint8Array): boolean => false;
 
-/** Runs the command line of this process, and sets its exit code. */
-export function runProcess(commands: CommandSet): void {
+/** Runs the command line of this process, and sets its exit code. A program without a logger passes no `append`. */
+export function runProcess(commands: CommandSet, append = appendToLog): void {
+  appendToLog = append;
   // Timeout per IP address of a host name: Node's default of a quarter of a second is too short for distant nodes.
   setDefaultAutoSelectFamilyAttemptTimeout(2_000);
 

@@ -76,14 +76,12 @@ test.each([
 ])('an error %s comes after the lines that wait for the reader', async (_, ending, text) => {
   const built = (path) => JSON.stringify(new URL(`../../../dist/${path}.js`, import.meta.url));
   const program = `
-    import { runProcess } from ${built('cli/process')};
-    import { ALL_COMMANDS } from ${built('cli/program')};
     import { createLogger } from ${built('host/logging/logger')};
     process.once('exit', () => console.log('ending'));
     const logger = createLogger({ repeatsWindowMs: 0 });
     for (let line = 0; line < 1000; line += 1) logger.info('filler', { line, text: 'x'.repeat(1000) });
     process.argv = ['node', 'quorumcast', 'no-such-command'];
-    runProcess(ALL_COMMANDS);
+    await import(${built('cli/main')});
     ${ending}`;
   const child = spawn(process.execPath, ['--input-type=module', '-e', program]);
   onTestFinished(() => void child.kill('SIGKILL'));
