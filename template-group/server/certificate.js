@@ -12,6 +12,8 @@ import * as x509 from '@peculiar/x509';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
 const VALID_DAYS = 30;
+// GnuTLS takes this name for a domain, so it must lie within the authority's name constraints.
+const SERVER = 'CN=local-game.invalid';
 const FILE = fileURLToPath(new URL('../node_modules/.cache/phones-certificate.json', import.meta.url));
 
 /**
@@ -32,7 +34,8 @@ export async function certificateFor(addresses, file = FILE) {
     const stored = JSON.parse(await readFile(file, 'utf8'));
     const parsed = new X509Certificate(stored.cert);
     const lastsToday = Date.parse(parsed.validTo) > Date.now() + DAY_MS;
-    if (lastsToday && addresses.every((address) => parsed.checkIP(address))) return stored;
+    const hasNames = parsed.subject === SERVER && addresses.every((address) => parsed.checkIP(address));
+    if (lastsToday && hasNames) return stored;
   } catch {
     // A missing or damaged file is replaced.
   }
@@ -73,7 +76,7 @@ async function create(addresses) {
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
     limitTo(addresses),
   ]);
-  const cert = await issue('CN=Local game server', serverKeys.publicKey, [
+  const cert = await issue(SERVER, serverKeys.publicKey, [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
