@@ -3,12 +3,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getRequestListener } from '@hono/node-server';
-import { serveStatic } from '@hono/node-server/serve-static';
 import { Hono } from 'hono';
-import { except } from 'hono/combine';
-import { compress } from 'hono/compress';
-import { etag } from 'hono/etag';
 import { startRelay } from 'quorumcast/relay';
+import { serveFiles } from './files.js';
 
 const DIST = fileURLToPath(new URL('../dist', import.meta.url));
 
@@ -27,17 +24,9 @@ export function startSite(options, { root = DIST, authority } = {}) {
     const headers = { 'content-type': 'application/x-x509-ca-cert', 'cache-control': 'no-store' };
     app.get('/certificate.crt', (context) => context.body(authority, 200, headers));
   }
-  app.use(compress(), async (context, next) => {
-    await next();
-    // In hashed/, the name of a file changes with its content. All else must be checked each time, or players keep old rules.
-    const isHashed = context.res.ok && context.req.path.startsWith('/hashed/');
-    context.header('cache-control', isHashed ? 'max-age=31536000, immutable' : 'no-cache');
-  });
-  // That check compares a hash of the response, which for a part of a file would be the wrong one.
-  app.use(except(['/hashed/*', ({ req }) => req.header('range') !== undefined], etag({ weak: true })));
-  app.use(serveStatic({ root }));
   // Some mail filters turn a link's # into %23. The page then tells the guest what to do.
-  app.get('/:link{%(?:25)*23[^/]*}', serveStatic({ root, path: 'index.html' }));
+  app.get('/:link{%(?:25)*23[^/]*}', serveFiles({ root, path: 'index.html' }));
+  app.get('*', serveFiles({ root }));
   return startRelay({ ...options, onRequest: getRequestListener(app.fetch) });
 }
 

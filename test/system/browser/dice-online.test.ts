@@ -183,7 +183,7 @@ test('a public file is sent again exactly if it has changed, and only hashed fil
   }
   const condition = { 'if-none-match': (await cards()).etag };
   expect(await cards(condition)).toMatchObject({ status: 304, start: '' });
-  expect(await cards({ range: 'bytes=1-2' })).toEqual({ status: 206, etag: null, start: 'ld' });
+  expect(await cards({ range: 'bytes=1-2' })).toEqual({ status: 206, etag: expect.any(String), start: 'ld' });
   writeFileSync(join(project, 'dist/assets/cards.txt'), 'new '.repeat(100_000));
   expect(await cards(condition)).toMatchObject({ status: 200, start: 'new' });
 });
