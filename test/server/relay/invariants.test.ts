@@ -2,74 +2,24 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { WebSocket } from 'ws';
 import { openFilesMax } from '../../../src/host/platform/open-files.ts';
 import { startRelay } from '../../../src/relay.ts';
 import { connectionRoom } from '../../../src/server/relay/limits.ts';
-
-const TOKEN = 'a-token-of-some-length';
-const envelope = (name, bytes = 0) =>
-  Buffer.concat([Buffer.of(1, name.length), Buffer.from(name), Buffer.alloc(bytes)]);
+import { clientsOf, envelope, TOKEN } from './clients.ts';
+import { testEnvelope } from './envelope.ts';
 
 async function start(options = {}) {
   const relay = await startRelay(options);
-  const sockets = [];
-  onTestFinished(() => {
-    for (const socket of sockets) socket.terminate();
-    return relay.close();
-  });
-
-  /** Opens a connection. `probe` resolves once the relay has handled all that was sent before it, or to the code of its closing. */
-  async function open(path = '/room', socketOptions = {}) {
-    const socket = new WebSocket(relay.url + path, socketOptions).on('error', () => {});
-    sockets.push(socket);
-    const closed = new Promise((resolve) => socket.on('close', resolve));
-    const packets = [];
-    let onResponse: (limit: string) => void;
-    socket.on('message', (message) =>
-      message[1] === 0 ? onResponse(message.subarray(2).toString() || 'open') : packets.push(message),
-    );
-    await once(socket, 'open');
-    function probe() {
-      socket.send(envelope(''));
-      return Promise.race([
-        closed,
-        new Promise((resolve) => {
-          onResponse = resolve;
-        }),
-      ]);
-    }
-    return { socket, packets, closed, probe };
-  }
-
-  /** Also claims a name. `outcome` is 'open', or the code with which the relay has closed the connection. */
-  async function join(name, ...where) {
-    const client = await open(...where);
-    client.socket.send(envelope(name));
-    return { ...client, outcome: await client.probe() };
-  }
-
+  onTestFinished(relay.close);
   /** The limits and checks that have been met. */
   const met = () =>
     Object.entries(relay.stats().refused).flatMap(([cause, count]) => (count > 0 ? cause : []));
-  return { relay, open, join, met };
+  return { relay, met, ...clientsOf(relay.url) };
 }
 
 const until = (read) => expect.poll(read, { interval: 5 });
 
-test('a packet goes to every connection of its room that has claimed the name, and to no other', async () => {
-  const { join } = await start();
-  const clients = [
-    await join('ben'),
-    await join('ben', '/room?tab=2'),
-    await join('cleo'),
-    await join('ben', '/other'),
-  ];
-  const anna = await join('anna');
-  anna.socket.send(envelope('ben', 10));
-  for (const client of [anna, ...clients]) await client.probe();
-  expect(clients.map(({ packets }) => packets.length)).toEqual([1, 1, 0, 0]);
-});
+testEnvelope(start);
 
 describe('a sender is charged', () => {
   const RATE = { limits: { bytesPerSecond: 100_000 } };
@@ -198,30 +148,6 @@ test.each([
   },
 );
 
-test('only the listed origins may connect, and programs without one', async () => {
-  const { join } = await start({ origins: ['https://dice.example'] });
-  const origins = [
-    'https://dice.example',
-    undefined,
-    'https://dice.example.evil.example',
-    'http://dice.example',
-    'null',
-  ];
-  const clients = await Promise.all(origins.map((origin) => join('a', '/room', { origin })));
-  expect(clients.map(({ outcome }) => outcome)).toEqual(['open', 'open', 1008, 1008, 1008]);
-});
-
-test('a connection needs the whole token', async () => {
-  const { join } = await start({ token: TOKEN });
-  const clients = await Promise.all([
-    join('a', '/room', { headers: { authorization: `Bearer ${TOKEN}` } }),
-    ...[`?token=${TOKEN}`, `?token=${TOKEN}x`, `?token=${TOKEN.slice(0, -1)}`, ''].map((query) =>
-      join('a', `/room${query}`),
-    ),
-  ]);
-  expect(clients.map(({ outcome }) => outcome)).toEqual(['open', 'open', 1008, 1008, 1008]);
-});
-
 test('the metrics need the token, and name no room and no address', async () => {
   const { relay, join } = await start({ token: TOKEN });
   await join('anna', `/secret-room?token=${TOKEN}`);
@@ -231,28 +157,6 @@ test('the metrics need the token, and name no room and no address', async () => 
   const text = await (await get(`?token=${TOKEN}`)).text();
   expect(text).toContain('quorumcast_relay_rooms 1');
   expect(text).not.toMatch(/secret-room|127\.0\.0\.1/);
-});
-
-test.each([
-  ['a text', '\x01\x01a', 1002],
-  ['another version', Buffer.of(2, 1, 97), 1002],
-  ['a name that is cut', Buffer.of(1, 2, 97), 1002],
-  ['a name of 33 bytes', envelope('a'.repeat(33)), 1002],
-  ['a packet that is too long', envelope('a'.repeat(32), 1_001), 1009],
-])('%s closes its connection', async (_, message, code) => {
-  const anna = await (await start({ limits: { packetBytes: 1_000 } })).join('anna');
-  anna.socket.send(envelope('a'.repeat(32), 1_000));
-  expect(await anna.probe()).toBe('open');
-  anna.socket.send(message);
-  expect(await anna.probe()).toBe(code);
-});
-
-test('a room has a short, plain name', async () => {
-  const { join } = await start();
-  const clients = await Promise.all(
-    ['x'.repeat(128), 'x'.repeat(129), 'a%20b'].map((room) => join('a', `/${room}`)),
-  );
-  expect(clients.map(({ outcome }) => outcome)).toEqual(['open', 1002, 1002]);
 });
 
 test('a connection is closed if it claims no name in `joinMs`, or sends no probe in `idleMs`', async () => {
