@@ -1,0 +1,10 @@
+/**
+ * Accepts a WebSocket only to close it, because a browser shows scripts no HTTP status.
+ * @param {number} code @param {string} reason At most 123 bytes.
+ */
+export function refusal(code, reason) {
+  const { 0: client, 1: server } = new WebSocketPair();
+  server.accept();
+  server.close(code, reason);
+  return new Response(null, { status: 101, webSocket: client });
+}

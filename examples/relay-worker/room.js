@@ -1,0 +1,153 @@
+// One room, as a Durable Object. It stores nothing and sets no timer, so it can hibernate, and an idle room costs no running time.
+// docs/guides/transports.md#the-envelope specifies the messages.
+import { refusal } from './refusal.js';
+import { settingsOf } from './settings.js';
+
+const VERSION = 1;
+const HEADER_BYTES = 2;
+const NAME_BYTES_MAX = 32;
+/** What a message adds to its sender's rate, besides its length. Cloudflare bills and limits the number of messages. */
+const RATE_OVERHEAD_BYTES = 2_048;
+/** What a message adds to a backlog, besides its length. */
+const BACKLOG_OVERHEAD_BYTES = 256;
+/** A sender that is this far ahead of its rate is closed. Hibernation takes longer to begin, so it forgives no debt. */
+const DEBT_SECONDS_MAX = 4;
+
+/**
+ * @typedef {object} Peer The state of a connection. Its copy in the socket's attachment outlasts hibernation.
+ * @property {string} [name] Undefined until it is claimed.
+ * @property {number} dueMs The time by which it must claim a name, or probe again.
+ * @property {number} paidUntilMs The time at which its rate will have covered all that it has sent.
+ * @property {number} queued The messages to it since its backlog was last empty.
+ * @property {string} [limit] The limit that it has met since its last probe.
+ */
+
+export class Room {
+  #state;
+  #limits;
+  /** @type {WeakMap<WebSocket, Peer>} */
+  #peers = new WeakMap();
+
+  /** @param {DurableObjectState} state @param {import('./settings.js').Env} env */
+  constructor(state, env) {
+    this.#state = state;
+    this.#limits = settingsOf(env).limits;
+  }
+
+  fetch() {
+    this.#closeSilent();
+    // A closed connection keeps its seat while it has a backlog, or backlogs could pile up without bound.
+    const seated = this.#state.getWebSockets().filter((one) => isOpen(one) || one.bufferedAmount > 0);
+    if (seated.length >= this.#limits.connectionsPerRoom) return refusal(1013, 'the room is full');
+    const { 0: client, 1: server } = new WebSocketPair();
+    this.#state.acceptWebSocket(server);
+    server.serializeAttachment({ dueMs: Date.now() + this.#limits.joinMs, paidUntilMs: 0, queued: 0 });
+    return new Response(null, { status: 101, webSocket: client });
+  }
+
+  /** @param {WebSocket} socket @param {string | ArrayBuffer} data */
+  webSocketMessage(socket, data) {
+    if (!isOpen(socket)) return;
+    const message = typeof data === 'string' ? new Uint8Array() : new Uint8Array(data);
+    if (message.length > HEADER_BYTES + NAME_BYTES_MAX + this.#limits.packetBytes)
+      return socket.close(1009, 'a packet is too long (limit packetBytes)');
+    const name = nameIn(message);
+    if (name === undefined) return socket.close(1002, 'expected an envelope of version 1');
+
+    const self = this.#peerOf(socket);
+    const debtMs = self.paidUntilMs - Date.now();
+    if (debtMs > 1_000 * DEBT_SECONDS_MAX)
+      return socket.close(1008, 'too many packets (limit bytesPerSecond)');
+    let copies = 1;
+    if (self.name === undefined || name === '') {
+      if (self.name === undefined) self.name = name;
+      else this.#respondToProbe(message, socket);
+      self.dueMs = Date.now() + this.#limits.idleMs;
+      socket.serializeAttachment(self);
+    } else if (debtMs > 0) {
+      // A Worker cannot stop reading from a socket. The group sends a dropped packet again.
+      self.limit = 'bytesPerSecond';
+    } else {
+      const readers = this.#openSockets().filter((one) => this.#peerOf(one).name === name);
+      for (const reader of readers) this.#forward(message, reader);
+      copies = Math.max(1, readers.length);
+    }
+    this.#charge(self, copies * (message.length + RATE_OVERHEAD_BYTES));
+  }
+
+  /** Completes the closing handshake. @param {WebSocket} socket */
+  webSocketClose(socket) {
+    socket.close(1000);
+  }
+
+  #openSockets() {
+    return this.#state.getWebSockets().filter(isOpen);
+  }
+
+  /** @param {WebSocket} socket @returns {Peer} */
+  #peerOf(socket) {
+    const peer = this.#peers.get(socket) ?? socket.deserializeAttachment();
+    this.#peers.set(socket, peer);
+    return peer;
+  }
+
+  /** A silent connection costs only its seat, so this runs when somebody wants one. */
+  #closeSilent() {
+    for (const socket of this.#openSockets()) {
+      const { name, dueMs } = this.#peerOf(socket);
+      if (dueMs > Date.now()) continue;
+      if (name === undefined) socket.close(1008, 'no name was claimed in time (limit joinMs)');
+      else socket.close(1008, 'no probe has come in time (limit idleMs)');
+    }
+  }
+
+  /** A sender can save up one second of its rate. @param {Peer} peer @param {number} bytes */
+  #charge(peer, bytes) {
+    const costMs = (1_000 * bytes) / this.#limits.bytesPerSecond;
+    peer.paidUntilMs = Math.max(peer.paidUntilMs, Date.now() - 1_000) + costMs;
+  }
+
+  /** @param {Uint8Array} probe @param {WebSocket} socket */
+  #respondToProbe(probe, socket) {
+    const self = this.#peerOf(socket);
+    const limit = new TextEncoder().encode(self.limit ?? '');
+    self.limit = undefined;
+    this.#forward(probe.length === HEADER_BYTES ? Uint8Array.of(...probe, ...limit) : probe, socket);
+  }
+
+  /** Sends a message, unless the reader is too slow. @param {Uint8Array} message @param {WebSocket} reader */
+  #forward(message, reader) {
+    const peer = this.#peerOf(reader);
+    const backlogBytes = this.#backlogOf(reader);
+    if (backlogBytes > this.#limits.backlogBytes) peer.limit = 'backlogBytes';
+    else if (backlogBytes > 0 && this.#allBacklog() > this.#limits.allBacklogBytes)
+      peer.limit = 'allBacklogBytes';
+    else {
+      peer.queued = backlogBytes === 0 ? 1 : peer.queued + 1;
+      reader.send(message);
+    }
+  }
+
+  /** @param {WebSocket} socket */
+  #backlogOf(socket) {
+    const bytes = socket.bufferedAmount;
+    return bytes > 0 ? bytes + this.#peerOf(socket).queued * BACKLOG_OVERHEAD_BYTES : 0;
+  }
+
+  #allBacklog() {
+    return this.#state.getWebSockets().reduce((sum, socket) => sum + this.#backlogOf(socket), 0);
+  }
+}
+
+/** @param {WebSocket} socket */
+function isOpen(socket) {
+  return socket.readyState === WebSocket.OPEN;
+}
+
+/** Returns the name in an envelope; undefined if the message is none. @param {Uint8Array} message */
+function nameIn(message) {
+  const [version, length = 0] = message;
+  if (version !== VERSION || length > NAME_BYTES_MAX || HEADER_BYTES + length > message.length)
+    return undefined;
+  return String.fromCharCode(...message.subarray(HEADER_BYTES, HEADER_BYTES + length));
+}
