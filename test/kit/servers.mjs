@@ -31,7 +31,7 @@ function findInitdb() {
   return find('initdb', versions.map((version) => `/usr/lib/postgresql/${version}/bin`).reverse());
 }
 
-const PROGRAMS = {
+export const PROGRAMS = {
   PostgreSQL: findInitdb,
   NATS: () => find('nats-server', ['/usr/sbin']),
   nginx: () => find('nginx', ['/usr/sbin']),
