@@ -1,93 +1,167 @@
-// Memory and processor time of `quorumcast relay`, read from its metrics: empty, with idle rooms of four, and while each room has a
-// move every two seconds. A move is 30 packets of 180 bytes from each member, as in a group of four, and each member has the two
-// connections of a lobby. npm run bench -- relay [--rooms 200] [--seconds 10] [--runs 3] [--json]
+// How many playing tables one core of `quorumcast relay` carries, and its memory with idle rooms.
+// npm run bench -- relay [--rooms 200,2000] [--seconds 10] [--runs 3] [--json]
+//
+// A table plays a sealed question and a draw every 5 s. One table of real members shows how many packets that takes. Bare transports
+// then send the packets of many tables, and the relay's processor time for them is scaled to a whole core.
+// For the memory, each room has four members, and each of them a second connection to the lobby. So 2,000 rooms need `ulimit -n 17000`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { webSocketTransport } from '../../dist/group.js';
+import { openFilesMax } from '../../dist/host/platform/open-files.js';
+import { openTable } from '../../test/server/relay/table.mjs';
+import { stopAll, waitUntil } from '../kit/children.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 
 const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
-const NAMES = ['anna', 'ben', 'cleo', 'dan'];
-const MOVE_MS = 2_000;
-const STEPS = 10;
-const PACKET = new Uint8Array(180);
+const TURN_MS = 5_000;
+/** The load under which processor time is measured. */
+const PACKETS_PER_SECOND = 10_000;
+const TABLES_CONNECTING_MAX = 40;
 
 const { values: flags } = parseArgs({
   options: {
-    rooms: { type: 'string', default: '200' },
+    rooms: { type: 'string', default: '200,2000' },
     seconds: { type: 'string', default: '10' },
     runs: { type: 'string', default: '3' },
     json: { type: 'boolean' },
   },
 });
-const limits = ['connections', 'connectionsPerAddress'].flatMap((name) => [
-  '--limit',
-  `${name}=${8 * Number(flags.rooms) + 8}`,
-]);
-const relay = spawn(process.execPath, [MAIN, 'relay', '--port', '0', '--json', ...limits], {
-  stdio: ['ignore', 'pipe', 'ignore'],
-});
-process.on('exit', () => relay.kill());
-const { url } = JSON.parse(`${(await once(relay.stdout, 'data'))[0]}`);
+const roomCounts = flags.rooms.split(',').map(Number);
+if (![...roomCounts, flags.seconds, flags.runs].every((value) => Number(value) > 0)) {
+  console.error('--rooms, --seconds and --runs take positive numbers');
+  process.exit(64);
+}
 
-async function reading() {
-  const text = await (await fetch(`${url.replace('ws', 'http')}/metrics`)).text();
-  const value = (/** @type {string} */ name) => Number(new RegExp(`^${name} (.+)`, 'm').exec(text)?.[1]);
+/** Starts a relay in a process of its own. `stop` also ends the transports of `connect`. */
+async function startRelay() {
+  const limits = ['connections', 'connectionsPerAddress'].flatMap((name) => ['--limit', `${name}=1000000`]);
+  const child = spawn(process.execPath, [MAIN, 'relay', '--port', '0', '--json', ...limits], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  process.on('exit', () => child.kill());
+  const { url } = JSON.parse(`${(await once(child.stdout, 'data'))[0]}`);
+  const stops = [];
+  function enter(room, size) {
+    return Array.from({ length: size }, (_, seat) => {
+      const transport = webSocketTransport(`${url}/${room}`);
+      stops.push(transport.listen(() => {}, `p${seat}`));
+      return transport;
+    });
+  }
   return {
-    atMs: performance.now(),
-    processorMs: 1_000 * value('process_cpu_seconds_total'),
-    bytes: value('process_resident_memory_bytes'),
-    packets: value('quorumcast_relay_packets_total'),
+    url,
+    /** Returns, for each table, its members' transports. */
+    async connect(count, size) {
+      const tables = [];
+      while (tables.length < count) {
+        const all = [...enter(tables.length, size), ...enter(`${tables.length}-lobby`, size)];
+        tables.push(all.slice(0, size));
+        if (tables.length % TABLES_CONNECTING_MAX === 0 || tables.length >= count)
+          await waitUntil(
+            [child],
+            'all have connected',
+            async () => (await reading(url)).connections >= stops.length,
+          );
+      }
+      return tables;
+    },
+    async stop() {
+      await stopAll([child], 'SIGKILL');
+      for (const stop of stops) stop();
+    },
   };
 }
 
-/** Prints the run with the median processor time. @param {string} load @param {number} seconds */
-async function report(load, seconds) {
-  const runs = [];
-  for (let run = 0; run < Number(flags.runs); run += 1) {
-    const before = await reading();
-    await sleep(1_000 * seconds);
-    const after = await reading();
-    const elapsedMs = after.atMs - before.atMs;
-    runs.push({
-      megabytes: Math.round(after.bytes / 1e6),
-      percentOfCore: Number(((100 * (after.processorMs - before.processorMs)) / elapsedMs).toFixed(1)),
-      packetsPerSecond: Math.round((1_000 * (after.packets - before.packets)) / elapsedMs),
-    });
-  }
-  const median = runs.sort((a, b) => a.percentOfCore - b.percentOfCore)[runs.length >> 1];
-  const line = `${load}: ${median.megabytes} MB, ${median.percentOfCore}% of a core, ${median.packetsPerSecond} packets/s`;
-  console.log(flags.json ? JSON.stringify({ load, ...median }) : line);
+async function reading(url) {
+  const response = await fetch(`${url.replace('ws', 'http')}/metrics`, { headers: { connection: 'close' } });
+  const text = await response.text();
+  const value = (name) => Number(new RegExp(`^${name} (.+)`, 'm').exec(text)?.[1]);
+  return {
+    atMs: performance.now(),
+    processorMs: 1_000 * value('process_cpu_seconds_total'),
+    memoryBytes: value('process_resident_memory_bytes'),
+    connections: value('quorumcast_relay_connections'),
+    packets: value('quorumcast_relay_packets_total'),
+    bytes: value('quorumcast_relay_bytes_total'),
+  };
 }
 
-/** @param {string} room @param {string} name */
-async function connect(room, name) {
-  const transport = webSocketTransport(`${url}/${room}`);
-  transport.listen(() => {}, name);
-  while (!transport.status().connected) await sleep(5);
-  return transport;
+/** Runs `action` several times. Returns the relay's figures for the run with the median of `figure`. */
+async function measure({ url }, figure, action = () => sleep(1_000 * Number(flags.seconds))) {
+  const runs = [];
+  for (let run = 0; run < Number(flags.runs); run += 1) {
+    const before = await reading(url);
+    await action();
+    const after = await reading(url);
+    const spent = (name) => after[name] - before[name];
+    runs.push({
+      megabytes: Math.round(after.memoryBytes / 1e6),
+      percentOfCore: Number(((100 * spent('processorMs')) / spent('atMs')).toFixed(1)),
+      packetsPerSecond: Math.round((1_000 * spent('packets')) / spent('atMs')),
+      packets: spent('packets'),
+      bytes: spent('bytes'),
+      packetMs: spent('processorMs') / spent('packets'),
+    });
+  }
+  return runs.sort((a, b) => a[figure] - b[figure])[runs.length >> 1];
+}
+
+function print(load, { megabytes, percentOfCore, packetsPerSecond }, capacity) {
+  const line = `${load}: ${megabytes} MB, ${percentOfCore}% of a core, ${packetsPerSecond} packets/s`;
+  const more = capacity
+    ? `; ${capacity.packetsPerTurn} packets a turn, so ${capacity.tablesPerCore} tables a core`
+    : '';
+  console.log(
+    flags.json
+      ? JSON.stringify({ load, megabytes, percentOfCore, packetsPerSecond, ...capacity })
+      : line + more,
+  );
+}
+
+async function reportIdle(count) {
+  const files = 8 * count + 100;
+  if (files > openFilesMax()) {
+    console.error(`${count} idle rooms: not measured. Run \`ulimit -n ${files}\` first.`);
+    process.exitCode = 1;
+    return;
+  }
+  const relay = await startRelay();
+  await relay.connect(count, 4);
+  if (count === 0) print('empty', await measure(relay, 'megabytes', () => sleep(1_000)));
+  else print(`${count} idle rooms`, await measure(relay, 'megabytes'));
+  await relay.stop();
+}
+
+async function reportPlaying(size) {
+  const relay = await startRelay();
+  const real = await openTable(size, () => ({ relay: relay.url }));
+  await real.playTurn();
+  const turn = await measure(relay, 'packets', () => Promise.all([real.playTurn(), sleep(TURN_MS)]));
+  await real.close();
+
+  const count = Math.ceil((PACKETS_PER_SECOND * TURN_MS) / 1_000 / turn.packets);
+  const packet = new Uint8Array(Math.round(turn.bytes / turn.packets));
+  // In each step, every member writes to every other.
+  const stepMs = (TURN_MS * size * (size - 1)) / turn.packets;
+  const timers = [];
+  for (const members of await relay.connect(count, size)) {
+    const step = () => {
+      for (const [own, member] of members.entries())
+        for (const seat of members.keys()) if (seat !== own) member.send(`p${seat}`, packet);
+    };
+    timers.push(setInterval(step, stepMs));
+    await sleep(stepMs / count);
+  }
+  const load = await measure(relay, 'packetMs');
+  const tablesPerCore = Math.round(TURN_MS / (turn.packets * load.packetMs));
+  print(`${count} playing tables of ${size}`, load, { packetsPerTurn: turn.packets, tablesPerCore });
+  for (const timer of timers) clearInterval(timer);
+  await relay.stop();
 }
 
 if (!flags.json) console.log(machineLine(machine()));
-await report('empty', 1);
-const rooms = [];
-for (let room = 0; room < Number(flags.rooms); room += 1) {
-  const connections = [`${room}`, `${room}-lobby`].flatMap((path) =>
-    NAMES.map((name) => connect(path, name)),
-  );
-  rooms.push((await Promise.all(connections)).slice(0, NAMES.length));
-}
-await report(`${flags.rooms} idle rooms`, Number(flags.seconds));
-
-/** In each step of a move, every member writes to every other. @param {import('../../dist/group.js').GroupTransport[]} members */
-function step(members) {
-  for (const [own, member] of members.entries())
-    for (const name of NAMES.toSpliced(own, 1)) member.send(name, PACKET);
-}
-for (const members of rooms)
-  setTimeout(() => setInterval(() => step(members), MOVE_MS / STEPS), (Math.random() * MOVE_MS) / STEPS);
-await report(`${flags.rooms} playing rooms`, Number(flags.seconds));
-process.exit(0);
+for (const size of [4, 7]) await reportPlaying(size);
+for (const count of [0, ...roomCounts]) await reportIdle(count);
