@@ -14,6 +14,7 @@ const NOT_OURS = new Set([
   '.lake',
   '.quick',
   '.released',
+  '.wrangler',
 ]);
 const TEXT =
   /\.(?:ts|mts|mjs|js|json|jsonc|md|txt|html|css|yaml|yml|sh|lean)$|(?:^|\/)(?:run|LICENSE|\.\w+)$/;

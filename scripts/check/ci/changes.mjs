@@ -27,6 +27,9 @@ const ELSEWHERE = [
     /^(examples\/cards|template-group)\/|^docs\/guides\/secrets\./,
     /^test\/system\/(browser\/cards|examples\/(cards\/guide|untimed-turns))\./,
   ],
+  [/^template-group\/server\//, /^test\/system\/examples\/dice-/],
+  [/^examples\/relay-worker\//, /^test\/server\/relay\/worker\./],
+  [/^deploy\/relay-pools\//, /^test\/system\/deploy\/relay-pools\./],
   [/^template\//, /^test\/system\/browser\/tutorial\./],
   [/^web\//, /^test\/system\/browser\//],
 ];
