@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
+import { pageOf } from './pages.mjs';
 
 /**
  * The sidebar of the manual: a group for each section of its two indexes, with the pages of its table. Pages that no table
@@ -15,10 +16,12 @@ export function manualSidebar(docs) {
   ];
   const groups = sections.map((section) => ({
     text: section.split('\n', 1)[0],
-    items: [...section.matchAll(/^\| \[(.+?)\]\((\w[^)#]*\.md)\)/gm)].map(([, text, path]) => ({
-      text,
-      link: `/${path}`,
-    })),
+    items: [...section.matchAll(/^\| \[(.+?)\]\(((?:\w|\.\.\/src\/)[^)#]*\.md)\)/gm)].map(
+      ([, text, path]) => ({
+        text,
+        link: `/${pageOf(posix.join('docs', path))}`,
+      }),
+    ),
   }));
   const listed = new Set(groups.flatMap(({ items }) => items.map(({ link }) => link)));
   const others = readdirSync(docs, { recursive: true })

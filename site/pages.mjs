@@ -117,7 +117,7 @@ export function stagePages(root, out, names) {
 }
 
 /** The page that shows a file or folder of the repository. */
-function pageOf(path) {
+export function pageOf(path) {
   if (path === 'README.md') return 'index.md';
   if (path === 'docs/README.md') return 'contents.md';
   if (/^docs\/.*\.md$/.test(path)) return path.slice('docs/'.length);

@@ -4,8 +4,8 @@ import { read, tree } from '../kit/tree.ts';
 import { ROOMS } from './rules/layers.ts';
 import { sections } from './rules/prose.ts';
 
-const page = ['architecture', 'cluster-architecture']
-  .map((name) => read(`docs/design/${name}.md`))
+const page = ['docs/design/architecture.md', 'src/cluster/architecture.md']
+  .map((path) => read(path))
   .join('\n');
 const layers = sections(page).get('The layers') ?? '';
 

@@ -98,12 +98,16 @@ describe('the packed package', () => {
       'CHANGELOG.md',
       'SECURITY.md',
       'docs/reference/errors.md',
+      'src/cluster/architecture.md',
     ]) {
       expect(paths).toContain(path);
     }
+    const isDesignPageOrFolder = (path: string) => /^src(?:\/[\w-]+)*(?:\.md)?$/.test(path);
     expect(
-      paths.filter((path) =>
-        /(?:^|\/)(?:src|test|bench|scripts|node_modules)(?:\/|$)|^api(?:\/|$)/.test(path),
+      paths.filter(
+        (path) =>
+          !isDesignPageOrFolder(path) &&
+          /(?:^|\/)(?:src|test|bench|scripts|node_modules)(?:\/|$)|^api(?:\/|$)/.test(path),
       ),
     ).toEqual([]);
     expect(paths.filter((path) => /\.tsbuildinfo$|\.npmignore$/.test(path))).toEqual([]);

@@ -104,3 +104,10 @@ test('the navigation has the pages of the tables, and then all others', () => {
     { text: 'More', items: [{ text: 'New page', link: '/guides/new.md' }] },
   ]);
 });
+
+test('the navigation has the design pages that lie beside the code', () => {
+  const docs = folderWith({ 'README.md': '## Design\n\n| [Links](../src/links/README.md) | text |\n' });
+  expect(manualSidebar(docs)).toMatchObject([
+    { text: 'Design', items: [{ text: 'Links', link: '/repository/src/links/README.md' }] },
+  ]);
+});

@@ -1,5 +1,5 @@
 /**
- * Rewrites the WebAssembly of QuickJS so that nothing it does depends on the host: docs/design/rules.md, "The meter". The
+ * Rewrites the WebAssembly of QuickJS so that nothing it does depends on the host: src/machine/deployment/README.md, "The meter". The
  * output is part of engine 1, and must never change.
  */
 import { helpersAmong } from './helpers.mjs';

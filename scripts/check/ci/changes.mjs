@@ -20,6 +20,7 @@ const ELSEWHERE = [
   [/^(scripts|\.ci)\//, /^test\/house\//],
   [/^test\/released\//, /^test\/released\//],
   [/^(test\/)?proofs\//, /^proofs$/],
+  [/^src\/.*\.md$/, /^docs$/],
   [/^(docs|site)\/|^README\.md$/, /^docs$|^test\/system\/process\/(samples|.*-by-the-guide)\./],
   [/^examples\//, /^test\/system\/(examples\/|process\/examples\.)/],
   [/^template-group\//, /^test\/system\/browser\/(dice|group-auction)/],

@@ -1,4 +1,4 @@
-// Tells operators of rules that have a `migrate` and no `stateVersion`: docs/design/rules.md#migrations.
+// Tells operators of rules that have a `migrate` and no `stateVersion`: src/machine/deployment/README.md#migrations.
 import { visible } from '../../base/visible.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';

@@ -1,4 +1,4 @@
-// Creates the definition with which a cluster continues after it has lost more than f members: docs/design/epochs.md,
+// Creates the definition with which a cluster continues after it has lost more than f members: src/cluster/epochs/README.md,
 // "Recovery".
 
 import { toBase64 } from '../../base/base64.ts';

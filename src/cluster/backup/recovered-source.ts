@@ -1,5 +1,5 @@
 // Restores a member of a recovered epoch from the backup that the recovery was made from (its source):
-// docs/design/epochs.md, "Recovery".
+// src/cluster/epochs/README.md, "Recovery".
 
 import { toBase64 } from '../../base/base64.ts';
 import { bytesEqual, fromHex } from '../../base/bytes.ts';

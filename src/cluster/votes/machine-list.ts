@@ -1,5 +1,5 @@
 // Builds and checks the list of existing state machines in a proposed cluster definition. A member without the state of a
-// listed machine fetches that state, and never votes to start the machine anew. See docs/design/beginning.md.
+// listed machine fetches that state, and never votes to start the machine anew. See src/machine/beginning/README.md.
 
 import { bytesEqual } from '../../base/bytes.ts';
 import { agreedItems } from '../../base/committee/agreed-answers.ts';

@@ -1,4 +1,4 @@
-// What proposed rules would do to the state of their machine: docs/design/rules.md#migrations.
+// What proposed rules would do to the state of their machine: src/machine/deployment/README.md#migrations.
 
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import {

@@ -98,7 +98,7 @@ export interface VotingOptions {
 }
 
 /**
- * Runs this member's part of the vote on the successor of one epoch (`docs/design/epochs.md`, "Votes").
+ * Runs this member's part of the vote on the successor of one epoch (`src/cluster/epochs/README.md`, "Votes").
  *
  * `open` loads the saved votes, `cast` applies a ballot of the operator, and `stop` ends the vote. Members send each
  * other their whole voting state, called a stance. After each change, `#step` advances every proposal as far as it can.

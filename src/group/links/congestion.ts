@@ -2,7 +2,7 @@
  * How much one link may send, and when. Round trips, losses and timeouts follow RFC 9002. The window follows the delay in
  * queues, because a WebSocket never loses a packet: it has the target of LEDBAT (RFC 6817), and on top of that a fixed number
  * of queued bytes, as in TCP Vegas. Links that keep equally many bytes in one queue get equal shares of the line.
- * See `docs/design/group-links.md`.
+ * See `src/group/links/README.md`.
  *
  * Invariants:
  * - A link counts at least the round trip and the queue of the `Uplink`. So early acknowledgements gain a peer nothing.

@@ -1,6 +1,6 @@
 /**
  * When a member of a group uses shards. Members may differ in the option `shards`, and those of version 0.6.0 cannot read any:
- * `docs/design/group-links.md#shards`.
+ * `src/group/links/README.md#shards`.
  */
 
 import { thresholdsOf } from '../../base/committee/thresholds.ts';

@@ -1,5 +1,5 @@
 // A state store that is held in memory and persisted to one journal file. It replaces lmdb on simulated disks, and
-// wherever lmdb's native module cannot be loaded. docs/design/store.md#without-lmdb describes the file.
+// wherever lmdb's native module cannot be loaded. src/machine/store.md#without-lmdb describes the file.
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';

@@ -96,7 +96,7 @@ const services = new WeakMap<Replica, QueryService>();
 
 /**
  * Answers the queries of clients at one member, and tells waiting clients when an answer or a topic has changed. It
- * orders nothing and writes nothing. See docs/design/queries.md.
+ * orders nothing and writes nothing. See src/machine/api/queries.md.
  *
  * `run` and `changes` trust the `client` of a call, so a caller with an untrusted request calls `authenticate` first.
  */

@@ -1,4 +1,4 @@
-// The vote on where a machine's outcome log begins, if not at index 0. See docs/design/beginning.md.
+// The vote on where a machine's outcome log begins, if not at index 0. See src/machine/beginning/README.md.
 import { isCount } from '../../proof/tree.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 

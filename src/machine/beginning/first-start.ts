@@ -1,4 +1,4 @@
-// Decides when a member may vote to begin a machine with its initial state: docs/design/beginning.md.
+// Decides when a member may vote to begin a machine with its initial state: src/machine/beginning/README.md.
 import { toHex } from '../../base/bytes.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import type { Node } from '../../node/node.ts';

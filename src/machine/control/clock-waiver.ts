@@ -17,7 +17,7 @@ interface ClockWaiverOptions {
 
 /**
  * Decides when this member waives the 2f+1 clock reports that commands need under regular ticks, because fewer members
- * run the machine. See docs/design/machine.md#time-on-demand.
+ * run the machine. See src/machine/executor/README.md#time-on-demand.
  */
 export class ClockWaiver {
   readonly #options: ClockWaiverOptions;

@@ -1,4 +1,4 @@
-// The metadata that a replica stores with the keys of its state. See docs/design/replica.md#messages-and-files.
+// The metadata that a replica stores with the keys of its state. See src/machine/replica/README.md#messages-and-files.
 
 import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';

@@ -1,4 +1,4 @@
-// Recognises rules that were built again from unedited sources: docs/design/rules.md#rebuilt-rules.
+// Recognises rules that were built again from unedited sources: src/machine/deployment/README.md#rebuilt-rules.
 //
 // A machine knows a `migrate` without a `stateVersion` by the digest of its file, which another release may change. Its decision
 // is frozen, so whoever proposes rules takes the earlier file in place of the new build.

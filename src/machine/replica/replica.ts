@@ -99,7 +99,7 @@ type Phase =
  *
  * A seal is what Raft calls a snapshot, except that every member makes it at the same index, so that peers can compare
  * and vouch for it. The outcome log lists the results of commands and the roots of seals, and the members cosign it. A
- * commit is a write of the state to the local store. See docs/design/replica.md.
+ * commit is a write of the state to the local store. See src/machine/replica/README.md.
  *
  * The constructor starts the replica, `whenStarted` resolves once it can serve calls, and `close` saves the state and
  * stops it. In between, `#tick` drives the periodic work. Programs reach it through a `MachineHandle`.

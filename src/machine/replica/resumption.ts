@@ -1,4 +1,4 @@
-// How a machine continues after a recovery. See docs/design/epochs.md, "Recovery".
+// How a machine continues after a recovery. See src/cluster/epochs/README.md, "Recovery".
 
 import { fromBase64 } from '../../base/base64.ts';
 import { toHex } from '../../base/bytes.ts';

@@ -1,5 +1,5 @@
 // How a single member proves that f+1 members have confirmed a seal. See
-// docs/design/replica.md#one-holder-is-enough.
+// src/machine/replica/README.md#one-holder-is-enough.
 
 import { fromBase64, toBase64 } from '../../base/base64.ts';
 import type { Signal } from '../../base/signal.ts';

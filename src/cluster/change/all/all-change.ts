@@ -56,7 +56,7 @@ export interface AllChangeOptions extends ChangeContext {
 }
 
 /**
- * Changes epochs that end when every member has ended its stream: `docs/design/epochs.md`.
+ * Changes epochs that end when every member has ended its stream: `src/cluster/epochs/README.md`.
  *
  * A change starts with `accept`, which stores the next definition and ends this member's stream. From then on `#step`
  * runs after each `onProgress`, and when one of its waits is over. Once all correct members have delivered the whole

@@ -148,7 +148,7 @@ export interface EpochEndingOptions {
 }
 
 /**
- * Takes the present epoch from a carried definition to a complete handover: steps 1 to 7 of `docs/design/changes.md`.
+ * Takes the present epoch from a carried definition to a complete handover: steps 1 to 7 of `src/cluster/change/README.md`.
  *
  * `add` takes a carried definition. Each step then tells the peers where this member stands, chooses what its marks name, and
  * signs the end of the order. The owner reads `isHolding` and `handover` after each step, and calls `close` when the epoch is over.

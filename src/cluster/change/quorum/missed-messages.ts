@@ -1,4 +1,4 @@
-// Completes the order of an epoch that has ended without this member: docs/design/changes.md#absent-new-and-removed-members.
+// Completes the order of an epoch that has ended without this member: src/cluster/change/README.md#absent-new-and-removed-members.
 import { assert } from '../../../base/assert.ts';
 import { bytesEqual } from '../../../base/bytes.ts';
 import { encodeBatch } from '../../../base/codec/batch.ts';

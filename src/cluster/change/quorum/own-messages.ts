@@ -1,5 +1,5 @@
 // Collects this member's messages that were not ordered before their epoch ended, so that the member can send them
-// again in the next epoch. See docs/design/changes.md#resending.
+// again in the next epoch. See src/cluster/change/README.md#resending.
 import { deliveredMessages } from '../../../base/codec/batch.ts';
 import { isMark } from '../../../base/codec/mark.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';

@@ -84,7 +84,7 @@ export interface QuorumChangeOptions extends ChangeContext, Pick<EpochEndingOpti
 }
 
 /**
- * Changes epochs that end at a cut of the order: `docs/design/changes.md`.
+ * Changes epochs that end at a cut of the order: `src/cluster/change/README.md`.
  *
  * The handover of the present epoch comes from `EpochEnding` if this member takes part in the change, and from `Lookout` if it has
  * missed the change. Either way `#switch` follows it, one epoch at a time, unless the member is removed.

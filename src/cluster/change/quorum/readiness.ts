@@ -16,7 +16,7 @@ export interface Statement {
 
 /**
  * Decides from the reports of connected peers when this member supports a next cluster definition, prepares for it, and
- * votes to end the epoch with it: steps 2 to 5 of `docs/design/changes.md`. Safety does not depend on the timing of
+ * votes to end the epoch with it: steps 2 to 5 of `src/cluster/change/README.md`. Safety does not depend on the timing of
  * these steps, so nothing here needs to be durable.
  */
 export class Readiness {

@@ -1,5 +1,5 @@
 // Downloads the messages of past epochs for a new member, in a cluster whose epoch changes need only a quorum. See
-// docs/design/changes.md#absent-new-and-removed-members.
+// src/cluster/change/README.md#absent-new-and-removed-members.
 import { bytesEqual } from '../../../base/bytes.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';

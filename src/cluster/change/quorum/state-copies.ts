@@ -1,4 +1,4 @@
-// Keeps the members that hold a state in the cluster until those that stay have it: docs/design/changes.md#states-are-copied-first.
+// Keeps the members that hold a state in the cluster until those that stay have it: src/cluster/change/README.md#states-are-copied-first.
 import { isRemovedBy } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { Holdings, Inventory } from '../../../node/inventory.ts';

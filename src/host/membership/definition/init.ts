@@ -26,7 +26,7 @@ export interface InitClusterOptions {
   readonly rules?: RulesFiles;
   /**
    * Which members must take part in a change of the cluster. With `quorum`, a change succeeds while f members are away,
-   * and a message is delivered only once it is ordered: `docs/design/changes.md`. `quorum` needs a record.
+   * and a message is delivered only once it is ordered: `src/cluster/change/README.md`. `quorum` needs a record.
    * Default: `quorum` for a cluster with `rules` and a record, and otherwise `all`.
    */
   readonly changes?: 'quorum' | 'all';

@@ -1,4 +1,4 @@
-// The entries of `machines` in a cluster file, and how they may change: docs/design/rules.md, "Deployment".
+// The entries of `machines` in a cluster file, and how they may change: src/machine/deployment/README.md, "Deployment".
 import { decodeUtf8 } from '../../../base/utf8.ts';
 import { givenRules, type RulesFiles } from '../../../machine/deployment/rules-option.ts';
 import { type AgreedRules, agreedRulesOf, type MachineEntry } from '../../../proof/agreed-rules.ts';

@@ -52,7 +52,7 @@ export interface NextClusterOptions {
   readonly ordered?: boolean;
   /**
    * With `quorum`, later epoch changes succeed even while f members are offline, and messages are delivered only once
-   * they are ordered: `docs/design/changes.md`. `quorum` needs a cluster that has a record, and cannot be undone.
+   * they are ordered: `src/cluster/change/README.md`. `quorum` needs a cluster that has a record, and cannot be undone.
    * Default: the present setting.
    */
   readonly changes?: 'quorum' | 'all';

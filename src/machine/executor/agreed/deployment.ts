@@ -73,7 +73,7 @@ export type DeploymentStatus =
 
 /**
  * The persistent record of a machine's agreed rules: the current file, and the attempt to deploy the next file. See
- * docs/design/rules.md, "Deployment".
+ * src/machine/deployment/README.md, "Deployment".
  *
  * `Deployer` passes each part of a file to `addPart`. Once the file is complete and loaded, it calls `begin`, passes
  * the values that each migration step has overwritten to `remember`, and calls `end` with the result. It then calls

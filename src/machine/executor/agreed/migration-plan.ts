@@ -1,4 +1,4 @@
-// Decides whether the migration of agreed rules runs: docs/design/rules.md#migrations. The decisions are part of
+// Decides whether the migration of agreed rules runs: src/machine/deployment/README.md#migrations. The decisions are part of
 // revisions 3 and 4, and only their texts may change.
 import { parseJson } from '../../../base/parse-json.ts';
 import type { LoadedRules, MigrationPlan } from '../../../node/loaded-rules.ts';

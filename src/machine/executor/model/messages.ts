@@ -124,7 +124,7 @@ export function payloadBytesFor(fileBytes: number): number {
 type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
 
 /**
- * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. docs/design/machine.md#messages lists
+ * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. src/machine/executor/README.md#messages lists
  * the fields.
  */
 export class BinaryMessages {

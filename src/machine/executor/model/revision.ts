@@ -1,4 +1,4 @@
-// A revision is a version of the machine's own behaviour, as opposed to that of the rules: docs/design/machine.md#revisions.
+// A revision is a version of the machine's own behaviour, as opposed to that of the rules: src/machine/executor/README.md#revisions.
 
 import { quirksOf } from '../../../protocol/order/versions.ts';
 
