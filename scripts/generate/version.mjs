@@ -24,7 +24,7 @@ const CHANGELOG = 'CHANGELOG.md';
 if (process.argv.includes('--before')) {
   const hasEntries = /^## Unreleased\r?\n(?:(?!## ).*\r?\n)*### /m.test(readFileSync(CHANGELOG, 'utf8'));
   if (!hasEntries)
-    console.error(`${CHANGELOG} lists nothing under "## Unreleased". See CONTRIBUTING.md#releasing.`);
+    console.error(`${CHANGELOG} lists nothing under "## Unreleased". See test/released/README.md#releasing.`);
   process.exit(hasEntries ? 0 : 1);
 }
 
