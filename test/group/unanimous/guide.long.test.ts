@@ -67,16 +67,20 @@ test('a player who outwaits every timeout neither resigns nor loses the turn', a
   expect((await rehearse(playing(pageOf, 5_000), TABLE)).result).toBe('ben');
 });
 
+/** Takes part in the moves of these players, and in nothing else. */
+async function moveAsLiar(group, players: string[], moveAt: (turn: number) => number) {
+  await group.random('who begins');
+  for (const [at, name] of players.entries())
+    await ask(group, `move ${at + 1}`, {
+      from: [name],
+      timeoutMs: 5_000,
+      onChange: ({ answer }) => answer?.(moveAt(at + 1)),
+    });
+}
+
 test('a liar cannot pass by an invalid move', async () => {
-  async function anna(group) {
-    await group.random('who begins');
-    for (const [at, name] of ['anna', 'anna', 'ben', 'anna', 'ben'].entries())
-      await ask(group, `move ${at + 1}`, {
-        from: [name],
-        timeoutMs: 5_000,
-        onChange: ({ answer }) => answer?.(at === 0 ? 0 : 3),
-      });
-  }
+  const anna = (group) =>
+    moveAsLiar(group, ['anna', 'anna', 'ben', 'anna', 'ben'], (turn) => (turn === 1 ? 0 : 3));
   expect(
     (
       await rehearse(
@@ -87,11 +91,34 @@ test('a liar cannot pass by an invalid move', async () => {
   ).toBe('ben');
 });
 
-test('the duel and its ending survive reloads, missed moves and the built-in liar', async () => {
-  const pageOf = (name, player) => ({
-    ...EAGER,
-    ...(name === 'ben' && { showResign: answerAfter(player, 4_000, true) }),
-  });
-  const { result } = await rehearse(playing(pageOf, 10_000), { ...TABLE, seeds: runs(60) });
-  expect(TABLE.members).toContain(result);
+test.each([10_000, undefined])(
+  'duel and ending survive seeded faults, with timeoutMs %s',
+  async (timeoutMs) => {
+    const pageOf = (name, player) => ({
+      ...EAGER,
+      ...(name === 'ben' && { showResign: answerAfter(player, 4_000, true) }),
+    });
+    const { result } = await rehearse(playing(pageOf, timeoutMs), {
+      ...TABLE,
+      seeds: runs(40),
+      spread: true,
+    });
+    expect(TABLE.members).toContain(result);
+  },
+);
+
+test("the loser's conflicting entry into a standing question does not undo the result at a reload", async () => {
+  async function anna(group, player) {
+    await moveAsLiar(group, ['anna', 'ben', 'anna', 'ben'], () => 3);
+    await player.after(1_000);
+    await ask(group, 'ben resigns', { from: ['anna'], timeoutMs: 5_000 }).catch(() => player.after(60_000));
+  }
+  expect(
+    (
+      await rehearse(
+        playing(() => EAGER),
+        { ...TABLE, liars: { anna } },
+      )
+    ).result,
+  ).toBe('ben');
 });

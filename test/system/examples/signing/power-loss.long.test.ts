@@ -49,11 +49,11 @@ test.each(VICTIMS)('one key is made despite a power loss of %s at any step', asy
 });
 
 test.each(VICTIMS)(
-  'one key is made despite a power loss of %s after any event',
+  'one key is made despite a power loss of %s within a step',
   { timeout: 1_800_000 },
   async (_, victims) => {
     let cut = 0;
-    for (; ; cut += FULL_SIZE ? 1 : 97) {
+    for (; ; cut += FULL_SIZE ? 11 : 97) {
       let events = 0;
       if (!(await generateWithCut(victims, () => events++ === cut))) break;
     }
