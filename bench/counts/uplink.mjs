@@ -107,7 +107,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   console.log(text);
   if (process.argv.includes('--write')) {
     const file = new URL('../../docs/design/broadcast.md', import.meta.url);
-    const mark = /<!-- uplink: written by bench\/uplink.mjs -->\n(?:\n?\|.*\n)*/;
+    const mark = /<!-- uplink: written by bench\/counts\/uplink.mjs -->\n(?:\n?\|.*\n)*/;
     const before = readFileSync(file, 'utf8');
     writeFileSync(
       file,
