@@ -1,6 +1,6 @@
 /**
  * Every threshold and switch of the code that a group runs, for both modes. An *ordinary* committee goes on without f members, and is
- * safe against f liars. A *unanimous* one needs every member, and is safe however many lie: `docs/design/unanimous.md`.
+ * safe against f liars. A *unanimous* one needs every member, and is safe however many lie: `docs/design/core.md#unanimous-groups`.
  *
  * That code reads these entries, and neither `f` nor `quorums`, because f stands for two numbers that differ in a unanimous committee.
  */
