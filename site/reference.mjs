@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Application, Comment, Converter, ReflectionKind, Renderer } from 'typedoc';
 import { ROOT, SITE, SOURCE } from './folders.mjs';
+import { pageOf } from './pages.mjs';
 
 const OUT = join(SOURCE, 'api');
 const { exports } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
@@ -83,8 +84,10 @@ function summaryOf(entry) {
 function linkToManual() {
   for (const name of readdirSync(OUT, { recursive: true }).filter((path) => path.endsWith('.md'))) {
     const page = readFileSync(join(OUT, name), 'utf8');
-    const linked = page.replace(/^```[\s\S]*?^```|`?\bdocs\/([\w/-]+\.md(?:#[\w\\-]+)?)`?/gm, (all, path) =>
-      path === undefined ? all : `[docs/${path}](/${path})`,
+    const linked = page.replace(
+      /^```[\s\S]*?^```|`?\b((?:docs|src)\/[\w/-]+\.md)(#[\w\\-]+)?`?/gm,
+      (all, path, anchor = '') =>
+        path === undefined ? all : `[${path}${anchor}](/${pageOf(path)}${anchor})`,
     );
     writeFileSync(join(OUT, name), linked);
   }
