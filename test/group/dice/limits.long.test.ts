@@ -85,6 +85,28 @@ test('a member with 32 open rounds is refused before it enters, and can ask agai
   );
 });
 
+test('it is also refused if a reload has not read those rounds yet', async () => {
+  const { world, members, reload } = await seated(2);
+  // A reader takes 256 messages at a time, so the rounds are on its second page.
+  await world.wait(Promise.all(topics(256).map((text) => members[0].group.broadcast(text))));
+  for (const topic of topics(32)) void members[0].group.gather(topic, '');
+  await world.pass(2_000);
+  let readers = 0;
+  function onStarted({ node }) {
+    const { store } = node.readers.order;
+    const read = store.deliveries.bind(store);
+    store.deliveries = async (from, ...limits) => {
+      if (from === 257 && ++readers === 1) await new Promise((resolve) => world.after(1_000, resolve));
+      return read(from, ...limits);
+    };
+  }
+  const refused = roll(await reload(0, { onStarted }), 'move');
+  await world.pass(500);
+  expect([members[0].parts.asks.runner.isReady, refused]).toEqual([true, {}]);
+  await world.pass(2_000);
+  expect([refused.error?.code, sentBy(members[0])]).toEqual(['ERR_BACKLOG_FULL', 256 + 32]);
+});
+
 test('refused questions leave no draws behind', async () => {
   const { world, members, reload } = await seated(2);
   for (const topic of topics(32, 'open ')) roll(members[0], topic, { random: false });

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { isolate, sentBy } from '../asking.ts';
 import { isSettled, QUOTA, sameResult, seated, watch } from './table.ts';
 
+const NO_QUOTA_LEFT = { shrink: (plan) => ({ ...plan, quotaBytes: 0 }) };
 const draw = ({ group }) => watch(group.random('die'));
 
 test.each([0, 1])(
@@ -13,10 +14,24 @@ test.each([0, 1])(
     await world.until(() => isSettled(calls[id]));
     expect(members.some(({ parts }) => parts.rounds.isAhead)).toBe(true);
     isolate(world, members[id]);
-    const again = await reload(id, { shrink: (plan) => ({ ...plan, quotaBytes: 0 }) });
+    const again = await reload(id, NO_QUOTA_LEFT);
     await sameResult(world, [calls[id], draw(again)]);
   },
 );
+
+test('so does the last to reveal, whose own points have reached nobody', async () => {
+  const { world, members, reload } = await seated(2, QUOTA);
+  const { book } = members[0].parts.rounds;
+  const due = book.due.bind(book);
+  book.due = () => (sentBy(members[0]) < 2 ? due() : []);
+  members.map(draw);
+  await world.pass(2_000);
+  isolate(world, members[0]);
+  book.due = due;
+  const call = draw(members[0]);
+  await sameResult(world, [call]);
+  await sameResult(world, [call, draw(await reload(0, NO_QUOTA_LEFT))]);
+});
 
 test.each([1, 2, 3])('a restart repeats no stored message of a draw: after message %i', async (count) => {
   const { world, members, reload } = await seated(2);
