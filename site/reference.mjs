@@ -74,9 +74,9 @@ export async function writeReference() {
 
 /** What the manual's table of entry points says about one, without its links. */
 function summaryOf(entry) {
-  const rows = readFileSync(join(ROOT, 'docs/reference/api.md'), 'utf8').split('\n');
+  const rows = readFileSync(join(ROOT, 'docs/README.md'), 'utf8').split('\n');
   const row = rows.find((line) => line.startsWith(`| \`${entry}\` |`));
-  if (row === undefined) throw new Error(`docs/reference/api.md does not list the entry point ${entry}`);
+  if (row === undefined) throw new Error(`docs/README.md does not list the entry point ${entry}`);
   return row.split(' | ')[1].replace(/\[(.*?)\]\(.*?\)|`/g, '$1');
 }
 

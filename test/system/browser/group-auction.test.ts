@@ -75,10 +75,11 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   await tab.fill('#nameInput', 'Anna');
   await tab.click('button', 'Join');
   const [ben, cleo, dan] = await seatGuests(tab, relay);
-  await tab.see('#people', 'Dan');
+  await tab.see('#seatList', 'Dan');
+  await tab.see('#ownLine', 'You are Anna.');
   await tab.click('#startButton');
   await dan.group;
-  await tab.see('#people', dan.status().fingerprint);
+  await tab.see('#codeLine', dan.status().fingerprint);
   await tab.click('#acceptButton');
   const results = Promise.all([
     bidByTheGuide(ben, { 'a lamp': 101, 'a bicycle': 20, 'a piano': 0 }),
