@@ -43,11 +43,7 @@ export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: st
           For friends on your network, run <kbd>{phonesCommand}</kbd>
         </small>
       )}
-      {isHost && (
-        <p className="note">
-          Come back to this page after you send the link. Nobody can sit down while you are away.
-        </p>
-      )}
+      {isHost && <p className="note">Come back to this page: nobody can sit down while you are away.</p>}
       {(isLocal() || import.meta.env.DEV) && (
         <Action look="quiet" run={() => open(`?player=${Date.now()}#${invitation}`, '_blank', 'noopener')}>
           Open a tab for another player

@@ -35,7 +35,10 @@ test('a new table is offered when a connected opponent withholds a roll, but not
 
 /** The text of anna's board, while the group waits for ben. */
 function textOf(state, status = {}) {
-  const group = { status: () => ({ peers: [{ state: 'connected' }], waitingFor: ['ben'], ...status }) };
+  const group = {
+    members: [],
+    status: () => ({ peers: [{ state: 'connected' }], waitingFor: ['ben'], ...status }),
+  };
   const lobby = { member: 'anna', nameOf: String, status: () => ({}) };
   const table = { lobby, state: { group, ...state }, missing: () => ({ away: [], left: [] }) };
   return renderToStaticMarkup(createElement(Board, { table })).replace(/<[^>]*>|[\u2068\u2069]/g, '');
