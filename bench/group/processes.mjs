@@ -87,9 +87,12 @@ export async function measureProcesses(role, { delayMs, isSingle = false }) {
       for (let move = 1; move <= count; move += 1) {
         await sleep(pauseMs);
         const startMs = performance.now();
-        onProgress = () => least() === sent && times.push(performance.now() - startMs);
+        const arrived = new Promise((resolve) => {
+          onProgress = () => least() === sent && resolve(times.push(performance.now() - startMs));
+        });
         send(1, 6);
-        await waitUntil(children, 'a move is delivered', () => times.length === move);
+        // The poll is slow, but notices a process that has ended.
+        await Promise.race([arrived, waitUntil(children, 'a move is delivered', () => times.length >= move)]);
       }
       return percentile(times, 50);
     };
