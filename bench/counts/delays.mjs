@@ -1,6 +1,6 @@
 // After how many message delays members deliver: whole members with their frames, in virtual time, over links each of which
 // takes as long as it is told to. No clock: the figures are the same on every machine. npm run bench -- delays [--write]
-// [--json]; --write puts the table into docs/design/costs.md.
+// [--json]; --write puts the table into docs/reference/performance.md.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { encodeBatch } from '../../dist/base/codec/batch.js';
@@ -218,7 +218,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
     );
   }
   if (process.argv.includes('--write')) {
-    const file = new URL('../../docs/design/costs.md', import.meta.url);
+    const file = new URL('../../docs/reference/performance.md', import.meta.url);
     const mark = /<!-- delays: written by bench\/counts\/delays.mjs -->\n(?:\n?\|.*\n)*/;
     const before = readFileSync(file, 'utf8');
     writeFileSync(

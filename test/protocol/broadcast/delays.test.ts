@@ -54,6 +54,6 @@ test('over links of different lengths each member delivers when the ECHO that co
 });
 
 test('the table in the documentation equals the measurement', () => {
-  const page = readFileSync(new URL('../../../docs/design/costs.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/performance.md', import.meta.url), 'utf8');
   expect(page).toContain(table());
 });
