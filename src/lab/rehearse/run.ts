@@ -35,7 +35,7 @@ export interface Played {
 
 export class Run implements StageContext {
   isHeld = false;
-  /** Whether it got stuck after more members had stopped than the group can do without. */
+  /** Whether it got stuck after more members had stopped than the group, or a question without a real timeout, can do without. */
   lackedMembers = false;
   readonly #setup: Setup;
   readonly #seed: number;
@@ -198,12 +198,22 @@ export class Run implements StageContext {
     const isGranted = (ms: number): boolean => ms > 0 && !(spread && ms > PATIENCE_MS);
     const timeouts = seeds === undefined ? [] : [...this.#stage.steps.values()].filter(isGranted);
     const limitMs = timeouts.slice(0, GRANTED_TIME_OUTS).reduce((sum, ms) => sum + ms, withinMs);
-    if (elapsedMs > limitMs)
+    if (elapsedMs > limitMs) {
+      this.lackedMembers ||= spread && this.#failure === undefined && this.#waitsForLeftLiar();
       this.#fail({
         code: 'endless',
         message: `the rules do not end within ${limitMs} ms of virtual time. If the game is that long, raise \`withinMs\``,
       });
-    else if (limitMs - elapsedMs > PATIENCE_MS) this.#tellOfLongWait();
+    } else if (limitMs - elapsedMs > PATIENCE_MS) this.#tellOfLongWait();
+  }
+
+  /** Whether a liar has left, and the only open questions are those that `spread` lets nobody miss. */
+  #waitsForLeftLiar(): boolean {
+    const { lives } = this.#stage;
+    const waits = lives.flatMap((life) => (life.isRunning ? [...life.waits.keys()] : []));
+    const timeouts = waits.flatMap(({ kind, ms = 0 }) => (kind === 'round' && ms > 0 ? ms : []));
+    const hasLiarLeft = lives.some(({ isLiar, end }) => isLiar && end === 'left');
+    return hasLiarLeft && timeouts.length > 0 && timeouts.every((ms) => ms > PATIENCE_MS);
   }
 
   /** The result's warnings would come too late for a run that looks as if it hung. */

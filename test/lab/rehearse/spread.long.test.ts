@@ -70,6 +70,13 @@ test('no seed waits for the longest timeout', async () => {
   expect((await rehearse(rules, { ...SPREAD, seeds: 20 })).reach.runs).toHaveLength(20);
 });
 
+test('a liar that leaves a group of four does not fail a game with the longest timeout', async () => {
+  async function rules(group) {
+    for (const move of '1234') await bid(group, move, 1, { timeoutMs: LONGEST_TIMEOUT_MS });
+  }
+  expect((await rehearse(rules, { spread: true, seeds: 24, withinMs: 60_000 })).reach.runs).toHaveLength(24);
+});
+
 test('rules without any step pass', async () => {
   expect((await rehearse(() => 1, { ...SPREAD, seeds: 3 })).reach.undisturbedSteps).toBe(0);
 });
