@@ -1,5 +1,5 @@
 // A whole key generation in Node: it joins the group, keeps the share in a file, and deletes the group's storage at the end.
-import { access, constants } from 'node:fs/promises';
+import { access, constants, readdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { deleteGroup, type GroupOptions, joinGroup } from 'quorumcast/group';
 import { exchange, IncompleteError } from './exchange.ts';
@@ -16,6 +16,7 @@ export interface MakeKeyOptions
 /**
  * Resolves once every correct holder has saved its share. Call it again after a restart: a finished generation returns its share
  * without the network. If `isFinished` is false, the key is good, but a holder that has not learnt so may need another call here.
+ * Pass a `signal`: one holder can keep the last round open, and then the call resolves only when that fires.
  */
 export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
   const { file, threshold, onStep, signal, transport, ...party } = options;
@@ -50,10 +51,24 @@ export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
   const earlier = await readShareFile(file);
   if (earlier !== undefined && earlier.terms !== terms)
     throw new Error(`${file} holds the share of another generation`);
+  const hasStorage = await hasEntries(settings.storage);
+  if (earlier !== undefined && !hasStorage) {
+    if (earlier.isFinished) return earlier;
+    throw new Error(
+      `the generation cannot resume without ${settings.storage}. Keep ${file}: if the key is in use, \`readShareFile\` gives its share`,
+    );
+  }
   const record = earlier?.isFinished ? earlier : await takePart();
   if (record.isFinished) {
     onStep?.('delete');
     await deleteGroup(settings);
   }
   return record;
+}
+
+function hasEntries(directory: string): Promise<boolean> {
+  return readdir(directory).then(
+    (names) => names.length > 0,
+    (error) => (error.code === 'ENOENT' ? false : Promise.reject(error)),
+  );
 }

@@ -14,7 +14,7 @@ export interface SignOptions extends Pick<GroupOptions, 'members' | 'key' | 'tra
   readonly message: Uint8Array;
   /** The names of at least a threshold of holders. All of them must be online. */
   readonly signers: readonly string[];
-  /** A new name of up to 256 bytes, such as `crypto.randomUUID()`. A repeated one leaks nothing, but the attempt may stall. */
+  /** A new name of up to 248 bytes, such as `crypto.randomUUID()`. A repeated one leaks nothing, but the attempt may stall. */
   readonly attempt: string;
   readonly signal: AbortSignal;
 }
@@ -27,7 +27,8 @@ export async function sign(options: SignOptions): Promise<Uint8Array> {
   const frostKey = frostKeyOf(share);
   const idOf = (name: string) => identifierOf(share.digest, name);
   const group = await joinGroup({
-    name: attempt,
+    // A liar may have chosen `attempt`. As the whole name, it could put this key into another of its groups a second time.
+    name: `signing ${attempt}`,
     members: Object.fromEntries(signers.map((name) => [name, members[name]])),
     key,
     transport,
@@ -63,7 +64,8 @@ function checkOptions(options: SignOptions): void {
         `sign has no option \`${name}\`. It takes no storage or seed: a repeated nonce reveals the share`,
       );
 
-  const { share, signers, members, key } = options;
+  const { share, signers, attempt, members, key } = options;
+  if (typeof attempt !== 'string' || attempt === '') throw new TypeError('`attempt` must be a name');
   const holders = Object.keys(share.verifyingShares);
   const threshold = share.commitments.length + 1;
   const areHolders = Array.isArray(signers) && signers.every((name) => holders.includes(name));

@@ -1,5 +1,5 @@
 // `makeKey` and the file of a share, on a real disk.
-import { existsSync, linkSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
@@ -69,6 +69,16 @@ test('a finished generation leaves only the share, which later calls read and ne
   for (const other of [{ name: 'other' }, { threshold: 3 }])
     await expect(make('anna', other)).rejects.toThrow('another generation');
   expect(await make('anna')).toEqual(record);
+});
+
+test('a backup of the share alone is only read, and never begins a second generation', async () => {
+  const { files, make } = holders();
+  const [record] = await Promise.all(NAMES.map((name) => make(name)));
+  rmSync(`${files.anna}.group`, { recursive: true });
+  expect(await Promise.all([make('anna'), make('anna')])).toEqual([record, record]);
+  await writeShareFile(files.anna, { ...record, isFinished: false });
+  await expect(make('anna', { signal: AbortSignal.abort() })).rejects.toThrow('cannot resume');
+  expect(readdirSync(dirname(files.anna))).toEqual(['share']);
 });
 
 test('a holder that is unsure of the others has the key, and keeps its storage to help them', async () => {

@@ -1,5 +1,6 @@
 // cleo lies in each round of a key generation and of a signing.
 import { randomBytes } from 'node:crypto';
+import { ed25519 } from '@noble/curves/ed25519.js';
 import { describe, expect, test } from 'vitest';
 import { generate } from '../../../../examples/signing/generate.ts';
 import { sign } from '../../../../examples/signing/sign.ts';
@@ -69,6 +70,20 @@ test("a copy of another member's commitment is refused", async () => {
 });
 
 const shares = dealtShares();
+
+const { BASE, ZERO } = ed25519.Point;
+const OF_ORDER_4 = ed25519.Point.fromBytes(new Uint8Array(32));
+
+test.each([
+  ['ZERO', ZERO],
+  ['subgroup', OF_ORDER_4],
+  ['subgroup', BASE.add(OF_ORDER_4)],
+])('a signer makes no part for a weak nonce: %s', async (text, point) => {
+  const { optionsOf, join } = attemptOf(shares, ['anna', 'cleo']);
+  const weaken = (right) => [Buffer.concat([right.slice(0, -32), point.toBytes()])];
+  void outcomeOf(cosign(lying(await join('cleo'), 'offer', weaken), shares.cleo, bytes('pay 100')));
+  await expect(sign(optionsOf('anna'))).rejects.toThrow(text);
+});
 
 describe.each(['offer', 'part'])('a signing gives a valid signature or none, in round %s', (topic) => {
   test.each(LIES)('%s', async (name, lie) => {

@@ -72,7 +72,7 @@ export function attemptOf(
     const present = byName((signer) => members[signer], signers);
     const group = await joinGroup({
       ...MODE,
-      name: attempt,
+      name: `signing ${attempt}`,
       members: present,
       key: keys[name],
       transport,

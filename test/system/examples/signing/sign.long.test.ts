@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { generate } from '../../../../examples/signing/generate.ts';
 import { sign } from '../../../../examples/signing/sign.ts';
 import { cosign } from './cosigner.ts';
@@ -30,6 +30,17 @@ test('a signer sends no part if a co-signer has another message', async () => {
   expect((await cheating).missing).toEqual(['anna']);
 });
 
+test('an attempt with the name of another group does not bring the signer into that group', async () => {
+  const { optionsOf, join, stop } = attemptOf(shares, ['anna', 'ben']);
+  const generation = await join('ben', { name: 'wallet 1' });
+  const signing = outcomeOf(sign({ ...optionsOf('anna'), attempt: 'wallet 1' }));
+  const stateOfAnna = () => generation.status().peers[0].state;
+  await vi.waitUntil(() => ['connected', 'other-settings'].includes(stateOfAnna()), { timeout: 60_000 });
+  expect(stateOfAnna()).toBe('other-settings');
+  stop.abort();
+  await signing;
+});
+
 test('a caller that reuses its buffer does not change what is signed', async () => {
   const { optionsOf } = attemptOf(shares, ['anna', 'ben']);
   const message = Buffer.from('pay 100');
@@ -42,6 +53,7 @@ test.each([
   ['no option `storage`', { storage: 'data' }],
   ['no option `seed`', { seed: new Uint8Array(32) }],
   ['needs `signal`', { signal: undefined }],
+  ['must be a name', { attempt: {} }],
   ['Uint8Array', { message: 'pay 100' }],
   ['at least 2 of', { signers: ['anna', 'anna'] }],
   ['at least 2 of', { signers: ['anna', '__proto__'] }],
