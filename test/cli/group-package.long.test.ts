@@ -20,5 +20,6 @@ test('its pages link only to each other, name all other files, and keep their ex
     expect(examplesIn(textOf(page)), page).toEqual(examplesIn(textOf(page, ROOT)));
   }
   expect(textOf('docs/guides/ask.md')).toContain('](groups.md)');
+  expect(textOf('docs/guides/lobby.md')).toContain('](../design/guarantees.md#lobbies)');
   expect(textOf('docs/guides/ask.md')).toContain('(`docs/design/ask.md` in the repository)');
 });

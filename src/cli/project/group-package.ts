@@ -28,6 +28,7 @@ const GUIDES = [
 const DOCUMENTS = [
   'LICENSE',
   'SECURITY.md',
+  'docs/design/guarantees.md',
   'dist/bundled/LICENSES.md',
   'dist/bundled/ws.LICENSES.md',
   ...GUIDES.map((name) => `docs/guides/${name}.md`),
