@@ -9,6 +9,7 @@ const NONCE_BYTES = 12;
 const PACKET_BYTES_MAX = 16_384;
 /** Screens never ask, so the view is repeated for those that come late. */
 const REPEAT_MS = 2_000;
+const STAMP_ITEM = 'watch/1 stamp';
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const hexOf = (bytes: Uint8Array) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -37,7 +38,12 @@ async function channelOf(relays: readonly string[], code: string) {
 }
 
 /** Resolves to a function that shows a view, of up to 16 kB as JSON, until the next one or until `signal` aborts. */
-export async function publish(relays: readonly string[], code: string, signal: AbortSignal) {
+export async function publish(
+  relays: readonly string[],
+  code: string,
+  signal: AbortSignal,
+  storage?: Pick<Storage, 'getItem' | 'setItem'>,
+) {
   const { key, transports } = await channelOf(relays, code);
   signal.throwIfAborted();
   // A player reads nothing that arrives here.
@@ -47,11 +53,12 @@ export async function publish(relays: readonly string[], code: string, signal: A
       transport.listen(() => {}, 'player'),
     );
   let latest: string | undefined;
-  let stamp = 0;
+  let stamp = Number(storage?.getItem(STAMP_ITEM)) || 0;
   async function send(): Promise<void> {
     if (latest === undefined) return;
-    // By the clock, so that it also grows across a reload.
+    // Screens need growing stamps. The clock covers a new tab, and `storage` a reload after the clock was set back.
     stamp = Math.max(stamp + 1, Date.now());
+    storage?.setItem(STAMP_ITEM, `${stamp}`);
     const nonce = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
     const sealed = await crypto.subtle.encrypt(
       gcm(nonce),
@@ -59,7 +66,9 @@ export async function publish(relays: readonly string[], code: string, signal: A
       encode(`{"stamp":${stamp},"view":${latest}}`),
     );
     const packet = Uint8Array.from([...VERSION, ...nonce, ...new Uint8Array(sealed)]);
-    for (const transport of transports) transport.send('screens', packet);
+    if (packet.length > PACKET_BYTES_MAX)
+      console.warn(`A view for watchers must fit ${PACKET_BYTES_MAX} bytes.`);
+    else for (const transport of transports) transport.send('screens', packet);
   }
   const timer = setInterval(send, REPEAT_MS);
   signal.addEventListener('abort', () => clearInterval(timer));

@@ -26,7 +26,7 @@ export function Watchers({ seat: { lobby, state }, scene }: { seat: Seat; scene:
   useEffect(() => {
     if (code === null) return setSender({});
     const sending = new AbortController();
-    publish(relaysOfPage(), code, sending.signal).then(
+    publish(relaysOfPage(), code, sending.signal, sessionStorage).then(
       (show) => setSender({ show }),
       (error) => sending.signal.aborted || setSender({ error }),
     );

@@ -1,6 +1,6 @@
 // The template's channel for watchers, against a second implementation of its format.
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { webSocketTransport } from '../../../src/group.ts';
 import { startRelay } from '../../../src/relay.ts';
 import { SCENE } from '../../../template-group/page/scene.ts';
@@ -32,6 +32,15 @@ async function screenAt(urls: string[]): Promise<string[]> {
   const seen = [];
   onTestFinished(await watch(urls, CODE, SCENE, ({ headline }) => seen.push(headline)));
   return seen;
+}
+
+/** A player's page. `items` is what its tab keeps across reloads. */
+async function playerAt(urls: string[], items = new Map()) {
+  const sending = new AbortController();
+  const close = () => sending.abort();
+  onTestFinished(close);
+  const storage = { getItem: (key) => items.get(key) ?? null, setItem: (key, text) => items.set(key, text) };
+  return { show: await publish(urls, CODE, sending.signal, storage), close };
 }
 
 test('a screen drops garbage, other versions, malformed scenes and replays', async () => {
@@ -76,13 +85,32 @@ test('a screen drops garbage, other versions, malformed scenes and replays', asy
 test.each([0, 1])('a view arrives although relay %i of two has stopped', async (stopped) => {
   const relays = [await openRelay(), await openRelay()];
   const urls = relays.map(({ url }) => url);
-  const sending = new AbortController();
-  onTestFinished(() => sending.abort());
   const seen = await screenAt(urls);
-  const show = await publish(urls, CODE, sending.signal);
+  const { show } = await playerAt(urls);
   await relays[stopped].close();
   show(sceneWith('still here'));
   await expect.poll(() => seen, PATIENT).toContain('still here');
+});
+
+test('a screen follows a player who reloads after its clock was set back', async () => {
+  const urls = [(await openRelay()).url];
+  const seen = await screenAt(urls);
+  const items = new Map();
+  const first = await playerAt(urls, items);
+  const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  first.show(sceneWith('before'));
+  clock.mockRestore();
+  await expect.poll(() => seen, PATIENT).toContain('before');
+  first.close();
+  (await playerAt(urls, items)).show(sceneWith('after'));
+  await expect.poll(() => seen, PATIENT).toContain('after');
+});
+
+test('a view that screens would drop for its size causes a warning', async () => {
+  const warn = vi.spyOn(console, 'warn').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  (await playerAt([])).show('x'.repeat(20_000));
+  await expect.poll(() => warn.mock.lastCall?.[0], PATIENT).toContain('16384 bytes');
 });
 
 test.each(['', CODE.slice(0, -1), CODE.replace('0a', '0b'), `2${CODE.slice(1)}`])(
