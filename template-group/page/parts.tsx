@@ -3,6 +3,9 @@ import type { Question } from 'quorumcast/group';
 import { type ReactNode, useEffect, useState } from 'react';
 import type { Seat } from '../seat.ts';
 
+/** A longer limit stands for none. */
+const COUNTDOWN_SECONDS_MAX = 86_400;
+
 /** Isolates each name, so that one in a right-to-left script does not reorder the sentence. `viewer` is called "you". */
 export const listOf = ({ lobby }: Seat, members: readonly string[], viewer?: string): string =>
   new Intl.ListFormat('en').format(
@@ -42,7 +45,8 @@ export function secondsLeft({ dueAt }: { dueAt?: number } = {}): number | undefi
 
 /** Says whose answers are missing, and how long they have. */
 export function progressOf(seat: Seat, question: Pick<Question, 'awaited' | 'dueAt'>): string {
-  const time = question.dueAt === undefined ? '' : ` ${secondsLeft(question)} s left`;
+  const seconds = secondsLeft(question) ?? Infinity;
+  const time = seconds > COUNTDOWN_SECONDS_MAX ? '' : ` ${seconds} s left`;
   return `Waiting for ${listOf(seat, question.awaited, seat.lobby.member)}.${time}`;
 }
 

@@ -170,7 +170,7 @@ test.each(
     await Promise.all(tabs.map((tab) => tab.reload()));
     expect(await finish(tabs)).toBe(scores);
 
-    await host.see('#ending small', 's left');
+    await host.see('#ending small', 'you'); // the offer is open
     await host.evaluate(stallStorage);
     await host.click('button', 'Play again');
     await host.see('#ending', 'Sending your choice');

@@ -56,6 +56,12 @@ test('the page does not wait for its own player by name', () => {
   expect(textOf(state)).toContain('Waiting for ben and you.');
 });
 
+test('the offer of another game has a countdown unless it is untimed', () => {
+  const textAt = (dueAt) => textOf({ game: { scores: new Map() }, offer: { awaited: ['ben'], dueAt } });
+  expect(textAt(0)).toContain('0 s left');
+  expect(textAt(Date.now() + 2 ** 31 - 1)).not.toContain('s left');
+});
+
 test.each([
   [{ isDeserted: true }, true],
   [{ isOver: true }, true],
