@@ -59,7 +59,8 @@ export function Relays({ seat }: { seat: Seat }) {
   const down = transports.filter(({ connected }) => !connected).length;
   const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
   if (!useHasLasted(down > 0, PATIENCE_MS)) return null;
-  if (isCutOff) return <p role="alert">No relay answers. This page keeps trying.</p>;
+  if (down === transports.length)
+    return isCutOff && <p role="alert">No relay answers. This page keeps trying.</p>;
   return (
     <small id="relays">
       {down} of {transports.length} relays {down === 1 ? 'is' : 'are'} down. One is enough to play.
