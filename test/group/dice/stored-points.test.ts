@@ -98,3 +98,18 @@ test.each([0, 500])(
     expect([members.map(sentBy), before, after]).toEqual([[3, 3], {}, {}]);
   },
 );
+
+test('among four, a member without room for its points returns no die that a reload would refuse', async () => {
+  const { world, members, reload } = await seated(4, QUOTA);
+  const [poor] = members;
+  poor.parts.policy.reservedBytes = () => (sentBy(poor) < 2 ? [] : [QUOTA.quotaBytes]);
+  const [first, other] = members.map(draw);
+  await world.until(() => isSettled(first));
+  expect(first.error?.code).toBe('ERR_PAYLOAD_TOO_LARGE');
+  const { book } = poor.parts.rounds;
+  await world.until(() => book.unresolved().size === 0);
+  isolate(world, poor);
+  const repeated = draw(poor);
+  await sameResult(world, [repeated]);
+  await sameResult(world, [repeated, other, draw(await reload(0, NO_QUOTA_LEFT))]);
+});
