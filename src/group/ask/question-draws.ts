@@ -2,6 +2,8 @@
 export interface QuestionDraws {
   /** `heldDraws` is the number of unfinished draws of questions in which this member takes part. */
   readonly book: { readonly heldDraws: number };
+  /** Whether the draws are still reading what was ordered before this start. */
+  readonly isRestoring: boolean;
   /** Resolves once the draws have seen all that is ordered now, or have stopped. */
   catchUp(): Promise<void>;
   /**

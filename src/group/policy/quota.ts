@@ -79,6 +79,8 @@ export class Quota {
   payloadBytes = 0;
   /** The lengths of the messages that a question's draw needs room for; none unless the application asks with `random`. */
   drawBytes: () => readonly number[] = () => [];
+  /** Whether the room for draws is still an upper bound, because this start has not read the log yet. */
+  isReserveEstimated: () => boolean = () => false;
   readonly #epoch: RunningEpoch;
   readonly #files: MemberFiles;
   readonly #bytesMax: number;
@@ -190,6 +192,12 @@ export class Quota {
       throw new QuorumcastError('ERR_BACKLOG_FULL', "the messages under way may use up this member's quota", {
         retryable: true,
       });
+    if (this.isReserveEstimated() && this.#fits(self, cost - kept - refund))
+      throw new QuorumcastError(
+        'ERR_BACKLOG_FULL',
+        'this member keeps its quota for open calls of ask until it has read its storage',
+        { retryable: true },
+      );
     const left = Math.max(0, this.#bytesMax - this.usedBytes(self));
     const { hasAgreements } = thresholdsOf(this.#epoch.definition.committee);
     const rest = hasAgreements ? ' and agree' : ', but no round can finish without it';

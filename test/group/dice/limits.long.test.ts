@@ -56,6 +56,23 @@ describe('other messages leave room for the draw', () => {
   });
 });
 
+test('just after a reload, the room for draws that have long finished refuses no message for good', async () => {
+  const { world, members, reload } = await seated(2, QUOTA);
+  const turns = topics(32).map((topic) => members.map((member) => roll(member, topic, AT_ONCE)));
+  for (const calls of turns) await sameResult(world, calls);
+  const early = [];
+  function onStarted({ node }) {
+    for (const bytes of [800_000, 1_040_000]) early.push(watch(node.broadcast(new Uint8Array(bytes))));
+  }
+  const { group } = await reload(0, { onStarted });
+  await world.pass(1_000);
+  expect(early.map(({ error }) => [error?.code, error?.retryable])).toEqual([
+    ['ERR_BACKLOG_FULL', true],
+    ['ERR_PAYLOAD_TOO_LARGE', false],
+  ]);
+  await world.wait(group.broadcast(new Uint8Array(800_000)));
+});
+
 test('the others learn that a member has too little quota for a question with its draw', async () => {
   const { world, members } = await seated(2, QUOTA);
   await world.wait(
