@@ -1,14 +1,19 @@
 // A reload takes back no private message, although a liar seals its messages under two keys.
+import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import { portableCipher as cipher } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { PrivateMessages } from '../../src/group/member/private-messages.ts';
 import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { buildOf } from '../released/checkout.mjs';
+import { RELEASES } from '../released/releases.mjs';
 
-/** p03 writes to p00. */
-async function table(options = {}) {
+const load = createRequire(`${await buildOf(RELEASES.find(({ version }) => version === '0.9.0').commit)}/`);
+
+/** p03 writes to p00. Members run `code` until they reload. */
+async function table({ code, ...options }) {
   const world = new GroupWorld(4, 1);
-  const all = await world.startAll(options);
+  const all = await world.startAll({ ...options, code });
   await world.pass(100);
   const { plan, node, keys } = all[3].parts;
   const random = (length) => world.prng.bytes(length);
@@ -73,4 +78,13 @@ test('the message of a correct sender opens although its key was never stored, a
     expect(all[0].parts.keys.of(3) !== undefined).toBe(isStored);
     expect((await world.wait(all[0].group.privateMessages().next())).value.text()).toBe('hello');
   }
+});
+
+test('after an upgrade from 0.9.0, the stored messages of all correct senders open without them', async () => {
+  const code = load('./dist/lab/campaigns/groups/world.js').NODE_CODE;
+  const { world, all, reloadAndRead } = await table({ code });
+  for (const { group, name } of all) await world.wait(group.sendPrivate('p00', name, { waitFor: 'ordered' }));
+  await world.pass(100);
+  for (const member of all.slice(1)) member.kill();
+  expect(await reloadAndRead()).toEqual(world.names);
 });

@@ -44,3 +44,19 @@ test('it gets the same answers and plain draws as three members that pass the op
     members.map((member) => watch(member.group.random('move'))),
   );
 });
+
+test.each([2, 4])('among %i, questions without the option have its packets and results', async (n) => {
+  async function play(options) {
+    const { world, members } = await seated(n, { ...options, quotaBytes: 2 ** 20, disk: 'memory' });
+    const results = [];
+    for (const terms of [AT_ONCE, { ...AT_ONCE, sealed: true }, { from: ['p01'] }]) {
+      const calls = members.map(({ group }) =>
+        ask(group, `${results.length}`, { ...terms, timeoutMs: 2_000 }),
+      );
+      results.push(await world.wait(Promise.all(calls)));
+    }
+    await world.pass(1_000);
+    return [results, world.checksums()];
+  }
+  expect(await play({})).toStrictEqual(await play({ code }));
+});

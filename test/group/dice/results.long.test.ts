@@ -112,3 +112,17 @@ test('a liar that knows the die changes nothing by new answers, terms or deals, 
   await world.pass(3_000);
   await sameResult(world, [calls[0], roll(members[0], 'move', terms)]);
 });
+
+test.each([2, 3, 4])('among %i, members that close at their result leave it to a slow one', async (n) => {
+  const { world, members } = await seated(n);
+  world.relay = ({ to, packet }) => world.deliver(to, packet, to === 'p00' ? 150 : 10);
+  async function play({ group }) {
+    const result = await ask(group, 'last move', { ...AT_ONCE, random: true, timeoutMs: 60_000 });
+    await group.close();
+    return result;
+  }
+  await sameResult(
+    world,
+    members.map((member) => watch(play(member))),
+  );
+});
