@@ -36,7 +36,7 @@ async function withBadRelay(invitationOptions) {
     await meeting.until(() => guest.outcome() !== 'joining', withinMs);
     return guest;
   }
-  return { meeting, world: meeting.world, bad, join };
+  return { meeting, world: meeting.world, bad, join, options };
 }
 
 test('a relay that is down is shown, and not blamed', async () => {
@@ -104,3 +104,42 @@ test('a relay that fills the queue with old packets neither displaces a request 
   });
   expect((await join('Ben', 3_000)).outcome()).toBe('seated');
 });
+
+test('a guest that has slept still waits for the honest relay before it believes a refusal', async () => {
+  const { meeting, world, bad, join, options } = await withBadRelay({ seatsMax: 2 });
+  const laptop = await join('Ben');
+  await world.pass(3_000);
+  const old = bad.seen.filter(({ to }) => to === 'guests');
+  await world.wait(laptop.leave());
+  const device = Object.assign(meeting.newDevice(), { isOffline: true, timerStepMs: 60_000 });
+  const phone = await meeting.enter('Ben', { ...options, device });
+  await world.pass(20_000);
+  Object.assign(device, { isOffline: false, timerStepMs: 0 });
+  old.forEach(bad.pass);
+  await meeting.until(() => phone.outcome() !== 'joining');
+  expect(phone.outcome()).toBe('seated');
+});
+
+test.each([4, 7])(
+  '%i people agree on the list across reloads, while a relay sends any old packet to either side',
+  async (n) => {
+    const { meeting, world, bad, join } = await withBadRelay({ seatsMax: n });
+    const { prng } = world;
+    meeting.relay = (sent) => world.after(150, () => meeting.deliver(sent));
+    bad.onSent = (sent) => {
+      for (const { packet } of [sent, prng.pick(bad.seen), prng.pick(bad.seen)])
+        world.after(prng.pick([1, 1, 2_000]), () => bad.pass({ to: prng.pick(['host', 'guests']), packet }));
+    };
+    const names = ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve', 'Fay', 'Gus'].slice(0, n);
+    const people = [meeting.host];
+    for (const name of names.slice(1)) {
+      await world.wait((await join(name, 4_000)).leave());
+      people.push(await join(name, 4_000));
+      for (const at of [0, prng.below(people.length)]) people[at] = await people[at].reload();
+    }
+    await world.wait(people[0].start());
+    people[1] = await people[1].reload();
+    await meeting.until(() => people.every((one) => one.outcome() === 'started'), 4_000);
+    expect(people.map((one) => one.names())).toEqual(people.map(() => names));
+  },
+);
