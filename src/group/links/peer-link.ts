@@ -200,13 +200,15 @@ export class PeerLink implements Claimant {
     this.#endActive('shutting-down', 'shutting-down', '');
   }
 
-  wants(handshake: SignedHandshake): boolean {
+  wants(handshake: SignedHandshake, via: number): boolean {
     const nowMs = this.#context.nowMs();
-    return this.#context.events() !== undefined && this.#handshakes.wants(handshake, this.isHealthy, nowMs);
+    return (
+      this.#context.events() !== undefined && this.#handshakes.wants(handshake, this.isHealthy, nowMs, via)
+    );
   }
 
-  onHandshake(handshake: SignedHandshake): void {
-    this.#handshakes.receive(handshake, this.#context.nowMs());
+  onHandshake(handshake: SignedHandshake, via: number): void {
+    this.#handshakes.receive(handshake, this.#context.nowMs(), via);
     this.#context.wake(this);
   }
 
@@ -311,9 +313,12 @@ export class PeerLink implements Claimant {
     this.#endActive(undefined, 'replaced', '');
     this.#active = session;
     session.state = 'active';
+    // Through a second transport, the request of a peer's new process can overtake the last packet of its old one.
+    const canBeOvertaken = (this.#context.transports ?? 1) > 1;
     for (const [origin, candidate] of this.#candidates) {
       // If the other side has chosen this one instead, it hears so at once, and need not wait for silence.
-      if (candidate.state === 'admitted') candidate.state = 'reset';
+      if (candidate.state === 'admitted' || (canBeOvertaken && candidate.state === 'opening'))
+        candidate.state = 'reset';
       else this.#removeCandidate(origin);
     }
     this.#handshakes.clear();

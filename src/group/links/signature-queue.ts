@@ -11,13 +11,14 @@ const SLICE_MS = 10;
 
 /** The link to the member that a handshake packet names as its sender. */
 export interface Claimant {
-  wants(handshake: SignedHandshake): boolean;
-  onHandshake(handshake: SignedHandshake): void;
+  wants(handshake: SignedHandshake, via: number): boolean;
+  onHandshake(handshake: SignedHandshake, via: number): void;
 }
 
 /** The waiting packets of one claimed sender and one transport. */
 interface Lane {
   readonly claimant: Claimant;
+  readonly via: number;
   readonly waiting: SignedHandshake[];
 }
 
@@ -56,7 +57,7 @@ export class SignatureQueue {
   add(claimant: Claimant, handshake: SignedHandshake, via = 0): void {
     const lanes = this.#lanes.get(claimant) ?? [];
     this.#lanes.set(claimant, lanes);
-    const lane = lanes[via] ?? { claimant, waiting: [] };
+    const lane = lanes[via] ?? { claimant, via, waiting: [] };
     lanes[via] = lane;
     this.#waiting.add(lane);
     const { waiting } = lane;
@@ -82,17 +83,17 @@ export class SignatureQueue {
   async #verifyAll(): Promise<void> {
     const endMs = this.#nowMs() + SLICE_MS;
     for (const lane of this.#waiting) {
-      const { claimant, waiting } = lane;
+      const { claimant, via, waiting } = lane;
       const startedMs = this.#nowMs();
       if (startedMs >= endMs || this.#time.isOver(startedMs)) break;
       const handshake = waiting.shift();
       // A set also iterates over the entries that are added meanwhile, so this lane comes again after the others.
       this.#waiting.delete(lane);
       if (waiting.length > 0) this.#waiting.add(lane);
-      if (handshake === undefined || !claimant.wants(handshake)) continue;
+      if (handshake === undefined || !claimant.wants(handshake, via)) continue;
       const { from, unsigned, signature } = handshake;
       const isValid = await verifySignature(from, statementOf(unsigned), signature);
-      if (isValid && claimant.wants(handshake)) claimant.onHandshake(handshake);
+      if (isValid && claimant.wants(handshake, via)) claimant.onHandshake(handshake, via);
       // The device may have slept across the `await`.
       this.#time.spend(Math.min(this.#nowMs() - startedMs, MS_PER_SECOND), this.#nowMs());
     }

@@ -85,7 +85,7 @@ describe('handshakes', () => {
     for (const [at, stamp] of [9, 5, 9, 6].entries())
       offer(requestOf(stamp, { from: filled(at) }), 1_000 * at);
     await flush(5_000);
-    expect(origins).toEqual(['stale', 'stale', 'stale', 'fresh']);
+    expect(origins).toEqual(['stale 0', 'stale 0', 'stale 0', 'fresh']);
     expect(sent.map(({ stamp }) => stamp)).toEqual([6, 9]);
   });
 

@@ -12,6 +12,8 @@ const brokenLinks = (lives) =>
   lives
     .flatMap(({ parts }) => parts.links.peers())
     .filter(({ reconnects, connected }) => reconnects > 0 || !connected);
+const areLinked = (lives) =>
+  lives.every(({ parts }) => parts.links.peers().every(({ connected }) => connected));
 
 /** Resolves to the number of sealed bids that count. */
 async function auction(world, lives) {
@@ -60,6 +62,19 @@ describe.each([2, 4])('among %i', (n) => {
       expect(brokenLinks(lives)).toEqual([]);
     },
   );
+
+  test('a request that overtakes the last packets from before a reload leaves nobody waiting', async () => {
+    const { world, second, lives, start, play } = await relayTable({ n, delaysMs: [100, 2] });
+    second.trick = (sent) => sent.packet[1] !== PACKET_KIND.short && second.pass(sent);
+    // The second member reloads in the middle of its handshake with the first.
+    for (const id of [0, 1]) {
+      lives[id].kill();
+      await start(id);
+      await world.pass(150);
+    }
+    expect(await world.until(() => areLinked(lives), 2_000)).toBe(true);
+    await play(1);
+  });
 
   test.each([
     [0, 1_000],
@@ -143,3 +158,32 @@ test('forged handshakes of one relay do not keep out a slow device', async () =>
   });
   expect(await world.until(() => parts.node.state === 'ready', 600)).toBe(true);
 });
+
+test.each([
+  [2, 30],
+  [2, 400],
+  [4, 30],
+])(
+  'old handshakes do not part %i members, %i ms apart, whose clocks were all set back',
+  async (n, delayMs) => {
+    const { world, second, lives, start, play } = await relayTable({
+      n,
+      delaysMs: [delayMs, 1],
+      kbits: Infinity,
+    });
+    async function reloadAll(options) {
+      for (const life of lives) life.kill();
+      for (const id of lives.keys()) await start(id, options);
+    }
+    for (let count = 0; count < 2; count += 1) {
+      await reloadAll();
+      await world.pass(1_500);
+    }
+    const old = second.kept.filter(isRequest).reverse();
+    second.trick = TRICKS['is silent'];
+    every(world, 7, () => old.map((sent) => second.pass(sent)));
+    await reloadAll({ clockOffsetMs: -3_600_000 });
+    expect(await world.until(() => areLinked(lives), 5_000)).toBe(true);
+    await play(1);
+  },
+);
