@@ -3,7 +3,18 @@ import { describe, expect, test } from 'vitest';
 import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
 import { spendQuota } from '../../../src/lab/campaigns/groups/hardships.ts';
 import { isolate, sentBy } from '../asking.ts';
-import { AT_ONCE, isSettled, QUOTA, roll, sameResult, seated, topics, watch } from './table.ts';
+import {
+  AT_ONCE,
+  cheat,
+  isSettled,
+  QUOTA,
+  roll,
+  sameResult,
+  sayInDraw,
+  seated,
+  topics,
+  watch,
+} from './table.ts';
 
 const gatherEnd = ({ group }) => watch(group.gather('end', '').then(({ index }) => index));
 
@@ -71,6 +82,39 @@ test('just after a reload, the room for draws that have long finished refuses no
     ['ERR_PAYLOAD_TOO_LARGE', false],
   ]);
   await world.wait(group.broadcast(new Uint8Array(800_000)));
+});
+
+test("at the others' last bytes of quota, a plain draw does not rest on points that a liar sent only directly", async () => {
+  const { world, members } = await seated(4, QUOTA);
+  const filling = new Uint8Array(QUOTA.quotaBytes - 10_000);
+  for (const id of [1, 2]) await world.wait(members[id].group.broadcast(filling, { waitFor: 'ordered' }));
+  await world.pass(1_000);
+  const { publisher } = members[3].parts.node.current;
+  const broadcast = publisher.broadcast.bind(publisher);
+  publisher.broadcast = (payload, options) =>
+    broadcast(publisher.lastSeq < 2 ? payload : 'no points', options);
+  const calls = members.map(({ group }) => watch(group.random('die')));
+  await world.pass(5_000);
+  expect([members.map(sentBy), calls[1].error?.code, calls[0]]).toEqual([
+    [3, 3, 3, 3],
+    'ERR_PAYLOAD_TOO_LARGE',
+    {},
+  ]);
+});
+
+test('a liar with more than 32 open draws gets no points early, and holds up no die', async () => {
+  const { world, members } = await seated(4, QUOTA);
+  const liar = members.pop();
+  const fields = world.names.map(() => world.prng.bytes(32));
+  const deal = { type: 'deal', key: fields[0], hashes: fields, sealed: fields };
+  for (const id of topics(40)) sayInDraw(liar, id.padStart(64, '0'), deal);
+  await world.pass(1_000);
+  const { terms, move } = cheat(liar, 'move');
+  const calls = members.map((member) => roll(member, 'move', terms));
+  await world.pass(5_000);
+  expect(members.map(sentBy)).toEqual([3, 3, 3]);
+  move();
+  await sameResult(world, calls);
 });
 
 test('the others learn that a member has too little quota for a question with its draw', async () => {

@@ -1,15 +1,10 @@
 // Every correct member gets the die of a question, and keeps it.
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../../src/base/bytes.ts';
-import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
 import { ask } from '../../../src/group.ts';
 import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
 import { fillLogs, withHardship } from '../../../src/lab/campaigns/groups/hardships.ts';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { encodeRound } from '../../../src/protocol/rounds/codec.ts';
-import { drawTopicOf } from '../../../src/protocol/rounds/held-draws.ts';
 import { isolate, openEntry, say } from '../asking.ts';
-import { AT_ONCE, cheat, isSettled, roll, sameResult, seated, topics, watch } from './table.ts';
+import { AT_ONCE, cheat, isSettled, roll, sameResult, sayInDraw, seated, topics, watch } from './table.ts';
 
 test.each(['an abort', 'a reload'])(
   'after %s a member reveals without another call, so a liar has no veto',
@@ -95,12 +90,11 @@ test('a liar that knows the die changes nothing by new answers, terms or deals, 
   const said = [];
   lieInDraws(liar.parts, (message) => said.push(message) && DRAW_LIES['withholds its points'](message));
   const { terms, die } = cheat(liar, 'move');
-  const topic = drawTopicOf(liar.parts.asks.runner.book.idOf('move'));
+  const question = liar.parts.asks.runner.book.idOf('move');
   function tryAgain() {
     for (const message of [{ type: 'answer', text: Uint8Array.of(57) }, openEntry([]), { type: 'late' }])
       void say(liar, 'move', message);
-    for (const message of said)
-      void liar.parts.node.broadcast(allowReserved(concatBytes(ROUND_MARKER, encodeRound(topic, message))));
+    for (const message of said) sayInDraw(liar, question, message);
   }
   const calls = members.map((member) => roll(member, 'move', { ...terms, timeoutMs: 2_000 }));
   const random = await sameResult(world, [die]);
@@ -126,3 +120,27 @@ test.each([2, 3, 4])('among %i, members that close at their result leave it to a
     members.map((member) => watch(play(member))),
   );
 });
+
+test.each([3, 4])(
+  'among %i, a liar cannot repair its void sealed answer once it knows the die',
+  async (n) => {
+    const { world, members, reload } = await seated(n);
+    const liar = members.pop();
+    const round = liar.parts.asks.runner.book.join('lot');
+    const due = round.due.bind(round);
+    const valid = [];
+    round.due = () => {
+      const message = due();
+      if (message?.type !== 'sealed') return message;
+      valid.push(message);
+      return { ...message, box: message.box.with(-1, message.box.at(-1) ^ 1) };
+    };
+    const bid = (member) => roll(member, 'lot', { ...AT_ONCE, sealed: true });
+    const calls = [liar, ...members].map(bid);
+    await world.until(() => isSettled(calls[0]));
+    void say(liar, 'lot', valid[0]);
+    await world.pass(1_000);
+    const { answers } = await sameResult(world, [...calls, bid(await reload(0))]);
+    expect([...answers.keys()]).toEqual(members.map(({ name }) => name));
+  },
+);

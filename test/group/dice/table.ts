@@ -1,8 +1,13 @@
 // Helpers for the tests of `ask` with `random`, in whole members and virtual time.
 import { expect } from 'vitest';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
 import { ask } from '../../../src/group.ts';
 import { peekAtDraw } from '../../../src/lab/campaigns/groups/dice-liar.ts';
 import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { allowReserved } from '../../../src/node/calls/reserved.ts';
+import { encodeRound } from '../../../src/protocol/rounds/codec.ts';
+import { drawTopicOf } from '../../../src/protocol/rounds/held-draws.ts';
 import { watch } from '../unanimous/table.ts';
 
 export { watch };
@@ -44,4 +49,10 @@ export function cheat(liar, topic) {
   const questions = [];
   roll(liar, topic, { ...terms, random: false, onChange: (question) => questions.push(question) });
   return { terms, die: watch(peekAtDraw(liar.parts, topic)), move: () => void questions[0].answer(1) };
+}
+
+/** Lets a liar broadcast any message in the draw of the question with this id. */
+export function sayInDraw({ parts }, question, message) {
+  const bytes = encodeRound(drawTopicOf(question), message);
+  void parts.node.broadcast(allowReserved(concatBytes(ROUND_MARKER, bytes)));
 }
