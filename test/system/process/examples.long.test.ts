@@ -20,8 +20,11 @@ test('every example but the applications is one file of plain JavaScript, and th
   expect(readdirSync(join(ROOT, 'examples')).filter((name) => !/\.(mjs|txt)$/.test(name))).toEqual([
     'cards',
     'ceremony',
+    'kit',
     'payments',
     'relay',
+    'relay-worker',
+    'signing',
     'tenders',
     'websocket',
   ]);
