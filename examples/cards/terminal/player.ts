@@ -25,6 +25,11 @@ const textOf = (values: readonly number[]): string =>
     .map(({ rank, suit }) => rank + SYMBOLS[suit])
     .join(' ');
 
+/** The order of play is drawn, and must not change that of the output. */
+function byName<Value>(entries: Iterable<readonly [string, Value]>): Record<string, Value> {
+  return Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
 /** Takes the best swap, and knocks when none helps. */
 function chooseMove(hand: readonly number[], middle: readonly number[], mayKnock: boolean): Move {
   function scoreAfter(move: Move): number {
@@ -89,8 +94,8 @@ async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
   const { hands, result } = await playHand(group, cards, view, 1);
   const { counts = [] } = await voteOnAnother(group, cards, view, 1);
   return {
-    hands: Object.fromEntries([...hands].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
-    scores: Object.fromEntries(result?.scores ?? []),
+    hands: byName([...hands].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
+    scores: byName(result?.scores ?? []),
     votes: Object.fromEntries(counts),
   };
 }
