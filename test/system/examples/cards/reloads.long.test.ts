@@ -35,8 +35,12 @@ test('after a reload the stored shuffle counts, and not the one just computed', 
   expect(await outcomes(shuffle, [seats[0]])).toEqual([WAITS]);
   const [{ result: stored }] = jobsOf(seats[0], 'shuffle');
   seats[0].kill();
-  await world.wait((await start(seats[0])).open());
+  const reloaded = await start(seats[0]);
+  const warnings = [];
+  reloaded.group.addEventListener('warning', ({ detail }) => warnings.push(detail.code));
+  await world.wait(reloaded.open());
   const [own, other] = await all(shuffle);
+  expect(warnings).not.toContain('value-changed');
   expect(own).toEqual(other);
   expect(jobsOf(seats[0], 'shuffle')[0].result).not.toEqual(stored);
   expect(jobsOf(seats[0], 'checkShuffle')[0].args[3]).toEqual(stored);
