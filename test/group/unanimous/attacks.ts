@@ -53,7 +53,8 @@ export const ATTACKS = [
     { witnesses: 1, dropsToSkip: 1 },
   ]),
   attack('take back a part of the order', [1, 2], broadcast.shortenOrder, [EARLY]),
-  attack('take back a private message', [1, 2], broadcast.changeMessageKey, [MISSING]),
+  // No threshold allows this one. ../second-key.long.test.ts tries it in ordinary groups too.
+  attack('take back a private message', [1, 2], broadcast.changeMessageKey, []),
   attack('dictate a 1', [1, 2], broadcast.dictateBit(0), [ORDINARY]),
   attack('dictate a 1', [1, 3], broadcast.dictateBit(0), [ORDINARY]),
   attack('dictate a 0', [1, 3], broadcast.dictateBit(1), [ORDINARY]),
