@@ -98,7 +98,8 @@ test('dev follows every save, and says what becomes of rules, state and commands
   // Rules that changed meanwhile are voted on at the start, and a companion that fails ends the cluster.
   save('rules.ts', counter());
   const again = await start('--json', '--exec', 'echo $CLUSTER_DIGEST; exit 3').result;
-  expect(again).toMatchObject({ code: 1, stderr: expect.stringMatching(/^[0-9a-f]{64}\n$/) });
+  const digestAndWarning = /^[0-9a-f]{64}\n\{"event":"warning".*ended \(code 3\).*\}\n$/;
+  expect(again).toMatchObject({ code: 1, stderr: expect.stringMatching(digestAndWarning) });
   expect(jsonLines(again.stdout).filter(({ machine }) => machine !== undefined)).toMatchObject([
     { event: 'reloaded', version: 6, state: 'kept' },
   ]);

@@ -37,7 +37,7 @@ describe('the nemesis', () => {
   test('in short form keeps all guarantees under every kind of fault, with and without a liar', async () => {
     const { code, lines, stderr } = await nemesis(['--minutes', '0.1']);
     const verdict = lines.at(-1);
-    expect(stderr).toBe('');
+    expect(stderr, JSON.stringify(verdict)).toBe('');
     expect(verdict).toMatchObject({ event: 'verdict', violations: [] });
     expect(code).toBe(0);
     expect(Object.keys(verdict?.['kinds'] as object).length).toBe(FAULT_KINDS.length);
