@@ -55,10 +55,15 @@ export function lyingDisk() {
   };
 }
 
-/** A disk over another one that fails once when it is told to. Whatever comes after succeeds, as kernels make it do. */
+/**
+ * A disk over another one that fails when it is told to, until that has hit a file of votes: a member goes on without others, such as
+ * evidence. Whatever comes after succeeds, as kernels make it do.
+ */
 export class FailingDisk {
   /** @type {'write' | 'sync' | undefined} */
   #failing;
+  /** By descriptor. @type {Map<number, string>} */
+  #paths = new Map();
   /** @type {Disk} */
   disk;
 
@@ -66,12 +71,17 @@ export class FailingDisk {
   constructor(below) {
     this.disk = {
       ...below,
+      open: async (path, how) => {
+        const fd = await below.open(path, how);
+        this.#paths.set(fd, path);
+        return fd;
+      },
       write: async (fd, parts, position) => {
-        this.#fail('write', 'ENOSPC: no space left on device, write');
+        this.#fail(fd, 'write', 'ENOSPC: no space left on device, write');
         await below.write(fd, parts, position);
       },
       sync: async (fd) => {
-        this.#fail('sync', 'EIO: i/o error, fdatasync');
+        this.#fail(fd, 'sync', 'EIO: i/o error, fdatasync');
         await below.sync(fd);
       },
     };
@@ -82,10 +92,10 @@ export class FailingDisk {
     this.#failing = what;
   }
 
-  /** @param {'write' | 'sync'} what @param {string} message */
-  #fail(what, message) {
+  /** @param {number} fd @param {'write' | 'sync'} what @param {string} message */
+  #fail(fd, what, message) {
     if (this.#failing !== what) return;
-    this.#failing = undefined;
+    if (/\.qc[lo]\b/.test(this.#paths.get(fd) ?? '')) this.#failing = undefined;
     throw Object.assign(new Error(message), { code: message.slice(0, message.indexOf(':')) });
   }
 }
