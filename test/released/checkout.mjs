@@ -1,7 +1,17 @@
 // Takes an earlier commit out of git and builds it, in `.released/`, where it stays for the next run.
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
@@ -38,6 +48,36 @@ function locksOurPackages(folder, needsTools) {
     .every(([path, { version }]) => version === ours[path]?.version);
 }
 
+/** Takes a lock, which is a link to the id of its process, and returns whether it was free. @param {string} path */
+function tryLock(path) {
+  try {
+    symlinkSync(`${process.pid}`, path);
+    return true;
+  } catch (error) {
+    if (error.code !== 'EEXIST') throw error;
+  }
+  try {
+    process.kill(Number(readlinkSync(path)), 0);
+  } catch (error) {
+    if (error.code === 'ESRCH') rmSync(path, { force: true });
+  }
+  return false;
+}
+
+/**
+ * Does `work` while nobody else works on the folder of this commit. Test files that need the same release run side by side.
+ * @param {string} revision @param {AbortSignal | undefined} signal @param {() => Promise<string>} work
+ */
+async function exclusively(revision, signal, work) {
+  mkdirSync(join(ROOT, '.released'), { recursive: true });
+  const lock = join(ROOT, '.released', `${await commitOf(revision)}.lock`);
+  for (let attempt = 0; !tryLock(lock); attempt += 1) {
+    if (attempt === 1) console.error(`waiting for the process that holds ${lock}`);
+    await sleep(200, undefined, { signal });
+  }
+  return work().finally(() => rmSync(lock, { force: true }));
+}
+
 /** Does `work`, unless an earlier run has finished it. @param {string} marker @param {() => Promise<unknown>} work */
 async function unlessDone(marker, work) {
   if (existsSync(marker)) return;
@@ -71,10 +111,12 @@ async function sourcesOf(revision, needsTools, signal) {
 }
 
 /** The same, with `dist/`. @param {string} revision @param {AbortSignal} [signal] */
-export async function buildOf(revision, signal) {
-  const cwd = await sourcesOf(revision, true, signal);
-  await unlessDone(join(cwd, '.built'), () => run('npm', ['run', 'build'], { cwd, signal }));
-  return cwd;
+export function buildOf(revision, signal) {
+  return exclusively(revision, signal, async () => {
+    const cwd = await sourcesOf(revision, true, signal);
+    await unlessDone(join(cwd, '.built'), () => run('npm', ['run', 'build'], { cwd, signal }));
+    return cwd;
+  });
 }
 
 /**
@@ -82,7 +124,9 @@ export async function buildOf(revision, signal) {
  * @param {string} commit @param {import('./releases.mjs').Library} library @param {AbortSignal} [signal]
  */
 export async function libraryOf(commit, { entry, platform, needsBuild }, signal) {
-  const folder = await (needsBuild ? buildOf(commit, signal) : sourcesOf(commit, false, signal));
+  const folder = await (needsBuild
+    ? buildOf(commit, signal)
+    : exclusively(commit, signal, () => sourcesOf(commit, false, signal)));
   await unlessDone(join(folder, '.bundled'), async () => {
     const { build } = await import('esbuild-wasm');
     const { outputFiles } = await build({
