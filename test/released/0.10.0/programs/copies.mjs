@@ -11,5 +11,5 @@ async function bundle(contents, outfile) {
   return import(pathToFileURL(outfile));
 }
 
-export const bundleSigning = (outfile) => bundle(['generate', 'share-file', 'sign'].map((name) => `export * from './examples/signing/${name}.ts';`).join('\n'), outfile);
+export const bundleSigning = (outfile, names = ['generate', 'share-file', 'sign']) => bundle(names.map((name) => `export * from './examples/signing/${name}.ts';`).join('\n'), outfile);
 export const bundleCommit = (outfile) => bundle(/## Commit now.*?```ts\n(.*?)```/s.exec(readFileSync(`${root}/docs/guides/secrets.md`, 'utf8'))[1], outfile);

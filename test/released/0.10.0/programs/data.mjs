@@ -1,6 +1,6 @@
 // Opens the groups of both modes in which the release has drawn with questions, in a directory and in a browser.
 import { answering, drawnOf, hex, shown } from '../data/views.mjs';
-import { alike, bounded, closeAll, say, take, until } from './kit.mjs';
+import { alike, bounded, closeAll, ends, say, take, until } from './kit.mjs';
 import { libraryAt, restore } from './members.mjs';
 
 for (const folder of ['ordinary', 'unanimous']) {
@@ -9,6 +9,7 @@ for (const folder of ['ordinary', 'unanimous']) {
   const askAll = (topic, answer) => each(async (member, i) => drawnOf(await libraryAt(i).ask(member, topic, answering(answer, { random: true, sealed: topic === 'sealed', ...(answer === undefined && { timeoutMs: 200 }), ...bounded() }))));
   for (const [topic, result] of Object.entries(facts.results)) say(`${folder}, ${topic} as it was`, alike([result, ...(await askAll(topic, 'another answer'))]));
   say(`${folder}, the plain draw`, alike([facts.draw, ...(await each(async (member) => hex(await member.random('plain', bounded()))))]));
+  await ends(`${folder}, the topic of a question's draw`, () => all[0].random(`\0ask ${'0'.repeat(64)}`, bounded()));
   say(`${folder}, in private`, (await take(all[1].privateMessages(bounded()), 1)).map(shown));
 
   const codes = [];

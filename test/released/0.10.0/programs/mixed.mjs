@@ -1,4 +1,4 @@
-// Pages of this release, and processes and a page of the later one, meet in a lobby and play in its group. Every quorum has both releases.
+// Pages of this release, and processes and a page of the later one, meet in a lobby and play in its group. Both releases call every round.
 // Each release is host and relay twice: for an ordinary group, of seven or of four, and for a unanimous group of three. Then both relays serve one table.
 import * as inNode from 'quorumcast/group';
 import * as lobbyInNode from 'quorumcast/lobby';
@@ -151,7 +151,7 @@ for (const [label, libraries, relay] of [['three', [RELEASED, NODE, RELEASED], r
 for (const [label, libraries, lost] of [['two relays', [RELEASED, NODE, RELEASED, PAGE], 0], ['two relays in a duel', [NODE, RELEASED], 1]]) {
   const relays = await Promise.all([releasedRelay, laterRelay].map(({ startRelay }) => startRelay({ port: 0, limits: { joinMs: 300_000 } })));
   const invitation = await libraries[0].createInvitation({ storage: libraries[0].storage, profile: PEOPLE[0] });
-  const lobbies = await Promise.all(libraries.map((library, i) => library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], relays: relays.map(({ url }) => url), unanimousUpTo: 3 })));
+  const lobbies = await Promise.all(libraries.map((library, i) => library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], relays: relays.map(({ url }) => `${url}/relay/?token=1`), unanimousUpTo: 3 })));
   await until('all are seated', () => namesAt(lobbies[0]).length === libraries.length);
   await lobbies[0].start();
   const all = await Promise.all(lobbies.map((lobby) => lobby.group));

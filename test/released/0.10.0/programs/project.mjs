@@ -3,8 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { startRelay } from 'quorumcast/relay';
-import { alike, copyOf, packageAt, say, until } from './kit.mjs';
+import { copyOf, packageAt, say, until } from './kit.mjs';
 
 const PACKAGES = ['vite', 'vitest', 'react', 'react-dom', 'valibot', 'uqr'];
 const missing = PACKAGES.filter((name) => packageAt(name) === undefined);
@@ -47,7 +48,7 @@ await relays[0].close();
 await answer('roll');
 await all('the die has landed', (state) => state.game.last);
 const { die, move } = tables[0].state.game.last;
-say('a roll', [alike(tables.map(({ state }) => state.game)), move, die >= 1 && die <= 6]);
+say('a roll', [isDeepStrictEqual(...tables.map(({ state }) => state.game)), move, die >= 1 && die <= 6]);
 say('unanimous, and undisputed', tables.map(({ state }) => [state.group.status().unanimous, !state.isDisputed]));
 
 const [code, views] = [await createCode(), []];
