@@ -37,6 +37,6 @@ test('processes that need a release at the same time build it once', async () =>
 test('the lock of a process that has ended holds up nobody', async () => {
   const { lock, build, builds } = repository();
   symlinkSync(runNode('.', ['--print', 'process.pid']).text.trim(), lock);
-  await build();
+  await Promise.all([build(), build()]);
   expect(builds()).toBe('built\n');
 });

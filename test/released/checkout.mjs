@@ -48,6 +48,15 @@ function locksOurPackages(folder, needsTools) {
     .every(([path, { version }]) => version === ours[path]?.version);
 }
 
+/** Whether the process that holds a lock has ended. @param {string} path */
+function isStale(path) {
+  try {
+    return !process.kill(Number(readlinkSync(path)), 0);
+  } catch (error) {
+    return error.code === 'ESRCH';
+  }
+}
+
 /** Takes a lock, which is a link to the id of its process, and returns whether it was free. @param {string} path */
 function tryLock(path) {
   try {
@@ -56,17 +65,17 @@ function tryLock(path) {
   } catch (error) {
     if (error.code !== 'EEXIST') throw error;
   }
-  try {
-    process.kill(Number(readlinkSync(path)), 0);
-  } catch (error) {
-    if (error.code === 'ESRCH') rmSync(path, { force: true });
+  // Without the second lock, one waiter could remove the lock that another has just taken.
+  if (isStale(path) && tryLock(`${path}.removal`)) {
+    if (isStale(path)) rmSync(path);
+    rmSync(`${path}.removal`);
   }
   return false;
 }
 
 /**
  * Does `work` while nobody else works on the folder of this commit. Test files that need the same release run side by side.
- * @param {string} revision @param {AbortSignal | undefined} signal @param {() => Promise<string>} work
+ * @template Result @param {string} revision @param {AbortSignal | undefined} signal @param {() => Promise<Result>} work
  */
 async function exclusively(revision, signal, work) {
   mkdirSync(join(ROOT, '.released'), { recursive: true });
@@ -127,7 +136,7 @@ export async function libraryOf(commit, { entry, platform, needsBuild }, signal)
   const folder = await (needsBuild
     ? buildOf(commit, signal)
     : exclusively(commit, signal, () => sourcesOf(commit, false, signal)));
-  await unlessDone(join(folder, '.bundled'), async () => {
+  async function bundle() {
     const { build } = await import('esbuild-wasm');
     const { outputFiles } = await build({
       stdin: { contents: entry, resolveDir: folder },
@@ -139,6 +148,7 @@ export async function libraryOf(commit, { entry, platform, needsBuild }, signal)
       write: false,
     });
     writeFileSync(join(folder, 'library.mjs'), outputFiles[0].contents);
-  });
+  }
+  await exclusively(commit, signal, () => unlessDone(join(folder, '.bundled'), bundle));
   return folder;
 }
