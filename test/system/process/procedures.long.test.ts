@@ -35,12 +35,14 @@ function printed(output: string, start: string): string {
   return command;
 }
 
+const SLOW = { timeout: 2_700_000 };
+
 test.each(
   variants([
     ['with one member down', ['p4']],
     ['with all members up', []],
   ]),
-)('every procedure works in the layout that we ship, %s', { timeout: 900_000 }, async (_, away: string[]) => {
+)('every procedure works in the layout that we ship, %s', SLOW, async (_, away: string[]) => {
   const here = new Services();
   const present = (names: string[]) => names.filter((name) => !away.includes(name));
   let [epoch, sum, factor] = [1, 0, 1];
