@@ -15,8 +15,8 @@ import { groupManifest } from '../../dist/cli/project/group-package.js';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const README = join(ROOT, 'README.md');
 const BLOCK = /(?<=<!-- sizes: npm run sizes -->\n)[\s\S]*?(?=<!-- end of sizes -->)/;
-/** The entry points for pages. */
-const ENTRIES = ['group', 'lobby', 'client', 'verify', 'sign-in', 'passkeys'];
+/** The entry points for the pages of groups. */
+const ENTRIES = ['group', 'lobby'];
 
 /** All exports of an entry point with its dependencies, minified and compressed. @param {string} entry */
 async function kilobytesOf(entry) {
