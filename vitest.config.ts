@@ -84,9 +84,9 @@ export default defineConfig(({ mode }) => {
       ...(isSmall || mode === 'long' ? { maxWorkers: 2 } : {}),
       // Tests of real processes spend much time waiting for timers and disks, which a third file can use.
       ...(mode === 'ci' ? { maxWorkers: 3 } : {}),
-      testTimeout: 180_000,
-      hookTimeout: 120_000,
-      expect: { poll: { timeout: 60_000 } },
+      testTimeout: 600_000,
+      hookTimeout: 300_000,
+      expect: { poll: { timeout: 180_000 } },
       projects: [
         sharing('shared', (file) => !runsCommands(file) && !isBackground(file)),
         sharing('shared-simulations', isBackground, BACKGROUND),

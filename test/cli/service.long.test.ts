@@ -20,9 +20,7 @@ async function founded(options = '--ordered'): Promise<Services> {
   return here;
 }
 
-test('a service begins a cluster only when told to, never twice, and says why it is idle', {
-  timeout: 300_000,
-}, async () => {
+test('a service begins a cluster only when told to, never twice, and says why it is idle', async () => {
   const here = await founded();
   const start = 'quorumcast service start cluster.json';
   const refusal = await here.paste('p1', start, 64);
@@ -93,9 +91,7 @@ test('a service begins a cluster only when told to, never twice, and says why it
   expect(here.exits('p1')).toBe(0);
 });
 
-test('a service warns if a variable overrides the data directory in its settings', {
-  timeout: 300_000,
-}, async () => {
+test('a service warns if a variable overrides the data directory in its settings', async () => {
   const here = new Services();
   await here.install('p1');
   // The folder cannot be made, so the process ends.
@@ -126,9 +122,7 @@ test('a founder whose log is deleted stays idle, although it was told to found',
   await here.paste('p1', 'quorumcast service stop && quorumcast service start 2.json --found', 78);
 });
 
-test('a survivor is told which of its messages a recovery makes void, and can still save them afterwards', {
-  timeout: 300_000,
-}, async () => {
+test('a survivor is told which of its messages a recovery makes void, and can still save them afterwards', async () => {
   const here = await founded();
   const send = async (...texts: string[]) => {
     for (const text of texts) await here.look('p1', 'send', text);
@@ -187,9 +181,7 @@ test('a survivor is told which of its messages a recovery makes void, and can st
   expect(await here.paste('p1', `cd later && ${right}`)).toContain(`kept: all up to index ${ordered + 2}`);
 });
 
-test('a recovery that loses more than it regains asks at a terminal, and nowhere else', {
-  timeout: 300_000,
-}, async () => {
+test('a recovery that loses more than it regains asks at a terminal, and nowhere else', async () => {
   const here = await founded();
   const sendAndStop = async (...texts: string[]) => {
     for (const text of texts) await here.look('p1', 'send', text, '--wait', 'ordered');
@@ -229,9 +221,7 @@ test('a recovery that loses more than it regains asks at a terminal, and nowhere
   expect((await here.answer('p1', `${habit} unasked.json --yes`, '')).code).toBe(0);
 });
 
-test('a new member checks its backup and its settings before it signs, and keeps its log when the request is repeated', {
-  timeout: 300_000,
-}, async () => {
+test('a new member checks its backup and its settings before it signs, and keeps its log when the request is repeated', async () => {
   const here = await founded('--rules sum.rules');
   await here.paste('p1', 'quorumcast service start cluster.json --found');
   await here.install('p2');

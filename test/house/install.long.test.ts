@@ -103,9 +103,7 @@ test('npm installs it from a git repository', { timeout: 600_000 }, async () => 
   );
 });
 
-test('npm installs a checkout for the whole machine, and packs it for others', {
-  timeout: 300_000,
-}, async () => {
+test('npm installs a checkout for the whole machine, and packs it for others', async () => {
   const registry = await startRegistry();
   const source = checkout();
   cpSync(join(ROOT, 'dist'), join(source, 'dist'), { recursive: true });

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 const PAUSE_MS_MIN = 5;
 const PAUSE_MS_MAX = 50;
 /** It only ends a test that has failed, so it is far longer than a busy machine needs. */
-const LIMIT_MS = 60_000;
+const LIMIT_MS = 180_000;
 
 /**
  * A condition that asks a server takes processor time from what it waits for. So an expensive condition gets longer pauses, but never
@@ -14,7 +14,7 @@ function pauseMs(conditionMs: number, waitedMs: number): number {
 }
 
 /**
- * Polls until `condition` holds, and returns how long that took, milliseconds. The test fails after a minute, or after `limitMs` if that
+ * Polls until `condition` holds, and returns how long that took, milliseconds. The test fails after three minutes, or after `limitMs` if that
  * is longer: a shorter limit would only measure the machine.
  */
 export function until(condition: () => boolean | Promise<boolean>, limitMs?: number): Promise<number>;

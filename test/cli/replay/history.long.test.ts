@@ -56,7 +56,7 @@ test('each command runs under the rules of its time, through migrations, new mem
   expect(stdout).toContain('equal     6 commands');
   expect(stdout).not.toContain('an earlier audit');
   expect(code).toBe(0);
-}, 180_000);
+});
 
 test('ticks, ids and the commands of clients are replayed', async () => {
   const file = rulesFile(`{
@@ -157,7 +157,7 @@ test('machines of functions, and those that moved over, are named as not replaye
     ],
   });
   expect(await auditor(mixed.cluster).json(backup, '--machine', 'other')).toMatchObject({ exit: 0 });
-}, 180_000);
+});
 
 test('events are replayed, and after a recovery only the cursors of kept events continue', async () => {
   const old = await AgreedBank.open();
@@ -180,4 +180,4 @@ test('events are replayed, and after a recovery only the cursors of kept events 
   await next.pay('p1', 'later', 1);
   expect(valuesOf(await read(next, 1, kept.cursor))).toEqual(['later']);
   await expect(read(next, 1, lost.cursor)).rejects.toMatchObject({ code: 'ERR_CURSOR' });
-}, 180_000);
+});

@@ -109,7 +109,7 @@ test('the outcomes of correct members are those of a replay, from an export, a b
   for (const name of readdirSync(join(ann.states, 'state@0.state')))
     writeFileSync(join(ann.states, 'state@0.state', name), 'damaged');
   expect(await ann.json(url)).toMatchObject({ exit: 0, lines: [{ commands: 5_020 }] });
-}, 240_000);
+});
 
 test('all four members pay one of them more: receipts verify, and the replay names the command', async () => {
   const { cluster, url, banks, pay, exported, outsider, cli } = await office();
@@ -245,4 +245,4 @@ test('Ctrl-C ends a replay, and the next one goes on from there', async () => {
   const again = await ann.json(url);
   expect(again).toMatchObject({ exit: 0, lines: [{ commands: 20 }] });
   expect(again.lines[0].resumedAt).toBeGreaterThan(0);
-}, 180_000);
+});

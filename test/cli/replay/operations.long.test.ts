@@ -100,7 +100,7 @@ test('new rules, going back, and a machine that is added, dropped and begun agai
     for (const paid of [ticking, again])
       expect(await site.verify(paid, folder)).toMatchObject({ isInLog: true });
   }
-}, 180_000);
+});
 
 test('a dropped machine is not replayed if its last command was never exported', async () => {
   const site = await office();
@@ -144,7 +144,7 @@ test('an export goes on at a member that has joined, and after a recovery', asyn
   await site.pay();
   await site.run(...EXPORT);
   expect(await site.replay()).toMatchObject({ exit: 0, lines: [{ commands: 3 }] });
-}, 180_000);
+});
 
 test('an export that is ahead of a recovery gives its payloads to a new one', async () => {
   const site = await office();

@@ -18,7 +18,7 @@ const [save, verify, saveStopped] = [...recipe.matchAll(/`quorumcast (backup [^`
 );
 const [, fromBackup] = /`(--from-backup \S+)`/.exec(guide.split('\n## Restore a member')[1]);
 
-test('the recipe "Back up", and an export as the archive of a new member', { timeout: 400_000 }, async () => {
+test('the recipe "Back up", and an export as the archive of a new member', async () => {
   const here = new Operators();
   const cwd = here.dir;
   const typed = async (line: string, at = 'p0') => {

@@ -52,7 +52,7 @@ test('a single member changes by itself, and admits a second one', async () => {
   await cluster.expectOrder(['p0'], ['first', 'after']);
 });
 
-test('a member returns after 30 epochs', { timeout: 300_000 }, async () => {
+test('a member returns after 30 epochs', async () => {
   const cluster = await running();
   await strand(cluster, 'p3', ['own']);
   for (let round = 0; round < 30; round += 1) {

@@ -12,7 +12,7 @@ beforeAll(() => {
   cpSync(join(import.meta.dirname, 'libraries'), folder, { recursive: true });
   const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--silent'];
   execFileSync('npm', ['ci', ...flags], { cwd: folder, shell: process.platform === 'win32' });
-}, 300_000);
+});
 
 interface Library {
   readonly imports: string;
@@ -116,5 +116,5 @@ test.each(Object.keys(LIBRARIES))(
     expect(sandbox).toEqual(node);
     expect(warnings).toEqual([]);
   },
-  300_000,
+  600_000,
 );

@@ -18,7 +18,7 @@ function printedBy(cwd: string, before: string, program: string): string {
   }).trim();
 }
 
-test("builds go on after the bundler's process has ended", { timeout: 300_000 }, () => {
+test("builds go on after the bundler's process has ended", () => {
   const before = `const { spawn } = processes;
     const children = [];
     processes.spawn = (...args) => children[children.push(spawn(...args)) - 1];`;
@@ -32,7 +32,7 @@ test("builds go on after the bundler's process has ended", { timeout: 300_000 },
   );
 });
 
-test('the bundler is not asked about each file of a package', { timeout: 300_000 }, () => {
+test('the bundler is not asked about each file of a package', () => {
   const numbers = [...Array(100).keys()];
   const cwd = folderWith({
     'r.js': "import { f7 } from 'many'; export default { transact: () => f7 };",

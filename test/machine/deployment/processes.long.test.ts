@@ -122,4 +122,4 @@ test('processes start, change and add machines without a file or a restart, and 
   await p0.cli('record', 'audit', join(dir, 'record'), ...trust);
   expect(await Promise.all(members.map((member) => member.end('SIGTERM')))).toEqual([0, 0, 0, 0]);
   expect(p2.process.output.stderr).not.toMatch(/machine-rules|machine\.stopped/);
-}, 400_000);
+});

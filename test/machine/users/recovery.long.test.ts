@@ -69,4 +69,4 @@ test("sessions, revocations and a member's fingerprint outlast a recovery, and a
     code: 0,
     stdout: expect.stringMatching(/equal +\d+ commands/),
   });
-}, 180_000);
+});

@@ -21,9 +21,7 @@ export default {
   ${more}
 };`;
 
-test('dev follows every save, and says what becomes of rules, state and commands', {
-  timeout: 300_000,
-}, async () => {
+test('dev follows every save, and says what becomes of rules, state and commands', async () => {
   const cwd = temporaryFolder();
   const [port, http] = (await freePorts(2)).map(String);
   const save = (name: string, text: string) => writeFileSync(join(cwd, name), text);
@@ -105,7 +103,7 @@ test('dev follows every save, and says what becomes of rules, state and commands
   ]);
 });
 
-test('dev follows a package link and an alias, and answers each save', { timeout: 300_000 }, async () => {
+test('dev follows a package link and an alias, and answers each save', async () => {
   const cwd = folderWith({
     'rules.ts': counter({ from: '@/step' }),
     'src/step.ts': "export { STEP } from 'steps';",
@@ -139,7 +137,7 @@ test('dev follows a package link and an alias, and answers each save', { timeout
   expect((await quorumcast(['state', 'submit', '"add"', '--http', String(http)])).stdout).toBe('7\n');
 });
 
-test('dev outlives members that are lost during a vote', { timeout: 300_000 }, async () => {
+test('dev outlives members that are lost during a vote', async () => {
   const cwd = temporaryFolder();
   const [port] = await freePorts(12);
   const save = (step: number) => writeFileSync(join(cwd, 'step.ts'), `export const STEP = ${step};`);

@@ -30,9 +30,7 @@ export default withUsers({
   },
 });`;
 
-test('dev seeds once, acts as users, and shows what their queries log and throw', {
-  timeout: 400_000,
-}, async () => {
+test('dev seeds once, acts as users, and shows what their queries log and throw', async () => {
   const cwd = temporaryFolder();
   mkdirSync(join(cwd, 'node_modules'));
   symlinkSync(ROOT, join(cwd, 'node_modules/quorumcast'));

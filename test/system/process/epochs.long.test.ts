@@ -111,9 +111,7 @@ async function expectPatience(here: Operators, name: string): Promise<void> {
   expect(await here.stop(name)).toBe(0);
 }
 
-test('a change from four to five members loses and repeats nothing while members are killed one after the other', {
-  timeout: 240_000,
-}, async () => {
+test('a change from four to five members loses and repeats nothing while members are killed one after the other', async () => {
   const here = await prepared();
   await expectPatience(here, 'p4');
   for (const name of OLD) await here.start(name);

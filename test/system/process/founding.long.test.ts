@@ -51,9 +51,7 @@ function patternOf(line: string, here: (text: string) => string): RegExp {
   return new RegExp(`^${open}`, 'm');
 }
 
-test('four organisations found a cluster by the guide, and see the documented output', {
-  timeout: 240_000,
-}, async () => {
+test('four organisations found a cluster by the guide, and see the documented output', async () => {
   const [peerPorts, httpPorts] = [await freePorts(4), await freePorts(4)];
   const here = (text: string): string =>
     text

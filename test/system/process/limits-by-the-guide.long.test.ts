@@ -19,9 +19,7 @@ function recipe(heading: string, page = 'operations'): string[] {
     .map((line) => line.replace(/^quorumcast | +#.*/g, ''));
 }
 
-test('a cluster takes up the order, raises a limit and lets past epochs go, as the guide says', {
-  timeout: 300_000,
-}, async () => {
+test('a cluster takes up the order, raises a limit and lets past epochs go, as the guide says', async () => {
   const cwd = new TestCluster({ members: 1 }).folder;
   const ports = await freePorts(4);
   const envOf = (at: number) => ({

@@ -58,9 +58,7 @@ const KILLS: readonly (readonly [string, number])[] = [
   ['p2', 250],
 ];
 
-test('the others continue when a member loses its disk, and it returns with a new key', {
-  timeout: 240_000,
-}, async () => {
+test('the others continue when a member loses its disk, and it returns with a new key', async () => {
   const { here, address } = await prepared();
   for (const name of NAMES) await here.start(name);
   await here.epochIs(1, NAMES);

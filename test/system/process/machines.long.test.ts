@@ -212,7 +212,7 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
     const verify = ['state', 'verify', '-', '--cluster', '../cluster.json'];
     expect(await spawned(verify, { cwd: p0.dir, input: JSON.stringify(proof) })).toMatchObject({ code: 0 });
   }
-}, 480_000);
+});
 
 test('dev runs the example from any folder, beside a second machine', async () => {
   const cwd = temporaryFolder();

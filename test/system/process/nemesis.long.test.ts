@@ -43,7 +43,7 @@ describe('the nemesis', () => {
     expect(Object.keys(verdict?.['kinds'] as object).length).toBe(FAULT_KINDS.length);
     expect(verdict?.['faults']).toBeGreaterThanOrEqual(2 * FAULT_KINDS.length - 1);
     expect(verdict?.['messages']).toBeGreaterThan(100);
-  }, 300_000);
+  });
 
   // test/lab/virtual/nodes.long.test.ts has such disks in virtual time.
   test('notices disks that lie about syncing', { skip: !FULL_SIZE }, async () => {

@@ -151,4 +151,4 @@ test('a member with little memory survives floods on all public routes, and serv
   const { errors, peakMiB } = await figures();
   expect(errors).toEqual([]);
   expect(peakMiB - calmMiB).toBeLessThan(GROWTH_MIB_MAX);
-}, 240_000);
+});

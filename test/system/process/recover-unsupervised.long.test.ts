@@ -14,9 +14,7 @@ import { TestCluster } from '../../kit/node.ts';
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 const RULES = fileURLToPath(new URL('../../../examples/bank.mjs', import.meta.url));
 
-test('a cluster goes on from a backup and a survivor without a supervisor', {
-  timeout: 300_000,
-}, async () => {
+test('a cluster goes on from a backup and a survivor without a supervisor', async () => {
   const stage = new TestCluster({ members: 4, ordered: true });
   const cwd = stage.folder;
   const cards = NAMES.map((name) => `new/${name}.card.json`).join(' ');

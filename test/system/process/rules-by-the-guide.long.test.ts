@@ -66,9 +66,7 @@ test('dev runs the rules of the guide, and votes for their next version', async 
   expect(await succeeds('state get seat 12', cwd, http)).toBe('{"holder":"p0","ticket":null}\n');
 });
 
-test('a cluster follows the guide, and its machine serves all that any other does', {
-  timeout: 400_000,
-}, async () => {
+test('a cluster follows the guide, and its machine serves all that any other does', async () => {
   const here = new Operators();
   const cwd = here.dir;
   const typed = (line: string, at = 'acme') => succeeds(line, cwd, here.url(at).replace(/.*undefined/, ''));

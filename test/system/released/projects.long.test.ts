@@ -40,10 +40,10 @@ test.each(RELEASES)(
     expect(code, stderr).toBe(0);
     expect(seen()).toEqual({ ledger: 70, ...cents });
   },
-  300_000,
+  600_000,
 );
 
-test('dev tells another build of the same sources from an edit', { timeout: 300_000 }, async () => {
+test('dev tells another build of the same sources from an edit', async () => {
   // A new version of a package stands for any change of the bundler's output.
   const upgrade = (version: string) =>
     installed('cents', { 'index.js': 'export const CENTS = 100;' }, { version });

@@ -23,7 +23,7 @@ beforeAll(async () => {
     join(project, 'samples.mjs'),
     `// @ts-nocheck\n${sampleOf('secrets', 'function rules')}${more}`,
   );
-}, 180_000);
+});
 
 test('the copies compile, with the versions that the guide installs', async () => {
   const { dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
