@@ -28,7 +28,8 @@ async function enter(url, name, size?) {
     await tab.page.getByLabel('Needed to sign').fill(String(size - 1));
   }
   await tab.page.locator('#enter-button').click();
-  await tab.page.locator('#people, #error').getByText(name).waitFor();
+  // After a refusal, the hidden list may have the name too.
+  await tab.page.locator('#people:visible, #error').getByText(name).waitFor();
   return tab;
 }
 
