@@ -8,7 +8,9 @@ import { ProcessCluster } from './harness.ts';
 import type { Member } from './member.ts';
 
 const PER_SECOND = 200;
-const SECONDS = 3;
+const COUNT = 600;
+/** A slow machine takes longer for all, instead of catching up in one burst. */
+const BURST_MAX = 20;
 
 const STRANGER = generateIdentity('p0').tlsCredentials();
 const LINK = {
@@ -42,8 +44,9 @@ const STRANGERS: readonly {
 async function crowd(member: Member): Promise<number> {
   const gone: Promise<void>[] = [];
   const began = performance.now();
-  for (let elapsed = 0; elapsed < SECONDS; elapsed = (performance.now() - began) / 1_000) {
-    for (let due = Math.floor(elapsed * PER_SECOND) - gone.length; due > 0; due -= 1) {
+  for (let elapsed = 0; gone.length < COUNT; elapsed = (performance.now() - began) / 1_000) {
+    const due = Math.min(elapsed * PER_SECOND, gone.length + BURST_MAX, COUNT);
+    while (gone.length < due) {
       const socket = STRANGERS[gone.length % STRANGERS.length]?.knock(member.port);
       if (socket === undefined) continue;
       socket.on('error', () => undefined).resume();
@@ -55,7 +58,7 @@ async function crowd(member: Member): Promise<number> {
   return gone.length;
 }
 
-test('two hundred connections of strangers a second are refused and counted, and delivery continues', async () => {
+test('up to two hundred connections of strangers a second are refused and counted, and delivery continues', async () => {
   const cluster = await ProcessCluster.running();
   const door = cluster.member(3);
   for (const member of cluster.members) await member.load(20);
@@ -65,7 +68,7 @@ test('two hundred connections of strangers a second are refused and counted, and
   await Promise.all(cluster.members.map((member) => member.rest()));
 
   const refused = Object.values(after.refusals).reduce((total, count) => total + count, 0);
-  expect(strangers).toBeGreaterThan(PER_SECOND);
+  expect(strangers).toBe(COUNT);
   expect(refused).toBe(strangers);
   for (const { reason } of STRANGERS) expect(after.refusals[reason], reason).toBeGreaterThan(0);
   expect(after.delivered).toBeGreaterThan(before.delivered + 20);
