@@ -21,6 +21,10 @@ export const REPLAY_MUTANTS = [
     file: 'group/member/private-messages.js',
     find: 'Uint8Array.of(sender)',
     replace: 'Uint8Array.of(0)',
+    // This liar announces a key of its own, so the stored key alone would refuse its copies.
+    also: [
+      { file: 'group/member/private-messages.js', find: 'senderKeyOf?.(sender, key) ?? key', replace: 'key' },
+    ],
     isOfGroups: true,
     checker: /^origin:/,
   },
