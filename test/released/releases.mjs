@@ -136,6 +136,22 @@ export const RELEASES = [
       usedBy: ['mixed'],
     },
   },
+  {
+    version: '0.10.0',
+    commit: '90fbfebda3a36a9630f30b3afd49524973d57ddc',
+    lanes: [
+      ['data', 'relays', 'signing', 'commit', 'rehearse', 'types'],
+      ['mixed', 'project', 'cli'],
+    ],
+    stored: ['ordinary', 'unanimous', 'signing', 'commit', 'project'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
