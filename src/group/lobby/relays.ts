@@ -28,7 +28,7 @@ export function checkRelays({ relay, transport, relays }: LobbyOptions): void {
     throw invalid('`relays` must be a list of at least one relay');
   if (singles + relays.length > TRANSPORTS_MAX)
     throw invalid(`a lobby can use at most ${TRANSPORTS_MAX} relays, not ${singles + relays.length}`);
-  const names = Array.from(relays, (one) => namedRelay(one).name);
+  const names = Array.from(relays, (one, at) => namedRelay(one, at).name);
   const second = names.findIndex((name, at) => names.indexOf(name) < at);
   if (second >= 0)
     throw invalid(
@@ -44,29 +44,39 @@ export function transportsFor(
   suffix: '' | '-lobby',
 ): TransportOptions {
   const single = relay === undefined ? transport : throughUrl(relay);
-  const all = single === undefined ? [] : [single(invitation.room + suffix)];
-  for (const one of (relays ?? []).map(namedRelay))
-    all.push(one.transport(roomAt(one.name, invitation) + suffix));
+  const all = single === undefined ? [] : [checked(single(invitation.room + suffix), 'transport')];
+  for (const [at, one] of (relays ?? []).map(namedRelay).entries())
+    all.push(checked(one.transport(roomAt(one.name, invitation) + suffix), `relays[${at}].transport`));
   const [first, ...more] = all;
-  if (first === undefined || !all.every(isTransport))
-    throw invalid('`transport` must return an object with the functions `send` and `listen`');
-  return { transport: first, moreTransports: relays && more };
+  return { transport: checked(first, 'transport'), moreTransports: relays && more };
+}
+
+function checked(transport: GroupTransport | undefined, option: string): GroupTransport {
+  if (transport !== undefined && isTransport(transport)) return transport;
+  throw invalid(`\`${option}\` must return an object with the functions \`send\` and \`listen\``);
 }
 
 function roomAt(name: string, { packetKey }: Invitation): string {
   return toHex(derive('relay-room', packetKey, encodeUtf8(name)).subarray(0, 16));
 }
 
-function namedRelay(given: string | NamedRelay): NamedRelay {
+/** An error names the entry by its index, since a URL can contain a token. */
+function namedRelay(given: string | NamedRelay, at: number): NamedRelay {
+  const entry = `\`relays[${at}]\``;
   if (typeof given === 'string') {
-    webSocketTransport(given);
+    try {
+      webSocketTransport(given);
+    } catch (error) {
+      const { message, hint } = error as QuorumcastError;
+      throw invalid(`${entry}: ${message}`, hint);
+    }
     const url = new URL(given);
     return { name: url.host + pathOf(url), transport: throughUrl(given) };
   }
   const hasName = typeof given?.name === 'string' && (bytesOfText(given.name)?.length ?? 0) > 0;
   if (hasName && typeof given.transport === 'function') return given;
   throw invalid(
-    'each of `relays` must be a URL as a text, or `{ name, transport }` with a text and a function',
+    `${entry}: each of \`relays\` must be a URL as a text, or \`{ name, transport }\` with a text and a function`,
   );
 }
 

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
 import { invitationOf } from '../../../src/group/lobby/invitation.ts';
-import { transportsFor } from '../../../src/group/lobby/relays.ts';
+import { checkRelays, transportsFor } from '../../../src/group/lobby/relays.ts';
 import { combineTransports } from '../../../src/group/transports/combine.ts';
 import { createMemoryRelay, generateKey, joinGroup } from '../../../src/group.ts';
 import { joinLobby } from '../../../src/lobby.ts';
@@ -37,6 +37,10 @@ test('no relay can compute the rooms at another: version 1 derives them from the
   `);
 });
 
+test('two relays that differ only in their port have different names', () => {
+  expect(() => checkRelays({ relays: ['ws://127.0.0.1:1/', 'ws://127.0.0.1:2/'] })).not.toThrow();
+});
+
 test.each([
   ['an empty list', { relays: [] }, 'at least one'],
   ['an empty list beside a transport', { transport, relays: [] }, 'at least one'],
@@ -49,13 +53,22 @@ test.each([
     { relays: ['ws://127.0.0.1:80/a/?token=SECRET', 'ws://127.0.0.1/a'] },
     'same name',
   ],
-  ['HTTP', { relays: ['http://127.0.0.1/'] }, 'ws: or wss:'],
+  ['HTTP', { relays: ['ws://127.0.0.1/', 'http://127.0.0.1/?token=SECRET'] }, '`relays[1]`: the address'],
+  [
+    'no scheme',
+    { transport, relays: ['relay.example'] },
+    '`relays[0]`: the address of a relay must be a ws: or wss:',
+  ],
   ['a fragment', { relays: ['ws://127.0.0.1/?token=SECRET#'] }, 'without a fragment'],
-  ['a hole', { relays: new Array(1) }, 'each of `relays`'],
+  ['a hole', { relays: new Array(1) }, '`relays[0]`: each of `relays`'],
   ['`renew`', { relays: [{ href: 'ws://127.0.0.1/', renew: String }] }, 'each of `relays`'],
-  ['no name', { relays: [{ name: '', transport }] }, 'each of `relays`'],
+  ['no name', { relays: [...named(2), { name: '', transport }] }, '`relays[2]`: each of `relays`'],
   ['no function', { relays: [{ name: 'b', transport: transport() }] }, 'each of `relays`'],
-  ['a function that returns no transport', { relays: [{ name: 'b', transport: String }] }, 'must return'],
+  [
+    'a function that returns no transport',
+    { transport, relays: [...named(1), { name: 'b', transport: String }] },
+    '`relays[1].transport` must return',
+  ],
 ])('joinLobby refuses as relays: %s', async (_, options, words) => {
   const error = await joinLobby({ invitation: invitation.text, storage: 'memory', ...options }).catch(
     (error) => error,
