@@ -1,5 +1,5 @@
 // A lobby with an honest relay, and a dishonest one that passes only what the test replays. In virtual time.
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseInvitation } from '../../../src/group/lobby/invitation.ts';
 import { sealPacket, signMessage } from '../../../src/group/lobby/messages.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
@@ -118,6 +118,81 @@ test('a guest that has slept still waits for the honest relay before it believes
   old.forEach(bad.pass);
   await meeting.until(() => phone.outcome() !== 'joining');
   expect(phone.outcome()).toBe('seated');
+});
+
+describe('a guest whose connection returns is not turned away by a replay', () => {
+  /** Dan has the link open, and has typed no name. One seat is free. Both relays pass everything, except to a phone that is offline. */
+  async function withWatcher() {
+    const { meeting, world, bad, join, options } = await withBadRelay({ seatsMax: 2 });
+    const relayAll = (sent) => world.after(1, () => bad.pass(sent));
+    bad.onSent = relayAll;
+    const dan = await meeting.enter(undefined, options);
+    await world.pass(10_000);
+    bad.onSent = () => {};
+    bad.seen.length = 0;
+    const toGuests = () => bad.seen.filter(({ to }) => to === 'guests');
+    async function outcomeOfDan() {
+      await world.pass(12_000);
+      await world.wait(dan.setName('Dan').catch(() => {}));
+      await world.pass(3_000);
+      return dan.outcome();
+    }
+    return { meeting, world, bad, join, dan, relayAll, toGuests, outcomeOfDan };
+  }
+
+  test.each([
+    ['before the honest relay is back', 3_000],
+    ['just before the first beat of the honest relay', 0],
+  ])('of a list that it has missed, %s', async (_, reconnectMs) => {
+    const { meeting, world, bad, join, dan, toGuests, outcomeOfDan } = await withWatcher();
+    dan.device.isOffline = true;
+    const cleo = await join('Cleo');
+    await world.pass(3_000);
+    const old = toGuests();
+    await world.wait(cleo.leave());
+    await world.pass(20_000);
+    if (reconnectMs === 0) {
+      meeting.relay = (sent) => {
+        if (sent.to === 'guests') world.after(10, () => old.splice(0).forEach(bad.pass));
+        meeting.deliver(sent);
+      };
+    } else old.forEach(bad.pass);
+    await world.pass(reconnectMs);
+    dan.device.isOffline = false;
+    expect(await outcomeOfDan()).toBe('seated');
+  });
+
+  test('of a beat for a list that the honest relay had confirmed before', async () => {
+    const { world, bad, join, dan, toGuests, outcomeOfDan } = await withWatcher();
+    const cleo = await join('Cleo');
+    await world.pass(3_000);
+    expect(dan.names()).toEqual(['Anna', 'Cleo']);
+    dan.device.isOffline = true;
+    await world.pass(3_000);
+    const old = toGuests();
+    await world.wait(cleo.leave());
+    await world.pass(20_000);
+    dan.device.isOffline = false;
+    old.forEach(bad.pass);
+    expect(await outcomeOfDan()).toBe('seated');
+  });
+
+  test('and a true refusal comes at once through both relays', async () => {
+    const { meeting, bad, join, dan, relayAll } = await withWatcher();
+    bad.onSent = relayAll;
+    await join('Cleo');
+    await meeting.until(() => dan.outcome() === 'full', 5_000);
+  });
+
+  test('and changes of the list do not put off a true refusal through one relay', async () => {
+    const { world, join, dan } = await withWatcher();
+    const cleo = await join('Cleo');
+    for (const name of ['Clea', 'Cora', 'Cleo', 'Cara']) {
+      await world.wait(cleo.setName(name));
+      await world.pass(3_000);
+    }
+    expect(dan.outcome()).toBe('full');
+  });
 });
 
 test.each([4, 7])(
