@@ -12,16 +12,25 @@ export const listOf = ({ lobby }: Seat, members: readonly string[], viewer?: str
     members.map((member) => (member === viewer ? 'you' : `\u2068${lobby.nameOf(member)}\u2069`)),
   );
 
-/** Sets the names of `listOf` apart, and shortens them. So "Nobody" cannot pose as the page's own word, and no name can fill the screen. */
+/**
+ * Draws a text that can change. A browser that translates the page replaces its text nodes, and React would go on updating the old
+ * ones. So a changing text is either the only child of its element, or goes through here, where each new text gets a new element.
+ *
+ * It also sets the names of `listOf` apart, and shortens them. So "Nobody" cannot pose as the page's own word, and no name can fill the screen.
+ */
 export function Prose({ text }: { text: string }) {
-  return [...text.split(/(\u2068.*?\u2069)/).entries()].map(([at, part]) =>
-    at % 2 === 0 ? (
-      part
-    ) : (
-      <bdi key={at} className="name">
-        {part}
-      </bdi>
-    ),
+  return (
+    <span key={text}>
+      {[...text.split(/(\u2068.*?\u2069)/).entries()].map(([at, part]) =>
+        at % 2 === 0 ? (
+          part
+        ) : (
+          <bdi key={at} className="name" translate="no">
+            {part}
+          </bdi>
+        ),
+      )}
+    </span>
   );
 }
 
@@ -70,7 +79,7 @@ export function useHasLasted(condition: boolean, ms: number): boolean {
 
 /** Players who read the same code have the same list of players. */
 export function Fingerprint({ seat }: { seat: Seat }) {
-  return <code>{seat.lobby.status().fingerprint?.replaceAll('-', ' ')}</code>;
+  return <code translate="no">{seat.lobby.status().fingerprint?.replaceAll('-', ' ')}</code>;
 }
 
 export function sentence(text: string): string {
@@ -80,11 +89,7 @@ export function sentence(text: string): string {
 /** The errors of quorumcast have a `hint`. */
 export function Problem({ error }: { error: (Error & { hint?: string }) | undefined }) {
   if (error === undefined) return null;
-  return (
-    <p role="alert">
-      {sentence(error.message)} {sentence(error.hint ?? '')}
-    </p>
-  );
+  return <p role="alert">{`${sentence(error.message)} ${sentence(error.hint ?? '')}`}</p>;
 }
 
 interface ActionProps {

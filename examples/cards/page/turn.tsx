@@ -64,7 +64,7 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
   }
 
   const isThinking = state.move !== undefined && state.move.awaited.length > 0;
-  const delay = delayOf(table);
+  const delay = answer ? undefined : delayOf(table);
   let heading = player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`;
   // After a move, any member can withhold its shares.
   if (!isThinking && delay !== undefined) heading = 'Turning cards up…';

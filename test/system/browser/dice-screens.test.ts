@@ -99,7 +99,7 @@ test('a turn is announced, and the focus stays on Roll', SLOW, async () => {
   const other = pages.find((page) => page !== player);
   expect(await focusOf(player)).toBe('Your turn');
   await press(player, 'Roll');
-  const news = /rolled a (1, and lost 0\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
+  const news = /rolled a (1\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
   await other.getByRole('status').filter({ hasText: news }).waitFor();
   await player.getByText('rolled a').waitFor();
   expect(await focusOf(player)).toBe('Roll');

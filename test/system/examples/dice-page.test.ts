@@ -4,8 +4,10 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, test, vi } from 'vitest';
 import { ask } from '../../../src/group.ts';
 import { Board } from '../../../template-group/page/board.tsx';
+import { Felt } from '../../../template-group/page/felt.tsx';
 import { needsScreen } from '../../../template-group/page/wake-lock.ts';
 import { tableOf, watch } from '../../group/unanimous/table.ts';
+import { openScreen } from '../../kit/screens.ts';
 
 // Static markup runs no timers, so every wait counts as a long one.
 vi.mock('../../../template-group/page/parts.tsx', async (original) => ({
@@ -69,4 +71,25 @@ test.each([
   [{ isClosed: true }, false],
 ])('with %j the screen stays on: %s', ({ isClosed, isDeserted, isOver }, staysOn) => {
   expect(needsScreen({ state: { isClosed }, missing: () => ({ isDeserted }) }, isOver)).toBe(staysOn);
+});
+
+test('a page whose Roll button is ready waits for nobody', () => {
+  const game = { scores: new Map(), turn: { lap: 1, player: 'anna', pot: 7 } };
+  expect(textOf({ game, move: { awaited: ['anna'], answer() {} } })).not.toContain('Waiting for');
+});
+
+test('a 1 with nothing at stake loses nothing', () => {
+  const last = { player: 'ben', pot: 0, move: 'roll', die: 1 };
+  const game = { scores: new Map(), turn: { lap: 1, player: 'anna', pot: 0 }, last };
+  expect(textOf({ game })).toContain('ben rolled a 1.');
+});
+
+test('a translated page shows each move', async () => {
+  const { draw, translatable } = openScreen();
+  const felt = (news, lap, seconds) =>
+    createElement(Felt, { scene: { headline: 'Your turn', news, turn: { lap, pot: lap, seconds } } });
+  await draw(felt('Nobody has rolled yet.', 1, 30));
+  await draw(felt('\u2068Ben\u2069 held 2.', 1, 29));
+  expect(await draw(felt('\u2068Ben\u2069 rolled a 4.', 2, 9))).toMatch(/Turn 2.*9 s left.*Ben rolled a 4/);
+  expect(translatable()).not.toContain('Ben');
 });

@@ -76,7 +76,7 @@ test.each([
 
 test('a cheat cannot hide behind the name Nobody', () => {
   const html = draw({ caught: { cheat: 'Nobody', kind: 'key' }, isClosed: true });
-  expect(html).toContain('The player <bdi class="name">Nobody</bdi> has sent');
+  expect(html).toContain('The player <span><bdi class="name" translate="no">Nobody</bdi></span> has sent');
 });
 
 test('a device that fails in the vote does not declare the table finished', () => {
