@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildRules, openMachine, serveHttp, servePublic } from 'quorumcast';
-import { fourMembers } from '../four-members.mjs';
+import { fourMembers } from '../kit/four-members.mjs';
 import { liarBefore } from './liar.mjs';
 import { siteFor } from './site.mjs';
 

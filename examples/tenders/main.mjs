@@ -12,7 +12,7 @@ import { secureHeaders } from 'hono/secure-headers';
 import { buildRules, openMachine, serveHttp, servePublic } from 'quorumcast';
 import { createClient } from 'quorumcast/client';
 import { build } from 'vite';
-import { fourMembers } from '../four-members.mjs';
+import { fourMembers } from '../kit/four-members.mjs';
 import { startProvider } from './provider.mjs';
 import { createStore } from './store.mjs';
 

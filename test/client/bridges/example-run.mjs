@@ -13,7 +13,7 @@ import {
   signCluster,
 } from '../../../dist/index.js';
 
-export const EXAMPLES = fileURLToPath(new URL('../../../examples/', import.meta.url));
+export const EXAMPLES = fileURLToPath(new URL('../../../examples/sinks/', import.meta.url));
 const PATIENCE_MS = 120_000;
 
 /** A cluster of one member, in memory. */

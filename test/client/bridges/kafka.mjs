@@ -1,4 +1,4 @@
-// npm run check -- kafka: tries examples/kafka-sink.mjs against a real broker, which Maven fetches. It needs Java 17 and Maven.
+// npm run check -- kafka: tries examples/sinks/kafka-sink.mjs against a real broker, which Maven fetches. It needs Java 17 and Maven.
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

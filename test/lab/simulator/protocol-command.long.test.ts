@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runCli } from '../../../src/cli/program.ts';
 
-const EXAMPLE = fileURLToPath(new URL('../../../examples/own-protocol.mjs', import.meta.url));
+const EXAMPLE = fileURLToPath(new URL('../../../examples/laboratory/own-protocol.mjs', import.meta.url));
 const PROTOCOLS = new URL('../../../dist/protocols.js', import.meta.url).href;
 const TOTALITY = `properties: {
     totality: ({ outputs, correct, ended }) => {

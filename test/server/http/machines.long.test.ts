@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import bank from '../../../examples/bank.mjs';
+import bank from '../../../examples/clusters/bank.mjs';
 import { machineFinding } from '../../../src/cli/doctor/machines.ts';
 import { hostMachine, replicate } from '../../../src/cluster/replicate.ts';
 import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';

@@ -10,7 +10,7 @@ import { buildSync } from 'esbuild-wasm';
 import { freePorts } from '../../../dist/cli/member/ports.js';
 import { Refusal, replicate, servePublic } from '../../../dist/index.js';
 import { withUsers } from '../../../dist/users.js';
-import { fourMembers } from '../../../examples/four-members.mjs';
+import { fourMembers } from '../../../examples/kit/four-members.mjs';
 
 const NEVER_MS = 600_000;
 const NOTES = withUsers({

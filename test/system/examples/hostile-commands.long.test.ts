@@ -4,7 +4,7 @@ import { transform } from 'esbuild-wasm';
 import fc from 'fast-check';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import bank from '../../../examples/bank.mjs';
+import bank from '../../../examples/clusters/bank.mjs';
 import { ledgerOf } from '../../../src/cli/demo/ledger-rules.ts';
 import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
 import { defineRules } from '../../../src/machine/executor/rules/rules.ts';
@@ -86,8 +86,8 @@ const PROMISES = {
     ({ left }) => left === 0 || left === 1,
     ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),
   ],
-  'examples/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],
-  'examples/shared-ledger.mjs': [keepsTheSum('balance')],
+  'examples/clusters/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],
+  'examples/clusters/shared-ledger.mjs': [keepsTheSum('balance')],
 };
 
 /** Sends commands as a faulty member may, and returns how many changed the state. */
@@ -151,7 +151,7 @@ describe('hostile commands', () => {
   });
 
   test('the shared ledger keeps its sum under any commands', async () => {
-    const [rules] = await machinesIn('examples/shared-ledger.mjs');
+    const [rules] = await machinesIn('examples/clusters/shared-ledger.mjs');
     const member = fc.constantFrom(...MEMBERS);
     const odd = fc.oneof(fc.jsonValue(), fc.constantFrom(...ODD));
     const payment = fc.record({
@@ -169,7 +169,7 @@ describe('hostile commands', () => {
   });
 
   test('the key-value store has a limit for each member', async () => {
-    const { order } = alone((await machinesIn('examples/key-value.mjs'))[0]);
+    const { order } = alone((await machinesIn('examples/clusters/key-value.mjs'))[0]);
     for (let key = 0; key < 1_000; key += 1) order.submit({ key: `${key}`, value: '' });
     expect(order.submit({ key: 'one more', value: '' }).code).toBe('full');
     expect(order.submit({ key: '7', value: 'new' }).result).toEqual({ set: true, now: 'new' });

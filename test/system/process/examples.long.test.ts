@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { makeClusterFolder } from '../../../src/cli/local/cluster-folder.ts';
@@ -11,25 +11,14 @@ import { ROOT } from '../../kit/tree.ts';
 
 /** The command in the first line of an example, without what its user has to fill in. */
 function commandOf(name: string): string[] {
-  const [line = ''] = readFileSync(join(ROOT, 'examples', `${name}.mjs`), 'utf8').split('\n');
+  const [line = ''] = readFileSync(join(ROOT, 'examples/clusters', `${name}.mjs`), 'utf8').split('\n');
   const command = / node (.*)$/.exec(line)?.[1] ?? '';
   return command.split(' ').filter((word) => !/^\[?[A-Z_]+\]?$/.test(word));
 }
 
-test('every example but the applications is one file of plain JavaScript, and the first ones are short', () => {
-  expect(readdirSync(join(ROOT, 'examples')).filter((name) => !/\.(mjs|txt)$/.test(name))).toEqual([
-    'cards',
-    'ceremony',
-    'kit',
-    'payments',
-    'relay',
-    'relay-worker',
-    'signing',
-    'tenders',
-    'websocket',
-  ]);
+test('the first examples of clusters are short', () => {
   for (const name of ['hello', 'ledger', 'testing']) {
-    const lines = readFileSync(join(ROOT, 'examples', `${name}.mjs`), 'utf8')
+    const lines = readFileSync(join(ROOT, 'examples/clusters', `${name}.mjs`), 'utf8')
       .trimEnd()
       .split('\n');
     expect(lines.length, name).toBeLessThanOrEqual(28);

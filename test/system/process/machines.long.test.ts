@@ -216,7 +216,7 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
 
 test('dev runs the example from any folder, beside a second machine', async () => {
   const cwd = temporaryFolder();
-  writeFileSync(join(cwd, 'bank.mjs'), readFileSync(join(ROOT, 'examples/bank.mjs')));
+  writeFileSync(join(cwd, 'bank.mjs'), readFileSync(join(ROOT, 'examples/clusters/bank.mjs')));
   writeFileSync(
     join(cwd, 'clock.cjs'),
     "module.exports = { name: 'clock', tickMs: 50, transact: (tx, c, { now }) => now };",

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import rules from '../../../examples/bank.mjs';
+import rules from '../../../examples/clusters/bank.mjs';
 import { replicate } from '../../../src/cluster/replicate.ts';
 import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
 import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
@@ -12,7 +12,7 @@ import { serve } from '../../kit/http.ts';
 import { TestCluster } from '../../kit/node.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
-const RULES = fileURLToPath(new URL('../../../examples/bank.mjs', import.meta.url));
+const RULES = fileURLToPath(new URL('../../../examples/clusters/bank.mjs', import.meta.url));
 
 test('a cluster goes on from a backup and a survivor without a supervisor', async () => {
   const stage = new TestCluster({ members: 4, ordered: true });

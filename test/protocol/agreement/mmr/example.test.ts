@@ -1,6 +1,6 @@
 import { drawTrial, runTrial } from 'quorumcast/simulator';
 import { expect, test } from 'vitest';
-import subject from '../../../../examples/binary-agreement.mjs';
+import subject from '../../../../examples/laboratory/binary-agreement.mjs';
 import { runs } from '../../../kit/runs.ts';
 
 test('the example subject for the laboratory has no violation', () => {

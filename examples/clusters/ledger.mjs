@@ -1,4 +1,4 @@
-// A program that must see every message once: node examples/ledger.mjs CLUSTER KEY DATA_DIR TRADE
+// A program that must see every message once: node examples/clusters/ledger.mjs CLUSTER KEY DATA_DIR TRADE
 import { createNode, QuorumcastError } from 'quorumcast';
 
 const [cluster = 'cluster.json', identity = 'acme.key', dataDir = 'data', id = 'trade-17'] =

@@ -1,5 +1,5 @@
 // Binary agreement under the laboratory's schedules, liars and crashes:
-//   quorumcast sim sweep --protocol examples/binary-agreement.mjs
+//   quorumcast sim sweep --protocol examples/laboratory/binary-agreement.mjs
 //
 // How a protocol of several messages, with coins, is handed to the laboratory. `docs/design/laboratory.md#a-protocol-of-your-own` explains the fields.
 import { BinaryAgreement, decodeAgreement, encodeAgreement, portableSha256 } from 'quorumcast/protocols';

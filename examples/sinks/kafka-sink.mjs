@@ -1,5 +1,5 @@
 // Copies the order into a topic of Kafka, exactly once for consumers that read only what is committed:
-//   node examples/kafka-sink.mjs http://127.0.0.1:7480 127.0.0.1:9092
+//   node examples/sinks/kafka-sink.mjs http://127.0.0.1:7480 127.0.0.1:9092
 // The key of a record is its index, so the topic is its own position. After an error, start it again.
 import { Admin, Consumer, Producer, stringSerializer as text } from '@platformatic/kafka';
 import { orderAfter } from './order-reader.mjs';

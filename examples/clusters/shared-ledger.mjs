@@ -1,7 +1,7 @@
-// One ledger of four organisations, without a server in the middle: node examples/shared-ledger.mjs [FIRST_PORT]
+// One ledger of four organisations, without a server in the middle: node examples/clusters/shared-ledger.mjs [FIRST_PORT]
 import { defineRules, Refusal, replicate } from 'quorumcast';
 import * as v from 'valibot';
-import { fourMembers } from './four-members.mjs';
+import { fourMembers } from '../kit/four-members.mjs';
 
 const NAMES = ['acme', 'globex', 'initech', 'umbrella'];
 const nodes = await fourMembers(Number(process.argv[2] ?? 7450), { names: NAMES });

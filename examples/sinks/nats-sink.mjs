@@ -1,5 +1,5 @@
 // Copies the order into a stream of NATS JetStream, exactly once:
-//   node examples/nats-sink.mjs http://127.0.0.1:7480 nats://127.0.0.1:4222
+//   node examples/sinks/nats-sink.mjs http://127.0.0.1:7480 nats://127.0.0.1:4222
 // The stream's sequence is the index, so the stream is its own position. After an error, start it again.
 import { setTimeout as pause } from 'node:timers/promises';
 import { jetstreamManager } from '@nats-io/jetstream';

@@ -1,7 +1,7 @@
-// A key-value store that four members share: node examples/key-value.mjs [FIRST_PORT]
+// A key-value store that four members share: node examples/clusters/key-value.mjs [FIRST_PORT]
 import { defineRules, Refusal, replicate } from 'quorumcast';
 import * as v from 'valibot';
-import { fourMembers } from './four-members.mjs';
+import { fourMembers } from '../kit/four-members.mjs';
 
 const nodes = await fourMembers(Number(process.argv[2] ?? 7450));
 

@@ -1,7 +1,7 @@
-// A web service that four members run together: node examples/web-service.mjs [FIRST_PORT]
+// A web service that four members run together: node examples/clusters/web-service.mjs [FIRST_PORT]
 // It prints an address for each. Whoever posts to one of them, all browsers see the same lines in the same order.
 import { createServer } from 'node:http';
-import { fourMembers } from './four-members.mjs';
+import { fourMembers } from '../kit/four-members.mjs';
 
 const firstPort = Number(process.argv[2] ?? 7450);
 const nodes = await fourMembers(firstPort);

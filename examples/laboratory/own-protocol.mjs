@@ -1,5 +1,5 @@
 // A protocol of one's own under the laboratory's schedules, liars and crashes:
-//   quorumcast sim sweep --protocol examples/own-protocol.mjs
+//   quorumcast sim sweep --protocol examples/laboratory/own-protocol.mjs
 //
 // Echo broadcast: the sender says a word, everybody echoes the first word of the sender it hears, and delivers a word
 // once a quorum echoed it. No two correct members deliver different words. But some may deliver and others never.

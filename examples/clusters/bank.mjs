@@ -1,4 +1,4 @@
-// Rules that need no program around them: quorumcast dev --rules examples/bank.mjs
+// Rules that need no program around them: quorumcast dev --rules examples/clusters/bank.mjs
 import { Refusal } from 'quorumcast';
 
 // Only these get an account, so a faulty member cannot fill the state with made-up ones.

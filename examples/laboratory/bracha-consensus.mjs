@@ -1,5 +1,5 @@
 // Bracha's agreement of 1987 as the laboratory tries it:
-//   quorumcast sim sweep --protocol examples/bracha-consensus.mjs --seeds 1..20000
+//   quorumcast sim sweep --protocol examples/laboratory/bracha-consensus.mjs --seeds 1..20000
 import { Bracha87, decodeBracha87, encodeBracha87, shortSteps } from 'quorumcast/protocols';
 
 const STEPS = /** @type {const} */ ([1, 2, 3]);

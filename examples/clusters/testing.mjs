@@ -1,4 +1,4 @@
-// Your own code, tested against a cluster in virtual time: node --test examples/testing.mjs
+// Your own code, tested against a cluster in virtual time: node --test examples/clusters/testing.mjs
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createTestCluster } from 'quorumcast/testing';

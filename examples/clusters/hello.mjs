@@ -1,4 +1,4 @@
-// Four members in one process, with real TLS over loopback: node examples/hello.mjs [FIRST_PORT]
+// Four members in one process, with real TLS over loopback: node examples/clusters/hello.mjs [FIRST_PORT]
 import { createNode, generateIdentity, initCluster, makeCard, signCluster } from 'quorumcast';
 
 const firstPort = Number(process.argv[2] ?? 7450);
