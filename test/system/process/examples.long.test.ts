@@ -25,6 +25,30 @@ test('the first examples of clusters are short', () => {
   }
 });
 
+/** Runs the command that the index gives for an example. */
+function runListed(example: string, ...more: string[]) {
+  const rows = readFileSync(join(ROOT, 'examples/README.md'), 'utf8').split('\n');
+  const [, command] = /`node (.+)` \|$/.exec(rows.find((row) => row.startsWith(`| [\`${example}\`]`)));
+  const options = { cwd: ROOT, encoding: 'utf8', timeout: 60_000 } as const;
+  return spawnSync(process.execPath, [...command.split(' '), ...more], options);
+}
+
+test('vote: the correct members leave out the invalid answer, and have the same winner', () => {
+  const { status, stdout, stderr } = runListed('groups/vote.mjs');
+  expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+  expect(stdout.trimEnd().split('\n').sort()).toEqual(
+    ['anna', 'ben', 'cleo'].flatMap((name) => [
+      `${name} counts the votes of anna, ben, cleo: soup wins`,
+      `${name} warns: answer-refused`,
+    ]),
+  );
+});
+
+test.each(['bracha-consensus', 'binary-agreement', 'own-protocol'])('%s: its sweep passes', (name) => {
+  const { status, stdout } = runListed(`laboratory/${name}.mjs`, '--seeds', '1..5', '-j', '1');
+  expect({ status, stdout }).toEqual({ status: 0, stdout: expect.stringContaining('nothing violated') });
+});
+
 test('hello: all four deliver', async () => {
   const [port] = await freePorts(4);
   const { status, stdout, stderr } = spawnSync(process.execPath, [...commandOf('hello'), String(port)], {
