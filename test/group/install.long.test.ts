@@ -49,11 +49,15 @@ test('it has each guide to which the code of groups refers', async () => {
   expect(guides.filter((guide) => !files.includes(guide))).toEqual([]);
 });
 
-test("it runs the README's group", async () => {
+test("it runs the README's broadcast, and the example of a group", async () => {
   await installed();
-  write(project, { 'hello.mjs': /```js\n(.*?)```/s.exec(read('README.md'))[1] });
-  const text = [0, 1, 2, 3].map((id) => `p${id} delivers from p0: "hello"\n`).join('');
-  expect(runNode(project, ['hello.mjs'])).toEqual({ status: 0, text });
+  write(project, {
+    'liar.mjs': /```js\n(.*?)```/s.exec(read('README.md'))[1],
+    'vote.mjs': read('examples/groups/vote.mjs'),
+  });
+  const printing = (lines: RegExp) => ({ status: 0, text: expect.stringMatching(lines) });
+  expect(runNode(project, ['liar.mjs'])).toEqual(printing(/^(p[1-3] delivers retreat\n){3}$/));
+  expect(runNode(project, ['vote.mjs'])).toEqual(printing(/(: soup wins\n.*){3}/s));
 });
 
 test('its entry points export what those of the whole package do, with complete types', async () => {

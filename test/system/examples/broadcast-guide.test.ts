@@ -14,8 +14,8 @@ async function outputOf(page) {
   return stdout.trim().split('\n').sort();
 }
 
-test('all members of the program in the README deliver', async () => {
-  expect(await outputOf('README.md')).toEqual([0, 1, 2, 3].map((id) => `p${id} delivers from p0: "hello"`));
+test('the liar of the README fails: all correct members deliver the same', async () => {
+  expect(await outputOf('README.md')).toEqual([1, 2, 3].map((id) => `p${id} delivers retreat`));
 });
 
 test('the program of the guide prints what the guide shows', async () => {
