@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { GENERATED_PAGES } from '../../scripts/build/reference.mjs';
 import { VERSION } from '../../src/index.ts';
 import { startRegistry } from '../kit/registry.ts';
 import { ROOT } from '../kit/tree.ts';
@@ -89,7 +88,7 @@ test('npm installs it from a git repository', { timeout: 600_000 }, async () => 
   const made = run(project, join(project, 'node_modules/.bin/quorumcast'), ['new', 'shop']);
   expect(made.status, made.text).toBe(0);
   const packed = run(project, 'tar', ['-tzf', `shop/vendor/quorumcast-${VERSION}.tgz`]).text;
-  for (const path of ['dist/command/main.js', 'template/gitignore', ...GENERATED_PAGES.keys()])
+  for (const path of ['dist/command/main.js', 'template/gitignore'])
     expect(packed).toContain(`package/${path}`);
   const dice = run(project, join(project, 'node_modules/.bin/quorumcast'), [
     'new',

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { GENERATED_PAGES } from '../../scripts/build/reference.mjs';
 import { ERROR_CODES, QuorumcastError } from '../../src/host/platform/errors.ts';
 import { FAULT_CODES } from '../../src/protocol/protocol.ts';
 import { isText, read, tree } from '../kit/tree.ts';
@@ -19,9 +18,6 @@ const scripts = files.filter(
 const sources = scripts.map((path) => parse(path, read(path) ?? ''));
 const shipped = sources.filter(({ path }) => path.startsWith('src/'));
 const documents = files.filter((path) => path.endsWith('.md'));
-
-/** A generated page counts as present, but without headings, so that the result is the same before and after a build. */
-const readTarget = (path: string): string | undefined => (GENERATED_PAGES.has(path) ? '' : read(path));
 
 describe('code', () => {
   test('imports follow the order of layers', () => {
@@ -70,14 +66,14 @@ describe('prose', () => {
   });
 
   test('every relative link has a target', () => {
-    expect(documents.flatMap((path) => linkFindings(path, read(path) ?? '', readTarget))).toEqual([]);
+    expect(documents.flatMap((path) => linkFindings(path, read(path) ?? '', read))).toEqual([]);
   });
 
   test('every page and heading that code, hints and alerts name exists', () => {
     // The tests of the rules make up pages of their own, and released programs name those of their time.
     const exempt = /\.md$|^test\/(?:house\/rules\.test|released\/\d)/;
     const texts = files.filter((path) => isText(path) && !exempt.test(path));
-    expect(texts.flatMap((path) => mentionFindings(path, read(path) ?? '', readTarget))).toEqual([]);
+    expect(texts.flatMap((path) => mentionFindings(path, read(path) ?? '', read))).toEqual([]);
   });
 
   test('docs/reference/errors.md explains exactly the fault codes', () => {

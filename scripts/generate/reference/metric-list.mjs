@@ -20,7 +20,7 @@ function rowOf({ name, help, kind, labels }) {
 
 export const page = `# List of metrics
 
-<!-- Written by the build. Change the descriptions in src/server/metrics/. -->
+<!-- Written by \`npm run api\`. Change the descriptions in src/server/metrics/. -->
 
 [Metrics](metrics.md) has useful queries, and explains the labels.
 

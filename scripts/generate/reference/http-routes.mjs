@@ -64,7 +64,7 @@ const sectionOf = ({ path }) => Object.keys(SECTIONS).find((title) => SECTIONS[t
 
 export const page = `# HTTP routes
 
-<!-- Written by the build. Change the descriptions in src/server/http/routes/. -->
+<!-- Written by \`npm run api\`. Change the descriptions in src/server/http/routes/. -->
 
 These are all routes of a node's interface for its operator. \`GET /openapi.json\` also describes every field. [HTTP](http.md) has examples, errors, limits, and
 the [routes of the public listener](http.md#public-routes).

@@ -63,7 +63,7 @@ const reference = titles.map((title) => {
 
 export const page = `# List of commands
 
-<!-- Written by the build. Change the descriptions in src/cli/surface/. -->
+<!-- Written by \`npm run api\`. Change the descriptions in src/cli/surface/. -->
 
 \`quorumcast COMMAND --help\` explains each option. [The command line](cli.md) describes what all commands share.
 

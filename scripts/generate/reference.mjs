@@ -1,0 +1,19 @@
+/**
+ * Writes the lists of commands, routes and metrics in `docs/reference/` from `dist/`, as a part of `npm run api`. They are
+ * committed, so that a git host shows them. A test compares.
+ */
+import { writeFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { page as commands } from './reference/commands.mjs';
+import { page as routes } from './reference/http-routes.mjs';
+import { page as metrics } from './reference/metric-list.mjs';
+
+/** The text of each generated page, by its path from the root of the repository. */
+export const GENERATED_PAGES = new Map([
+  ['docs/reference/commands.md', commands],
+  ['docs/reference/http-routes.md', routes],
+  ['docs/reference/metric-list.md', metrics],
+]);
+
+if (process.argv[1] === fileURLToPath(import.meta.url))
+  for (const [path, text] of GENERATED_PAGES) writeFileSync(new URL(`../../${path}`, import.meta.url), text);
