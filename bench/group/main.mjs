@@ -3,9 +3,9 @@
 // npm run bench -- group [--rounds N] [--only PART,...] [--members N,...] [--lines LINE,...] [--calls CALL,...] [--apart MS,...] [--beside FOLDER] [--checkout FOLDER] [--json]
 //   --rounds N          default: 3
 //   --only PART,...     default: all
-//                       waits      what a player of the dice template waits for, beside 0.9.0, in virtual time with the cost of writes
+//                       waits      what a player of the dice template waits for, in virtual time with the cost of writes
 //                       history    what a reload reads and writes after 48 and 504 turns of a duel, likewise. It takes minutes
-//                       die        from a click to its die in Chromium over a delayed relay, beside 0.9.0 and a trusted server
+//                       die        from a click to its die in Chromium over a delayed relay, beside a trusted server
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
 //                       computing  the processor time of one move, with the cipher and the hash of browsers, in virtual time
 //                       rounds     gather, random and agree on bytes, likewise
@@ -37,7 +37,7 @@
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --apart MS,...      the one-way delays in relay and single. Default: 0,25
 //   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
-//                       For waits, history and die it must be 0.9.0 or later. Default there: builds 0.9.0
+//                       For waits, history and die it must be 0.9.0 or later
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
 //   Prints the memory of four members after each minute of load.
@@ -52,7 +52,6 @@ import { installGossipsub, measureProcesses, SYSTEMS } from './processes.mjs';
 import { reloadRows } from './reload.mjs';
 
 const RELEASE = 'bd10f5b7';
-const RELEASE_0_9 = '6f7a737a';
 /** The parts that play the dice template. They also take two or three members. */
 const DICE_PARTS = ['waits', 'history', 'die'];
 const THINK_MS = 1_500;
@@ -104,10 +103,10 @@ function besideZeroF(trial, n) {
   return { unanimous: run({ unanimous: true }), 'f: 0': run({ f: 0 }) };
 }
 
-function waitsBeside(earlier, trial) {
+function waitsOf(trial) {
   const run = (checkout) => (seed) =>
     inProcess({ thinkMs: THINK_MS, ...trial, checkout, seed }, 'waits/virtual.mjs');
-  return { group: run(undefined), beside: run(earlier) };
+  return { group: run(undefined), ...(beside && { beside: run(beside) }) };
 }
 
 function processRows(isSingle) {
@@ -144,20 +143,22 @@ function roundRows(usualCalls, usualLines) {
  * the first to the second is shown.
  */
 const PARTS = {
-  waits: ({ earlier }) =>
+  waits: () =>
     forMembers([2, 4], (n) =>
-      [0, 0.05].map((loss) => [`${n} players, ${100 * loss} % loss, ms`, waitsBeside(earlier, { n, loss })]),
+      [0, 0.05].map((loss) => [`${n} players, ${100 * loss} % loss, ms`, waitsOf({ n, loss })]),
     ),
-  history: ({ earlier }) =>
-    [48, 504].map((turns) => [`a reload after ${turns} turns`, waitsBeside(earlier, { n: 2, turns })]),
-  die({ earlier }) {
+  history: () => [48, 504].map((turns) => [`a reload after ${turns} turns`, waitsOf({ n: 2, turns })]),
+  die() {
     const run = (name, trial) => async () =>
       (await import('./waits/chromium.mjs'))[name]({ ...trial, thinkMs: THINK_MS });
     return [
       ...forMembers([2, 4], (n) => [
         [
           `click to die, ${n} pages, ms`,
-          { group: run('dieOfGroup', { n }), beside: run('dieOfGroup', { n, checkout: earlier }) },
+          {
+            group: run('dieOfGroup', { n }),
+            ...(beside && { beside: run('dieOfGroup', { n, checkout: beside }) }),
+          },
         ],
       ]),
       ['click to die, ms', { 'trusted server': run('dieOfTrustedServer') }],
@@ -371,7 +372,4 @@ if (
 console.log(flags.json ? JSON.stringify(machine()) : machineLine(machine()));
 if (flags.minutes !== undefined)
   console.log(JSON.stringify(await inProcess({ minutes: Number(flags.minutes) })));
-else
-  await withFolder(flags.checkout, RELEASE, ['processor'], (checkout) =>
-    withFolder(beside, RELEASE_0_9, DICE_PARTS, (earlier) => run({ checkout, earlier })),
-  );
+else await withFolder(flags.checkout, RELEASE, ['processor'], (checkout) => run({ checkout }));
