@@ -1,4 +1,5 @@
 // A group of four votes on lunch with sealed answers, and one member cheats: node examples/groups/vote.mjs
+// Outside a checkout of quorumcast, install the package `valibot` too.
 import { ask, createMemoryRelay, generateKey, joinGroup, seededRandom } from 'quorumcast/group';
 import * as v from 'valibot';
 

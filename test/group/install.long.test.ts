@@ -53,11 +53,12 @@ test("it runs the README's broadcast, and the example of a group", async () => {
   await installed();
   write(project, {
     'liar.mjs': /```js\n(.*?)```/s.exec(read('README.md'))[1],
-    'vote.mjs': read('examples/groups/vote.mjs'),
+    'vote/main.mjs': read('examples/groups/vote.mjs'),
   });
+  cpSync(join(ROOT, 'node_modules/valibot'), join(project, 'vote/node_modules/valibot'), { recursive: true });
   const printing = (lines: RegExp) => ({ status: 0, text: expect.stringMatching(lines) });
   expect(runNode(project, ['liar.mjs'])).toEqual(printing(/^(p[1-3] delivers retreat\n){3}$/));
-  expect(runNode(project, ['vote.mjs'])).toEqual(printing(/(: soup wins\n.*){3}/s));
+  expect(runNode(project, ['vote/main.mjs'])).toEqual(printing(/(: soup wins\n.*){3}/s));
 });
 
 test('its entry points export what those of the whole package do, with complete types', async () => {
