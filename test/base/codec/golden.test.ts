@@ -249,8 +249,8 @@ test('docs/reference/formats/wire.md gives the lengths that are enforced', () =>
   const { limits } = BOUNDS;
   const numbers = (pattern: RegExp): number[] =>
     (pattern.exec(docs) ?? []).slice(1).map((text) => Number(text.replaceAll(',', '')));
-  const [overhead = 0, least = 0, batch = 0] = numbers(
-    /at most batch \+ ([\d,]+), and at least ([\d,]+) may be, where batch = (\d+) \+ `limits\.payloadBytes`/,
+  const [batch = 0, overhead = 0, least = 0] = numbers(
+    /payload: (\d+) \+ `limits\.payloadBytes`\. .*? the larger of batch \+ ([\d,]+) and ([\d,]+)\./,
   );
   expect(batch + limits.payloadBytes).toBe(batchBytesMax(limits));
   expect(least).toBe(frameBytesMax(limits));
