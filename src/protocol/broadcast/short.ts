@@ -22,6 +22,7 @@ export interface ShortBroadcastOptions {
   readonly values: number;
 }
 
+type Vote = 'echo' | 'ready';
 type Out = Effect<ShortMessage, number>;
 type Outs = Effects<ShortMessage, number>;
 
@@ -33,12 +34,11 @@ type Outs = Effects<ShortMessage, number>;
  */
 export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
   readonly #options: ShortBroadcastOptions;
-  /** By member: the value of its first vote, or `NONE`. */
-  readonly #echoes: Int8Array;
-  readonly #readies: Int8Array;
+  /** The value of each member's first ECHO, then that of each member's first READY, or `NONE`. */
+  readonly #votes: Int8Array;
   /** By value: the numbers of ECHOs and of READYs. The sender's own ECHO counts only with `rules.countsSenderEcho`. */
-  readonly #echoCounts: Uint16Array;
-  readonly #readyCounts: Uint16Array;
+  readonly #echoCounts: number[];
+  readonly #readyCounts: number[];
   /** This member's proposal, and the value of the sender's first INITIAL. */
   #proposed = NONE;
   #first = NONE;
@@ -56,10 +56,10 @@ export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
       'a short broadcast must have 1 to 127 possible values',
     );
     this.#options = options;
-    this.#echoes = new Int8Array(committee.n).fill(NONE);
-    this.#readies = new Int8Array(committee.n).fill(NONE);
-    this.#echoCounts = new Uint16Array(values);
-    this.#readyCounts = new Uint16Array(values);
+    // Each typed array costs about 200 bytes beside its content, and an agreement holds thousands of these instances.
+    this.#votes = new Int8Array(2 * committee.n).fill(NONE);
+    this.#echoCounts = new Array<number>(values).fill(0);
+    this.#readyCounts = new Array<number>(values).fill(0);
   }
 
   /** True after delivery. READY has been sent by then, so only retransmissions remain. */
@@ -94,9 +94,9 @@ export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
       case 'initial':
         return this.#onInitial(from, value);
       case 'echo':
-        return this.#onVote(this.#echoes, from, value, 'conflicting-echo');
+        return this.#onVote(kind, from, value, 'conflicting-echo');
       case 'ready':
-        return this.#onVote(this.#readies, from, value, 'conflicting-ready');
+        return this.#onVote(kind, from, value, 'conflicting-ready');
     }
   }
 
@@ -111,10 +111,10 @@ export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
       } else if (kind === 'echo' && this.#echoed === NONE) {
         this.#echoed = value;
         this.#first = value;
-        this.#count(this.#echoes, self, value);
+        this.#count(kind, self, value);
       } else if (kind === 'ready' && this.#readied === NONE) {
         this.#readied = value;
-        this.#count(this.#readies, self, value);
+        this.#count(kind, self, value);
       }
     }
     const effects: Out[] = [];
@@ -148,21 +148,25 @@ export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
     return effects;
   }
 
-  #onVote(votes: Int8Array, from: NodeId, value: number, conflict: FaultCode): Outs {
-    const earlier = votes[from] ?? NONE;
+  #onVote(kind: Vote, from: NodeId, value: number, conflict: FaultCode): Outs {
+    const earlier = this.#votes[this.#placeOf(kind, from)] ?? NONE;
     if (earlier !== NONE) return earlier === value ? NOTHING : accuse(from, conflict);
-    this.#count(votes, from, value);
+    this.#count(kind, from, value);
     if (!this.#due(value)) return NOTHING;
     const effects: Out[] = [];
     this.#act(value, effects);
     return effects;
   }
 
-  #count(votes: Int8Array, from: NodeId, value: number): void {
-    votes[from] = value;
-    const counts = votes === this.#echoes ? this.#echoCounts : this.#readyCounts;
+  #placeOf(kind: Vote, from: NodeId): number {
+    return kind === 'echo' ? from : this.#options.committee.n + from;
+  }
+
+  #count(kind: Vote, from: NodeId, value: number): void {
+    this.#votes[this.#placeOf(kind, from)] = value;
+    const counts = kind === 'echo' ? this.#echoCounts : this.#readyCounts;
     const { rules, sender } = this.#options;
-    if (votes === this.#echoes && from === sender && !rules.countsSenderEcho) return;
+    if (kind === 'echo' && from === sender && !rules.countsSenderEcho) return;
     counts[value] = (counts[value] ?? 0) + 1;
   }
 
