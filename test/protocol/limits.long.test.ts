@@ -15,6 +15,7 @@ import {
   bitAgreementsBoundBytes,
   memoryBoundBytes,
 } from '../../src/node/engine/memory-bound.ts';
+import { AgreementIndex } from '../../src/node/log/agreement-index.ts';
 import { Agreements } from '../../src/protocol/member/agreements/agreements.ts';
 import { Member } from '../../src/protocol/member/member.ts';
 import { variants } from '../kit/runs.ts';
@@ -142,7 +143,7 @@ describe('a flooded member stays within the formula', () => {
     (n) => {
       const committee = new Committee(n, faultyMax(n));
       const self = committee.member(0);
-      const stated: Uint8Array[] = [];
+      const log = new AgreementIndex();
       used();
       const before = used();
       const cluster = hasher.digest(self, 1, new Uint8Array(0));
@@ -161,7 +162,7 @@ describe('a flooded member stays within the formula', () => {
                       form: 'bit',
                       body,
                     }))
-                      if (effect.kind === 'stated') stated.push(effect.statement);
+                      if (effect.kind === 'stated') log.state(effect);
                 }
       const grown = used() - before;
       expect(agreements.size).toBe(4 * (n - 1));
@@ -169,7 +170,7 @@ describe('a flooded member stays within the formula', () => {
       const most = bitAgreementsBoundBytes(n, 0) - bitAgreementsBoundBytes(1, 0);
       expect(grown).toBeLessThan(most);
       expect(grown).toBeGreaterThan(most / 4);
-      expect(stated.length).toBeGreaterThan(0);
+      expect(log.memory().open.length).toBe(agreements.size);
     },
   );
 
@@ -186,10 +187,10 @@ describe('the worked examples of docs/reference/limits.md', () => {
   const MIB = 1_048_576;
 
   test.each([
-    [4, 307],
-    [10, 1_008],
-    [31, 2_503],
-    [100, 12_068],
+    [4, 294],
+    [10, 854],
+    [31, 2_460],
+    [100, 11_610],
   ])('%d members with all defaults: %d MiB', (n, mebibytes) => {
     expect(Math.round(memoryBoundBytes(committeeOf(n), LIMITS_DEFAULT, NODE_LIMITS_DEFAULT) / MIB)).toBe(
       mebibytes,
@@ -199,6 +200,6 @@ describe('the worked examples of docs/reference/limits.md', () => {
   test('100 members with lower limits', () => {
     const limits = { ...LIMITS_DEFAULT, window: 64, payloadBytes: 65_536, bytesPerSender: 2 * MIB };
     const node = { ...NODE_LIMITS_DEFAULT, bufferedBytesPerPeer: 4 * MIB, pendingBytes: 4 * MIB };
-    expect(Math.ceil(memoryBoundBytes(committeeOf(100), limits, node) / MIB)).toBe(5_461);
+    expect(Math.ceil(memoryBoundBytes(committeeOf(100), limits, node) / MIB)).toBe(5_003);
   });
 });

@@ -5,8 +5,9 @@
  * Invariants, with at most f faulty members:
  * - All correct members decide the same bit, and a correct member proposed that bit.
  * - A member releases its coin share only after n-f CONFs, so the adversary cannot steer a round by the coin.
- * - A member sends no vote before its own proposal, so its logged messages reveal its estimates after a
+ * - A member logs no vote before its own proposal, so its logged messages reveal its estimates after a
  *   restart.
+ * - A member that has decided still relays BVALs in every round, because slower members may need them.
  *
  * Limits: the coin must be common. Termination is probabilistic, in a constant expected number of rounds.
  */
@@ -45,6 +46,8 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
   readonly #deciders: (Decide | undefined)[];
   readonly #decides: [number, number] = [0, 0];
   #current = 1;
+  /** The last round in which this member has relayed a BVAL without having entered it. See `#relayAfterDecision`. */
+  #relayed = 0;
   #proposed = false;
   /** Whether this member has entered round 1. A member that adopts a decision before proposing never does. */
   #active = false;
@@ -124,14 +127,14 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
   }
 
   /**
-   * The messages to retransmit to `peer`: all of this member's votes until the peer has sent DECIDE or the
-   * agreement has terminated, and only this member's DECIDE after that. Receiving them twice is harmless.
+   * The messages to retransmit to a peer: all of this member's votes until the agreement has terminated, and only this
+   * member's DECIDE after that. A peer that has decided needs the votes too, for relaying. Receiving them twice is harmless.
    */
-  owedTo(peer: NodeId): readonly AgreementMessage[] {
+  owedTo(_peer: NodeId): readonly AgreementMessage[] {
     const decide: AgreementMessage[] =
       this.#decision === undefined ? [] : [{ kind: 'decide', ...this.#decision }];
-    if (this.#deciders[peer] !== undefined || this.#halted) return decide;
-    const numbers = [...this.#rounds.keys()].filter((number) => number <= this.#current);
+    if (this.#halted) return decide;
+    const numbers = [...this.#rounds.keys()].filter((number) => number <= this.#front);
     return [...numbers.toSorted((a, b) => a - b).flatMap((number) => this.#saidIn(number)), ...decide];
   }
 
@@ -161,8 +164,13 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
     return [own.join(), deciders.join(), ...rounds.map(([, round]) => round.fingerprint())].join('|');
   }
 
+  /** The last round in which this member may have voted. It keeps the votes of `AHEAD_ROUNDS` more. */
+  get #front(): number {
+    return Math.max(this.#current, this.#relayed);
+  }
+
   #onVote(from: NodeId, message: Vote): Outs {
-    if (message.round > this.#current + AHEAD_ROUNDS) {
+    if (message.round > this.#front + AHEAD_ROUNDS) {
       this.#missed.drop(from, message.round);
       return NOTHING;
     }
@@ -170,7 +178,8 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
     const round = this.#round(message.round);
     if (message.kind === 'share') return this.#onShare(from, round, message.share);
     if (message.kind === 'bval') {
-      return round.castBval(from, message.value) === 'counted' ? this.#advance(round) : NOTHING;
+      if (round.castBval(from, message.value) !== 'counted') return NOTHING;
+      return this.#hasEntered(round) ? this.#advance(round) : this.#relayAfterDecision(round);
     }
     const cast =
       message.kind === 'aux' ? round.castAux(from, message.value) : round.castConf(from, message.values);
@@ -204,6 +213,7 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
       this.#decide(value, this.#active ? this.#current : 0, effects);
     this.#actOnAll(effects);
     this.#haltIfDue();
+    for (const each of this.#rounds.values()) effects.push(...this.#relayAfterDecision(each));
     return effects.length === 0 ? NOTHING : effects;
   }
 
@@ -217,7 +227,7 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
 
   #onAgain(from: NodeId, number: number): Outs {
     const round = this.#rounds.get(number);
-    if (!this.#active || round === undefined || number > this.#current) return NOTHING;
+    if (round === undefined || (!this.#hasEntered(round) && round.saidBvals === 0)) return NOTHING;
     if (from === this.#options.self || !round.answer(from)) return NOTHING;
     return this.#saidIn(number).map((message): Out => ({ kind: 'send', to: from, message }));
   }
@@ -236,6 +246,32 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
   #due(round: Round): boolean {
     if (!this.#active || round.number > this.#current) return false;
     return this.#relayDue(round, 0) || this.#relayDue(round, 1) || this.#stepDue(round);
+  }
+
+  #hasEntered(round: Round): boolean {
+    return this.#active && round.number <= this.#current;
+  }
+
+  /**
+   * Relays the value that was not decided, in a round that this member has not entered. Its DECIDE stands only for the
+   * decided value, but a slower member may need both in its bin to count the AUXs of that round. This ends with the round
+   * of the first decision, after which no correct member supports the other value.
+   *
+   * The relay is not logged, since a logged BVAL would stand for an estimate. No BVAL contradicts another.
+   */
+  #relayAfterDecision(round: Round): Outs {
+    if (this.#decision === undefined || this.#halted || this.#hasEntered(round)) return NOTHING;
+    const value = this.#decision.value === 0 ? 1 : 0;
+    if (!this.#relayDue(round, value)) return NOTHING;
+    round.saidBvals = only(value);
+    const { committee, self } = this.#options;
+    const message = { kind: 'bval', round: round.number, value } as const;
+    const effects = committee.ids
+      .filter((to) => to !== self)
+      .map((to): Out => ({ kind: 'send', to, message }));
+    for (; this.#front < round.number; this.#relayed = this.#front + 1)
+      this.#askMissed(this.#front + 1 + AHEAD_ROUNDS, effects);
+    return effects;
   }
 
   #relayDue(round: Round, value: Bit): boolean {
@@ -319,7 +355,11 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
     if (left !== undefined) left.coin = undefined;
     this.#current = number;
     this.#sayBval(this.#round(number), estimate, effects);
-    const placed = number + AHEAD_ROUNDS;
+    this.#askMissed(number + AHEAD_ROUNDS, effects);
+  }
+
+  /** Requests the dropped votes of the round for which there is room now. */
+  #askMissed(placed: number, effects: Out[]): void {
     for (const peer of this.#options.committee.ids) {
       if (this.#missed.ask(peer, placed))
         effects.push({ kind: 'send', to: peer, message: { kind: 'again', round: placed } });
@@ -379,6 +419,8 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
   #saidIn(number: number): AgreementMessage[] {
     const round = this.#rounds.get(number);
     if (round === undefined) return [];
+    if (!this.#hasEntered(round) && round.saidBvals !== 0)
+      return [{ kind: 'bval', round: number, value: round.saidBvals === only(0) ? 0 : 1 }];
     const said = round.said();
     const share = round.released ? this.#newCoin(number).share() : undefined;
     if (share !== undefined) said.push({ kind: 'share', round: number, share });

@@ -1,3 +1,4 @@
+import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Bracha87View } from '../../agreement/bracha87/consensus.ts';
 import type { BinaryAgreementView as MmrView } from '../../agreement/mmr/binary-agreement.ts';
@@ -21,10 +22,17 @@ type Outs = Effects<Uint8Array, TopicDecision>;
 /** An agreement whose messages are bytes, for links and the log. Otherwise like `Protocol`. */
 export interface TopicMachine {
   readonly terminated: boolean;
-  /** The proposal of this member, also from before a restart. */
+  /** The proposal of this member's application, also from before a restart. */
   readonly proposal: TopicValue | undefined;
   readonly decision: TopicDecision | undefined;
+  /**
+   * Only an agreement on a bit with local coins needs every correct member to take steps. If this member has adopted the
+   * decision there without proposing, its help is `due`, and `given` once it takes steps with the decided bit.
+   */
+  readonly helping: 'due' | 'given' | undefined;
   propose(value: TopicValue): Outs;
+  /** Gives the help that is due. */
+  help(): Outs;
   /** Handles a peer's message. Returns undefined if the bytes are not a valid message. */
   handle(from: NodeId, bytes: Uint8Array): Outs | undefined;
   restore(stated: readonly Uint8Array[]): Outs;
@@ -54,6 +62,8 @@ export interface Wrapping<Input, Message> {
   readonly input: (value: TopicValue) => Input;
   /** Extracts this member's proposal from one of its logged messages; undefined if the message does not contain it. */
   readonly proposed: (said: Message) => TopicValue | undefined;
+  /** Whether a logged message announces the decision. Only for an agreement that needs help: see `TopicMachine.helping`. */
+  readonly isDecide?: (said: Message) => boolean;
   /** Whether peers may send this message. Some kinds occur only in the log. */
   readonly spoken?: (message: Message) => boolean;
   readonly kept?: (payload: Uint8Array) => Message;
@@ -64,6 +74,7 @@ export interface Wrapping<Input, Message> {
 export class WrappedMachine<Input, Message, Output extends TopicDecision> implements TopicMachine {
   readonly #inner: Inner<Input, Message, Output>;
   readonly #wrapping: Wrapping<Input, Message>;
+  #helps = false;
   proposal: TopicValue | undefined;
 
   constructor(inner: Inner<Input, Message, Output>, wrapping: Wrapping<Input, Message>) {
@@ -77,6 +88,19 @@ export class WrappedMachine<Input, Message, Output extends TopicDecision> implem
 
   get decision(): TopicDecision | undefined {
     return this.#inner.decision;
+  }
+
+  get helping(): TopicMachine['helping'] {
+    if (this.#helps) return 'given';
+    const isTold = this.decision !== undefined && this.proposal === undefined;
+    return isTold && this.#wrapping.isDecide !== undefined ? 'due' : undefined;
+  }
+
+  help(): Outs {
+    const { decision } = this;
+    assert(decision !== undefined && this.helping === 'due', 'help must be due');
+    this.#helps = true;
+    return this.#lifted(this.#inner.propose(this.#wrapping.input(decision.value)));
   }
 
   propose(value: TopicValue): Outs {
@@ -93,7 +117,13 @@ export class WrappedMachine<Input, Message, Output extends TopicDecision> implem
 
   restore(stated: readonly Uint8Array[]): Outs {
     const said = stated.flatMap((bytes) => this.#wrapping.decode(bytes) ?? []);
-    for (const message of said) this.proposal ??= this.#wrapping.proposed(message);
+    let isDecided = false;
+    for (const message of said) {
+      isDecided ||= this.#wrapping.isDecide?.(message) === true;
+      // A first step that follows the decision is help, and no proposal of the application.
+      if (isDecided) this.#helps ||= this.#wrapping.proposed(message) !== undefined;
+      else this.proposal ??= this.#wrapping.proposed(message);
+    }
     return this.#lifted(this.#inner.restore(said));
   }
 

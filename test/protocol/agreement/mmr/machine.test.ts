@@ -129,3 +129,41 @@ describe('one member', () => {
     expect(effects).toEqual([{ kind: 'output', output: { value: 1, round: 1 } }]);
   });
 });
+
+describe('a member of seven that has adopted the decision 1', () => {
+  const seven = new Committee(7, 2);
+  const sentTo = (peer, effects) => effects.filter(({ to }) => to === peer).map(({ message }) => message);
+  const hear = (machine, message) => [2, 3, 4].flatMap((from) => machine.handle(from, message));
+  const adopt = (machine) =>
+    [0, 1, 2].flatMap((from) => machine.handle(from, { kind: 'decide', round: 9, value: 1 }));
+
+  test('relays 0 in rounds that it never entered, however many there are', () => {
+    const machine = makeAgreement(seven, seven.member(6), 1);
+    hear(machine, bval(0, 1));
+    hear(machine, bval(0, 5));
+    expect(sentTo(5, adopt(machine))).toEqual([bval(0, 1)]);
+    expect(sentTo(3, hear(machine, bval(0, 2)))).toEqual([bval(0, 2), { kind: 'again', round: 5 }]);
+    expect(sentTo(5, hear(machine, bval(0, 5)))).toEqual([bval(0, 5)]);
+    expect(sentTo(5, machine.handle(seven.member(5), { kind: 'again', round: 5 }))).toEqual([bval(0, 5)]);
+    expect(machine.owedTo(seven.member(5))).toMatchObject([
+      bval(0, 1),
+      bval(0, 2),
+      bval(0, 5),
+      { kind: 'decide' },
+    ]);
+  });
+
+  test('logs no relay, and relays nothing for the liars alone', () => {
+    const machine = makeAgreement(seven, seven.member(6), 1);
+    adopt(machine);
+    expect([0, 1].flatMap((from) => machine.handle(seven.member(from), bval(0, 2)))).toEqual([]);
+    expect(said(hear(machine, bval(0, 2)))).toEqual([]);
+  });
+
+  test('gets the votes of a peer again, which it needs for relaying after a restart', () => {
+    const peer = makeAgreement(seven, seven.member(5), 1);
+    peer.propose(0);
+    peer.handle(seven.member(6), { kind: 'decide', round: 0, value: 1 });
+    expect(peer.owedTo(seven.member(6))).toEqual([bval(0)]);
+  });
+});
