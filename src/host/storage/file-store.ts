@@ -4,6 +4,7 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
 import { isError } from '../../base/realm.ts';
 import { closedError, IndexedStore } from '../../node/log/indexed-store.ts';
+import { hasLateVotes } from '../../node/log/late-votes.ts';
 import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
 import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
@@ -457,7 +458,8 @@ export class FileStore extends IndexedStore implements Store {
   async #rotate(firstSequence: number, summary: LogSummary, watermark: Watermark): Promise<void> {
     const full = this.#segment;
     const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
-    const header = { ...this.#identity, firstSequence, chain: this.#chain, summarised: true, withSkips };
+    const layout = { summarised: true, withSkips, withLateVotes: hasLateVotes(summary.agreements) };
+    const header = { ...this.#identity, firstSequence, chain: this.#chain, ...layout };
     const front = encodeSummary(summary, withSkips, this.#storesHashes);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
     this.#reader.add(this.#segment.path);

@@ -11,6 +11,7 @@ import { AssertionError } from '../../base/assert.ts';
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
+import { pruned } from '../../node/log/agreement-index.ts';
 import type { LogIndex } from '../../node/log/log-index.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
 import type { StoreRecord } from '../../node/log/store.ts';
@@ -32,7 +33,6 @@ import type { SegmentInfo } from './retention.ts';
 import {
   corrupt,
   decodeHeader,
-  FORMAT_VERSION,
   FORMAT_VERSIONS,
   HEADER_BYTES,
   type LogIdentity,
@@ -213,7 +213,7 @@ function requireOwn(path: string, bytes: Buffer, owner: Pick<Owner, 'cluster' | 
   if ('unknownVersion' in header) {
     throw new QuorumcastError(
       'ERR_DATA_DIR',
-      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSION}`,
+      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSIONS.lateVotes}`,
       { hint: 'Run the version of quorumcast that wrote it, or a later one.' },
     );
   }
@@ -257,7 +257,7 @@ function checkSummary(next: Source, logIndex: LogIndex): void {
   const [here, there] = [found, summary].map((one) => {
     const gaps = one.gaps.slice(one.gaps.length - gapCount);
     const keys = one.keys.slice(one.keys.length - keyCount);
-    return encodeSummary({ ...one, gaps, keys }, next.header.withSkips);
+    return encodeSummary({ ...one, gaps, keys, agreements: pruned(one.agreements) }, next.header.withSkips);
   });
   if (here === undefined || there === undefined || !bytesEqual(here, there))
     throw corrupt(path, HEADER_BYTES, 'its summary contradicts the segments before it');

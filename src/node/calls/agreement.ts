@@ -133,11 +133,10 @@ export function progressOf(state: BitState): AgreementProgress {
 }
 
 function local(view: Extract<BitState, { readonly kind: 'bit' }>['view']): AgreementProgress {
-  const { phase, step, needed, waiting, exhausted } = view;
+  const { phase, step, needed, waiting } = view;
   const begun = phase > 0;
   const missing = begun ? [...waiting.missing, ...waiting.unjustified].sort((a, b) => a - b) : [];
   const lines = (context: AgreementContext): string[] => {
-    if (exhausted) return ['It has used its last phase, and can only adopt the decision of other members.'];
     const { name, self } = context;
     const have = waiting.valid.map(({ member }) => name(member)).join(', ');
     const list = have === '' ? '' : ` (${have})`;

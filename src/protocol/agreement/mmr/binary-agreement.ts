@@ -130,7 +130,8 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
    * The messages to retransmit to a peer: all of this member's votes until the agreement has terminated, and only this
    * member's DECIDE after that. A peer that has decided needs the votes too, for relaying. Receiving them twice is harmless.
    */
-  owedTo(_peer: NodeId): readonly AgreementMessage[] {
+  owedTo(peer: NodeId): readonly AgreementMessage[];
+  owedTo(): readonly AgreementMessage[] {
     const decide: AgreementMessage[] =
       this.#decision === undefined ? [] : [{ kind: 'decide', ...this.#decision }];
     if (this.#halted) return decide;
