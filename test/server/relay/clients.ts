@@ -7,6 +7,10 @@ export const TOKEN = 'a-token+of-some-length';
 export const envelope = (name, bytes = 0) =>
   Buffer.concat([Buffer.of(1, name.length), Buffer.from(name), Buffer.alloc(bytes)]);
 
+export const bundle = (...parts: Buffer[]) =>
+  Buffer.concat([Buffer.of(2), ...parts.flatMap((part) => [Buffer.of(part.length >> 8, part.length), part])]);
+export const BUNDLE_REQUEST = Buffer.from('\x01\x00quorumcast/bundles/1');
+
 export function clientsOf(url: string) {
   /** Opens a connection. `probe` resolves once the relay has handled all that was sent before it, or to the code of its closing. */
   async function open(path = '/room', socketOptions = {}) {
@@ -38,5 +42,13 @@ export function clientsOf(url: string) {
     return { ...client, outcome: await client.probe() };
   }
 
-  return { open, join };
+  /** Also asks for bundles. `grant` is the relay's response. */
+  async function joinWithBundles(name, ...where) {
+    const client = await join(name, ...where);
+    client.socket.send(BUNDLE_REQUEST);
+    const [grant] = await once(client.socket, 'message');
+    return { ...client, grant };
+  }
+
+  return { open, join, joinWithBundles };
 }

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openFilesMax } from '../../../src/host/platform/open-files.ts';
 import { startRelay } from '../../../src/relay.ts';
 import { connectionRoom } from '../../../src/server/relay/limits.ts';
-import { clientsOf, envelope, TOKEN } from './clients.ts';
+import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
 
 async function start(options = {}) {
@@ -46,6 +46,17 @@ describe('a sender is charged', () => {
     socket.send(envelope('anna'));
     send(socket);
     await until(met).toEqual(['bytesPerSecond']);
+  });
+
+  test.each([
+    [30, []],
+    [40, ['bytesPerSecond']],
+  ])('for each of %i envelopes in a bundle, as if it had come alone', async (count, expected) => {
+    const { join, joinWithBundles, met } = await start({ limits: { bytesPerSecond: 10_000 } });
+    const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+    anna.socket.send(bundle(...Array(count).fill(envelope('ben', 19))));
+    await until(() => ben.packets.length).toBe(count);
+    expect(met()).toEqual(expected);
   });
 
   test('and saves up no more than one second of its rate', async () => {
@@ -157,6 +168,20 @@ test('the metrics need the token, and name no room and no address', async () => 
   const text = await (await get(`?token=${TOKEN}`)).text();
   expect(text).toContain('quorumcast_relay_rooms 1');
   expect(text).not.toMatch(/secret-room|127\.0\.0\.1/);
+});
+
+test('the metrics count the messages that arrive, beside the packets in them', async () => {
+  const { relay, joinWithBundles } = await start();
+  const anna = await joinWithBundles('anna');
+  anna.socket.send(bundle(envelope('ben', 1), envelope('cleo', 1), envelope('dan', 1)));
+  await anna.probe();
+  const response = await fetch(`${relay.url.replace('ws', 'http')}/metrics`, {
+    headers: { connection: 'close' },
+  });
+  expect((await response.text()).match(/^quorumcast_relay_received.*/gm)).toEqual([
+    'quorumcast_relay_received_messages_total 5',
+    'quorumcast_relay_received_packets_total 7',
+  ]);
 });
 
 test('a connection is closed if it claims no name in `joinMs`, or sends no probe in `idleMs`', async () => {

@@ -6,7 +6,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { RelayOptions } from '../../../src/relay.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { ROOT, read } from '../../kit/tree.ts';
-import { clientsOf, envelope, TOKEN } from './clients.ts';
+import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
 import { openTable } from './table.mjs';
 import { EXAMPLE, hasWorkerd, startWorkerd } from './workerd.ts';
@@ -67,7 +67,7 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
 
   test('a fast sender loses packets, is told so, and is closed if it goes on', async () => {
     const { join } = await start({ limits: { bytesPerSecond: 100_000 } });
-    const [anna, ben] = [await join('anna'), await join('ben'), await join('ben'), await join('ben')];
+    const [anna, ben] = [await join('anna'), await join('ben')];
     let sent = 0;
     do {
       for (const bytes of [40_000, 1]) anna.socket.send(envelope('ben', bytes));
@@ -77,6 +77,39 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     expect(ben.packets.length).toBeLessThan(sent);
     for (let count = 0; count < 200; count += 1) anna.socket.send(envelope('ben', 60_000));
     expect([await anna.closed, await ben.probe()]).toEqual([1008, 'open']);
+  });
+
+  test('each envelope of a bundle is charged as if it had come alone', async () => {
+    const { join, joinWithBundles } = await start({ limits: { bytesPerSecond: 50_000 } });
+    const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+    anna.socket.send(bundle(...Array(60).fill(envelope('ben', 197))));
+    expect(await anna.probe()).toBe('bytesPerSecond');
+    await ben.probe();
+    // Each costs 2,250 bytes, so about 22 pass.
+    expect(ben.packets.length).toBeGreaterThan(15);
+    expect(ben.packets.length).toBeLessThan(60);
+  });
+
+  test('strangers who claim a name cost a sender no packets, to that name or another', async () => {
+    const { join } = await start();
+    const [anna, cleo] = [await join('anna'), await join('cleo')];
+    await Promise.all(Array.from({ length: 120 }, () => join('ben')));
+    const ben = await join('ben');
+    for (let count = 0; count < 60; count += 1)
+      for (const name of ['ben', 'cleo']) anna.socket.send(envelope(name, 100));
+    for (const client of [anna, ben, cleo]) expect(await client.probe()).toBe('open');
+    expect([ben.packets.length, cleo.packets.length]).toEqual([60, 60]);
+  });
+
+  test('strangers who read nothing cost other readers no packets', async () => {
+    const limits = { bytesPerSecond: UNLIMITED, backlogBytes: UNLIMITED, allBacklogBytes: 1_000_000 };
+    const { join, joinWithBundles } = await start({ limits });
+    const [anna, cleo, slow] = [await joinWithBundles('anna'), await join('cleo'), await join('slow')];
+    slow.socket.pause();
+    await flood(anna, 500);
+    anna.socket.send(bundle(...Array(10).fill(envelope('cleo', 100))));
+    await anna.probe();
+    expect([await cleo.probe(), cleo.packets.length]).toEqual(['open', 10]);
   });
 
   test.each(['backlogBytes', 'allBacklogBytes'])(
@@ -110,7 +143,7 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     },
   );
 
-  test('a silent room hibernates, and keeps its names and the bound on a backlog', async () => {
+  test('a silent room hibernates, and keeps its names, its grants and the bound on a backlog', async () => {
     const copy = temporaryFolder();
     cpSync(EXAMPLE, copy, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
     const report = "$& if (state.getWebSockets().length > 0) console.log('woke');";
@@ -118,8 +151,8 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
       `${copy}/room.js`,
       read('examples/relay-worker/room.js').replace('this.#state = state;', report),
     );
-    const { worker, join } = await start({ limits: { bytesPerSecond: UNLIMITED } }, copy);
-    const [anna, ben] = [await join('anna'), await join('ben')];
+    const { worker, join, joinWithBundles } = await start({ limits: { bytesPerSecond: UNLIMITED } }, copy);
+    const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
     const [sender, slow] = [await join('anna', '/stalled'), await join('slow', '/stalled')];
     slow.socket.pause();
     await flood(sender, 500);
@@ -127,7 +160,7 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
       await sleep(SILENCE_MS);
       await anna.probe();
     }
-    anna.socket.send(envelope('ben', 1));
+    anna.socket.send(bundle(envelope('ben', 1)));
     sender.socket.send(envelope('slow', 1));
     for (const client of [anna, ben, sender]) await client.probe();
     expect(ben.packets).toEqual([envelope('ben', 1)]);
