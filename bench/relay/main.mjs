@@ -1,28 +1,43 @@
-// How many playing tables one core of `quorumcast relay` carries, and its memory with idle rooms.
-// npm run bench -- relay [--rooms 200,2000] [--seconds 10] [--runs 3] [--json]
+// What a table costs its relay. A table plays a sealed question and a draw every 5 s.
+// npm run bench -- relay [--only PART,...] [--beside FOLDER] [--rooms 200,2000] [--seconds 10] [--runs 3] [--json]
+//   --only PART,...  default: all
+//                    messages  what pages send for a turn and while they idle, among 2, 4 and 7, in virtual time
+//                    lines     a turn and a die among 4 with loss, at 128 kbit/s and through two relays, likewise
+//                    tables    the playing tables that a core carries, beside a trusted server that plays the same turn
+//                    rooms     the memory of a relay with idle rooms
+//   --beside FOLDER  another built checkout, with which the parts in virtual time compare
 //
-// A table plays a sealed question and a draw every 5 s. One table of real members shows how many packets that takes. Bare transports
-// then send the packets of many tables, and the relay's processor time for them is scaled to a whole core.
-// For the memory, each room has four members, and each of them a second connection to the lobby. So 2,000 rooms need `ulimit -n 17000`.
+// For `tables`, one table of real members shows how many packets a turn takes. Bare transports then send the packets of many tables,
+// and the relay's processor time for them is scaled to a whole core.
+// For `rooms`, each has four members, and each of them a second connection to the lobby. So 2,000 rooms need `ulimit -n 17000`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { WebSocket } from 'ws';
 import { webSocketTransport } from '../../dist/group.js';
 import { openFilesMax } from '../../dist/host/platform/open-files.js';
 import { openTable } from '../../test/server/relay/table.mjs';
 import { stopAll, waitUntil } from '../kit/children.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
+import { reportVirtual, VIRTUAL_PARTS } from './messages.mjs';
 
 const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
+const TRUSTED = fileURLToPath(new URL('trusted-server.mjs', import.meta.url));
+const PARTS = [...Object.keys(VIRTUAL_PARTS), 'tables', 'rooms'];
 const TURN_MS = 5_000;
 /** The load under which processor time is measured. */
 const PACKETS_PER_SECOND = 10_000;
+/** A trusted server has too little to do for a measurement unless each table plays this often. */
+const TRUSTED_LOAD = { tables: 50, turnMs: 100 };
 const TABLES_CONNECTING_MAX = 40;
 
 const { values: flags } = parseArgs({
   options: {
+    only: { type: 'string', default: PARTS.join() },
+    beside: { type: 'string' },
     rooms: { type: 'string', default: '200,2000' },
     seconds: { type: 'string', default: '10' },
     runs: { type: 'string', default: '3' },
@@ -35,14 +50,23 @@ if (![...roomCounts, flags.seconds, flags.runs].every((value) => Number(value) >
   process.exit(64);
 }
 
+const parts = flags.only.split(',');
+if (!parts.every((part) => PARTS.includes(part))) {
+  console.error(`--only takes ${PARTS.join(', ')}`);
+  process.exit(64);
+}
+
+/** Runs a server that prints its URL. */
+async function serve(...args) {
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'ignore'] });
+  process.on('exit', () => child.kill());
+  return { child, url: JSON.parse(`${(await once(child.stdout, 'data'))[0]}`).url };
+}
+
 /** Starts a relay in a process of its own. `stop` also ends the transports of `connect`. */
 async function startRelay() {
   const limits = ['connections', 'connectionsPerAddress'].flatMap((name) => ['--limit', `${name}=1000000`]);
-  const child = spawn(process.execPath, [MAIN, 'relay', '--port', '0', '--json', ...limits], {
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  process.on('exit', () => child.kill());
-  const { url } = JSON.parse(`${(await once(child.stdout, 'data'))[0]}`);
+  const { child, url } = await serve(MAIN, 'relay', '--port', '0', '--json', ...limits);
   const stops = [];
   function enter(room, size) {
     return Array.from({ length: size }, (_, seat) => {
@@ -84,6 +108,7 @@ async function reading(url) {
     processorMs: 1_000 * value('process_cpu_seconds_total'),
     memoryBytes: value('process_resident_memory_bytes'),
     connections: value('quorumcast_relay_connections'),
+    messages: value('quorumcast_relay_received_messages_total'),
     packets: value('quorumcast_relay_packets_total'),
     bytes: value('quorumcast_relay_bytes_total'),
   };
@@ -101,6 +126,7 @@ async function measure({ url }, figure, action = () => sleep(1_000 * Number(flag
       megabytes: Math.round(after.memoryBytes / 1e6),
       percentOfCore: Number(((100 * spent('processorMs')) / spent('atMs')).toFixed(1)),
       packetsPerSecond: Math.round((1_000 * spent('packets')) / spent('atMs')),
+      messages: spent('messages'),
       packets: spent('packets'),
       bytes: spent('bytes'),
       packetMs: spent('processorMs') / spent('packets'),
@@ -112,7 +138,7 @@ async function measure({ url }, figure, action = () => sleep(1_000 * Number(flag
 function print(load, { megabytes, percentOfCore, packetsPerSecond }, capacity) {
   const line = `${load}: ${megabytes} MB, ${percentOfCore}% of a core, ${packetsPerSecond} packets/s`;
   const more = capacity
-    ? `; ${capacity.packetsPerTurn} packets a turn, so ${capacity.tablesPerCore} tables a core`
+    ? `; ${capacity.packetsPerTurn} packets in ${capacity.messagesPerTurn} messages a turn, so ${capacity.tablesPerCore} tables a core`
     : '';
   console.log(
     flags.json
@@ -157,11 +183,53 @@ async function reportPlaying(size) {
   }
   const load = await measure(relay, 'packetMs');
   const tablesPerCore = Math.round(TURN_MS / (turn.packets * load.packetMs));
-  print(`${count} playing tables of ${size}`, load, { packetsPerTurn: turn.packets, tablesPerCore });
+  print(`${count} playing tables of ${size}`, load, {
+    packetsPerTurn: turn.packets,
+    messagesPerTurn: turn.messages,
+    tablesPerCore,
+  });
   for (const timer of timers) clearInterval(timer);
   await relay.stop();
 }
 
+/** Seats a table at the trusted server. Returns a function that plays a turn: all bid, and ask for the draw when they see the bids. */
+async function trustedTable(url, size) {
+  const seats = Array.from({ length: size }, () => new WebSocket(url).on('error', () => {}));
+  await Promise.all(seats.map((seat) => once(seat, 'open')));
+  for (const seat of seats) seat.on('message', (text) => JSON.parse(text).bids && seat.send('{}'));
+  return () => {
+    for (const seat of seats) seat.send(JSON.stringify({ bid: 'a sealed bid' }));
+  };
+}
+
+async function reportTrusted(size) {
+  const server = await serve(TRUSTED);
+  const { tables, turnMs } = TRUSTED_LOAD;
+  const turns = [];
+  while (turns.length < tables) turns.push(await trustedTable(`${server.url}/${turns.length}`, size));
+  const timers = [];
+  for (const playTurn of turns) {
+    timers.push(setInterval(playTurn, turnMs));
+    await sleep(turnMs / tables);
+  }
+  const load = await measure(server, 'packetMs');
+  const perTurn = 2 * size;
+  const tablesPerCore = Math.round(TURN_MS / (perTurn * load.packetMs));
+  print(`a trusted server, tables of ${size}`, load, {
+    packetsPerTurn: perTurn,
+    messagesPerTurn: perTurn,
+    tablesPerCore,
+  });
+  for (const timer of timers) clearInterval(timer);
+  await stopAll([server.child], 'SIGKILL');
+}
+
 if (!flags.json) console.log(machineLine(machine()));
-for (const size of [4, 7]) await reportPlaying(size);
-for (const count of [0, ...roomCounts]) await reportIdle(count);
+const virtual = { runs: Number(flags.runs), beside: flags.beside && resolve(flags.beside), json: flags.json };
+for (const [part, tables] of Object.entries(VIRTUAL_PARTS))
+  if (parts.includes(part)) reportVirtual(tables, virtual);
+for (const size of parts.includes('tables') ? [4, 7] : []) {
+  await reportPlaying(size);
+  await reportTrusted(size);
+}
+for (const count of parts.includes('rooms') ? [0, ...roomCounts] : []) await reportIdle(count);

@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild-wasm';
 import { ROOT } from '../../kit/checkout.mjs';
 
-/** Returns a script that defines `player`: `player.mjs` with a built checkout's bundles for browsers, and its dice rules. */
-export async function bundlePlayer(checkout = ROOT) {
+/** Returns a script that defines `player`: the module `entry` with a built checkout's bundles for browsers, and its dice rules. */
+export async function bundlePlayer(checkout = ROOT, entry = new URL('player.mjs', import.meta.url)) {
   const { outputFiles } = await build({
-    entryPoints: [fileURLToPath(new URL('player.mjs', import.meta.url))],
+    entryPoints: [fileURLToPath(entry)],
     alias: {
       'quorumcast/group': join(checkout, 'dist/bundled/group.mjs'),
       'quorumcast/lobby': join(checkout, 'dist/bundled/lobby.mjs'),

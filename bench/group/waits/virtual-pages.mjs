@@ -16,14 +16,15 @@ export class VirtualPages {
   #stream;
   #socketOf;
 
-  constructor(script, { seed, loss = 0 }) {
+  /** `socketsOf(world)` returns a function that makes the class `WebSocket` of a page. */
+  constructor(script, { seed, loss = 0, socketsOf = virtualRelay }) {
     this.#script = script;
     this.#stream = createCipheriv(
       'aes-256-ctr',
       createHash('sha256').update(`${seed}`).digest(),
       Buffer.alloc(16),
     );
-    this.#socketOf = virtualRelay(this, loss);
+    this.#socketOf = socketsOf(this, loss);
   }
 
   random = () => this.#stream.update(Buffer.alloc(4)).readUInt32LE() / 2 ** 32;
