@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ask } from '../../src/group.ts';
-import { openEntry, say } from './asking.ts';
+import { askAll, asking, common, isolate, openEntry, say } from './asking.ts';
 import { AT_ONCE, sameResult, seated, watch } from './dice/table.ts';
 
 const buzz = ({ group }, name) =>
@@ -29,4 +29,20 @@ test('a question that is refused for its number does not overtake one that has c
   );
   for (let count = 0; count < 32; count += 1) watch(ask(members[0].group, `${count}`, { timeoutMs: 1 }));
   expect(await sameResult(world, [race(members[0], ['p01', 'p00'])])).toBe('p00');
+});
+
+test("a member whose links return before its peers' progress is shown no question that has closed", async () => {
+  const { world, members } = await seated(4);
+  const away = members[3];
+  const holdFrames = (isHeld) => [0, 1, 2].map((peer) => away.parts.links.pause(peer, isHeld));
+  const reconnect = isolate(world, away);
+  await world.until(() => away.parts.links.peers().every(({ connected }) => !connected));
+  const late = asking(away, 'missed', { from: ['p00'] });
+  const result = await common(world, askAll(members.slice(0, 3), 'missed', { from: ['p00'] }));
+  holdFrames(true);
+  reconnect();
+  await world.until(() => away.parts.links.peers().every(({ connected }) => connected));
+  await world.pass(500);
+  holdFrames(false);
+  expect([await common(world, [late]), late.questions]).toEqual([result, []]);
 });

@@ -79,12 +79,12 @@ export class CatchUp {
     await this.#follower.reach(this.#follower.order.length);
   }
 
-  /** Whether n-f members are connected and have reported their progress. This member counts, and `except` does not. */
+  /** Whether n-f members are connected and have reported their progress on that link. This member counts, and `except` does not. */
   #knowsProgress(except?: string): boolean {
     const { node, plan } = this.#options;
     const known = node
       .peers()
-      .filter(({ id, name, connected }) => connected && name !== except && node.member.hasReported(id));
+      .filter(({ id, name, connected }) => connected && name !== except && node.member.isSynced(id));
     return 1 + known.length >= thresholdsOf(plan.cluster.committee).present;
   }
 
