@@ -14,6 +14,9 @@ import { PacketLinks } from '../../src/group/links/links.ts';
 import { PACKET_KIND } from '../../src/group/links/packet.ts';
 import { invitationOf } from '../../src/group/lobby/invitation.ts';
 import { isSignedBy, signMessage } from '../../src/group/lobby/messages.ts';
+import { isSignedIn, statementOf } from '../../src/group/lobby/table/certificate.ts';
+import { isHelloSignedBy, signHello } from '../../src/group/lobby/table/hello.ts';
+import { firstSitting } from '../../src/group/lobby/table/sitting.ts';
 import { planOf } from '../../src/group/member/definition.ts';
 import { requireSuccessor } from '../../src/host/membership/definition/approvals.ts';
 import { ballotBytes } from '../../src/host/membership/definition/ballot.ts';
@@ -56,6 +59,11 @@ async function succeeds(call) {
 const keyOf = ({ kit }) => toHex(kit.key('p0').publicKey);
 const lobbyAt = ({ kit }) =>
   invitationOf(sha256(Buffer.from(kit.cluster.record.origin)).subarray(0, 16), kit.key('p0').publicKey);
+const sittingAt = (place) =>
+  firstSitting({ seats: [{ name: 'Anna', publicKey: keyOf(place) }], data: '' }, 4, {
+    unanimousUpTo: 3,
+    payloadBytes: 1_024,
+  });
 const targetOf = ({ kit, machine }) => ({ record: kit.cluster.record.origin, machine });
 const serviceOf = ({ kit, machine }) => new ClientService(kit.node('p0').machines.get(machine));
 
@@ -306,6 +314,16 @@ export const STATEMENTS = {
         { kind: 'beat', stamp: 1, present: [] },
       ),
     accepts: (place, signed) => isSignedBy(lobbyAt(place), keyOf(place), signed),
+  },
+  'quorumcast/table-hello/1': {
+    make: (place, sign) =>
+      signHello(lobbyAt(place), { publicKey: keyOf(place), sign: (bytes) => sign('p0', bytes) }, 0, 'Zoe'),
+    accepts: (place, signed) => isHelloSignedBy(lobbyAt(place), keyOf(place), signed),
+  },
+  'quorumcast/table-sitting/1': {
+    make: (place, sign) => sign('p0', statementOf(lobbyAt(place), sittingAt(place))),
+    accepts: (place, signature) =>
+      isSignedIn(sittingAt(place), statementOf(lobbyAt(place), sittingAt(place)), { at: 0, signature }),
   },
   'quorumcast/group-key-check/1': implied(() => Buffer.from('quorumcast/group-key-check/1\0')),
 };

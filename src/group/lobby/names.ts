@@ -137,6 +137,11 @@ export function lookalikeOf(
   )?.name;
 }
 
+export function readsAlike(one: string, other: string): boolean {
+  const readings = widerReadingsOf(one);
+  return widerReadingsOf(other).some((text) => readings.includes(text));
+}
+
 export function isName(name: string): boolean {
   return [...name].length <= CHARACTERS_MAX && visible(name) === name && /\P{M}/u.test(outlineOf(name));
 }

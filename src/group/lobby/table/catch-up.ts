@@ -1,0 +1,55 @@
+/**
+ * Shows certificates at the door: the next one to whoever is behind, and the latest change of seats to newcomers.
+ *
+ * Invariant: requests take turns, and responses are paced. So nobody can keep another from its response, or use up a member's line.
+ */
+
+import { pauseMsAfter } from '../role.ts';
+import type { TableContext } from './context.ts';
+import type { Door } from './door.ts';
+import type { Hello } from './hello.ts';
+import { type Sitting, seatOf } from './sitting.ts';
+
+/** About this many members respond to a hello. */
+const RESPONDERS = 3;
+
+export class CatchUp {
+  readonly #context: TableContext;
+  readonly #door: Door;
+  /** The numbers of the sittings for which somebody has asked, the oldest request first. */
+  readonly #wanted = new Set<number>();
+  #freeAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(context: TableContext, door: Door) {
+    this.#context = context;
+    this.#door = door;
+  }
+
+  hear({ number, publicKey }: Hello): void {
+    const { kept, ownSeat, latest } = this.#context.store;
+    // The last sitting of a former member grows old, but a newcomer that it seats may get it from nobody else.
+    if (number === 0 && ownSeat === undefined && seatOf(latest, publicKey)?.isAwaited !== true) return;
+    const wanted =
+      number === 0
+        ? kept.findLast(({ sitting }) => sitting.isChange)
+        : kept.find(({ sitting }) => sitting.number > number);
+    if (wanted !== undefined) this.offer(wanted.sitting);
+  }
+
+  /** Shows a stored sitting in its turn, if the lot falls on this member. */
+  offer({ number }: Sitting): void {
+    const { platform, store } = this.#context;
+    const [draw = 0] = platform.random(1);
+    if (draw % Math.max(1, store.latest?.seats.length ?? 1) < RESPONDERS) this.#wanted.add(number);
+    this.showNext();
+  }
+
+  showNext(): void {
+    const { clock, store } = this.#context;
+    const [number] = this.#wanted;
+    if (number === undefined || clock.nowMs() < this.#freeAtMs) return;
+    this.#wanted.delete(number);
+    const certificate = store.kept.find(({ sitting }) => sitting.number >= number);
+    if (certificate) this.#freeAtMs = clock.nowMs() + pauseMsAfter(this.#door.show(certificate));
+  }
+}

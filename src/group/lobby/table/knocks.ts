@@ -1,0 +1,60 @@
+/**
+ * The knocks that a member has heard lately.
+ *
+ * Invariant: strangers can fill the places, but cannot keep out a knock whose code this person has typed, or for which a member votes.
+ */
+
+import { isPortableName } from '../names.ts';
+import type { TableContext } from './context.ts';
+import { codeOf, type HelloCheck } from './hello.ts';
+import { type Holder, seatOf } from './sitting.ts';
+
+const PLACES = 16;
+/** A knock is repeated every second, and forgotten after this long. */
+const KNOCK_MS = 10_000;
+
+interface Knock extends Holder {
+  readonly heardAtMs: number;
+  /** Whether it has one of the places. Otherwise it is listed because somebody wants it. */
+  readonly hasPlace: boolean;
+}
+
+export class Knocks {
+  /** By code. */
+  readonly all: Map<string, Knock> = new Map();
+  readonly #context: TableContext;
+  readonly #isWanted: (code: string, knock: Holder) => boolean;
+
+  constructor(context: TableContext, isWanted: (code: string, knock: Holder) => boolean) {
+    this.#context = context;
+    this.#isWanted = isWanted;
+  }
+
+  /** Resolves to the code if the knock is listed. */
+  async hear({ name, publicKey }: Holder, isAuthentic: HelloCheck): Promise<string | undefined> {
+    const { invitation, clock } = this.#context;
+    const code = codeOf(invitation, { name, publicKey });
+    let hasPlace = this.all.get(code)?.hasPlace;
+    if (hasPlace === undefined) {
+      const isWanted = this.#isWanted(code, { name, publicKey });
+      hasPlace = [...this.all.values()].filter((knock) => knock.hasPlace).length < PLACES;
+      if (!(hasPlace || isWanted) || !isPortableName(name)) return undefined;
+      if (!(await isAuthentic(isWanted ? 'known' : 'stranger'))) return undefined;
+      // A key has one knock, and a liar that changes its votes gets no more listed than it votes for.
+      for (const [other, knock] of this.all)
+        if (knock.publicKey === publicKey || !(knock.hasPlace || this.#isWanted(other, knock)))
+          this.all.delete(other);
+    }
+    this.all.set(code, { name, publicKey, hasPlace, heardAtMs: clock.nowMs() });
+    return code;
+  }
+
+  /** Forgets those who have gone, or have got a seat. */
+  prune(): void {
+    const { clock, store } = this.#context;
+    for (const [code, { publicKey, heardAtMs }] of this.all) {
+      const isSettled = store.ownSeat === undefined || seatOf(store.latest, publicKey) !== undefined;
+      if (isSettled || heardAtMs < clock.nowMs() - KNOCK_MS) this.all.delete(code);
+    }
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * Moves a member from one sitting to the next, and deletes the old groups.
+ *
+ * Invariants:
+ * - One write moves a member. It comes before the new group starts, and before the old one is deleted. The stored number only grows,
+ *   so a member never returns to a group whose storage it has deleted.
+ * - A seated member takes a sitting only with the signatures of a quorum of the list that it has.
+ * - Nobody plays under a weaker list before its person has confirmed it.
+ */
+
+import type { CatchUp } from './catch-up.ts';
+import { type Certificate, follows } from './certificate.ts';
+import type { Confirmation } from './confirmation.ts';
+import type { TableContext } from './context.ts';
+import { isWeaker, listIdOf, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
+import { SittingGroup, storageIdOf } from './sitting-group.ts';
+import type { TableChange } from './table-store.ts';
+import { votesAfter } from './voting.ts';
+
+/** A member that has missed more changes of seats than this must leave, and knock. */
+const CHANGES_MAX = 8;
+
+export interface SwitchingParts {
+  readonly confirmation: Confirmation;
+  readonly catchUp: CatchUp;
+  /** Called when a sitting is stored, before its group starts. */
+  onMoved(): Promise<void>;
+  onGroup(group: SittingGroup): void;
+}
+
+export class Switching {
+  /** The group of the current sitting, unless this person must confirm first. */
+  group: SittingGroup | undefined;
+  /** Whether this person has declined the current list. A reload or other seats bring the question back. */
+  hasDeclined = false;
+  /** Whether the door has shown a later sitting of a list that this member does not know. Anybody with the link can. */
+  hasSeenOtherList = false;
+  readonly #context: TableContext;
+  readonly #parts: SwitchingParts;
+  #retiring: Promise<unknown> = Promise.resolve();
+
+  constructor(context: TableContext, parts: SwitchingParts) {
+    this.#context = context;
+    this.#parts = parts;
+  }
+
+  /** Whether this member is in the group in which the table is. Once a quorum has moved on, the old group has none. */
+  get isCurrent(): boolean {
+    const { group } = this;
+    if (group === undefined || group.tally.isOver || group.error !== undefined) return false;
+    return group.connected().size >= thresholdsAt(group.sitting).quorum;
+  }
+
+  /** Continues from what is stored. */
+  async open(): Promise<void> {
+    this.#retire();
+    await this.sit();
+  }
+
+  /** Weighs a sitting from the door, for a member with a seat. */
+  async consider(known: Sitting, certificate: Certificate, mayCheck: () => boolean): Promise<void> {
+    const { invitation } = this.#context;
+    const { number, origin } = certificate.sitting;
+    if (await follows(invitation, known, certificate, mayCheck)) return this.#move(certificate);
+    this.hasSeenOtherList ||= number > known.number && origin !== listIdOf(invitation, known);
+  }
+
+  /** Takes the first sitting that seats this person. One who takes it only to give up the seat has not confirmed it. */
+  enter(certificate: Certificate, isLeaving: boolean): Promise<void> {
+    const fresh = { isConfirmed: !isLeaving, isLeaving, votes: [], choice: undefined };
+    return this.#store(certificate.sitting, { ...fresh, kept: [certificate] });
+  }
+
+  #move(next: Certificate): Promise<void> {
+    const { store, clock } = this.#context;
+    const last = store.seatedAt as Sitting;
+    const { isConfirmed, votes, stale } = store.record;
+    const changes = [...store.kept, next].filter(({ sitting }) => sitting.isChange).slice(-CHANGES_MAX);
+    return this.#store(next.sitting, {
+      kept: next.sitting.isChange ? changes : [...changes, next],
+      isConfirmed: isConfirmed && !isWeaker(last, next.sitting),
+      votes: votesAfter(votes, last, next.sitting, clock.wallMs()),
+      stale: [...stale, storageIdOf(this.#context, last)],
+    });
+  }
+
+  async #store(sitting: Sitting, change: TableChange): Promise<void> {
+    const { store } = this.#context;
+    const { confirmation, catchUp, onMoved } = this.#parts;
+    // Whoever has lost its seat does not knock by itself.
+    const name = seatOf(sitting, store.publicKey)?.name;
+    await store.save(change, { names: name === undefined ? [] : [name] });
+    this.hasSeenOtherList = false;
+    this.#retire();
+    if (sitting.isChange) {
+      this.hasDeclined = false;
+      confirmation.withdraw();
+      catchUp.offer(sitting);
+    }
+    await onMoved();
+    await this.sit();
+  }
+
+  /** Does what the stored sitting demands of this person. */
+  async sit(): Promise<void> {
+    const { store } = this.#context;
+    const current = store.kept.at(-1);
+    if (current === undefined || store.ownSeat === undefined) return;
+    const { isConfirmed, isLeaving } = store.record;
+    // Helping with a break risks nothing in a unanimous list, and a leaver has nothing at stake.
+    const mayHelp = isConfirmed || isLeaving || thresholdsAt(current.sitting).isUnanimous;
+    if (mayHelp && this.group === undefined) {
+      this.group = await SittingGroup.start(this.#context, current.sitting);
+      this.#parts.onGroup(this.group);
+      this.group.run((next) => this.#move(next));
+    }
+    this.group?.notify();
+    const { confirmation } = this.#parts;
+    if (isLeaving) confirmation.withdraw();
+    else if (!isConfirmed && !this.hasDeclined && confirmation.offer === undefined)
+      confirmation.ask(current, (isAccepted) => this.#takeAnswer(isAccepted));
+  }
+
+  async #takeAnswer(isAccepted: boolean): Promise<void> {
+    this.hasDeclined = !isAccepted;
+    if (isAccepted) await this.#context.store.save({ isConfirmed: true });
+    await this.sit();
+  }
+
+  /** Closing serves slow peers, so the next sitting does not wait for it. What cannot be deleted is tried again after the next. */
+  #retire(): void {
+    const { store, enqueue, log } = this.#context;
+    const { stale } = store.record;
+    const closing = this.group?.close();
+    this.group = undefined;
+    if (stale.length === 0) return;
+    const forget = (): Promise<void> =>
+      store.save({ stale: store.record.stale.filter((id) => !stale.includes(id)) });
+    this.#retiring = Promise.all([closing, this.#retiring])
+      .then(() => this.#delete(stale))
+      .then(() => enqueue(forget))
+      .catch((error: unknown) => log('an old group of the table could not be deleted', error));
+  }
+
+  async #delete(ids: readonly string[]): Promise<void> {
+    const { platform, options } = this.#context;
+    for (const id of ids) await platform.deleteStorage({ storage: options.storage, id });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.group?.close(), this.#retiring]);
+  }
+
+  /** Deletes all groups, after `close`. With its seat and without its log a member could contradict itself, so the seat goes first. */
+  async erase(): Promise<void> {
+    const { store } = this.#context;
+    const { seatedAt, latest, record } = store;
+    const stale = seatedAt ? [...record.stale, storageIdOf(this.#context, seatedAt)] : record.stale;
+    if (latest !== undefined) await store.save({ kept: [], stale, isLeaving: true });
+    await this.#delete(stale);
+  }
+}
