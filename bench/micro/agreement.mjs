@@ -1,4 +1,4 @@
-// What one binary agreement costs with each coin: message delays until members decide, when every message takes one delay,
+// What one agreement on a bit costs with each coin, and one on bytes with local coins: message delays until members decide, when every message takes one delay,
 // and the processor time that one member spends on it once the program is warm, without sockets and disks. Inputs are mixed, nobody is faulty.
 // Run by hand: npm run bench -- agreement [--coin dealt] [--quick] [--json]
 import { parseArgs } from 'node:util';
@@ -8,10 +8,13 @@ import { asDigest } from '../../dist/base/crypto/digest.js';
 import { Prng } from '../../dist/base/prng.js';
 import { table } from '../../dist/cli/shell/terminal.js';
 import { nativeSha256 } from '../../dist/host/platform/sha256.js';
+import { Bracha87 } from '../../dist/protocol/agreement/bracha87/consensus.js';
 import { BinaryAgreement } from '../../dist/protocol/agreement/mmr/binary-agreement.js';
 import { BlsCoin } from '../../dist/protocol/bls/bls-coin.js';
 import { blsDeal } from '../../dist/protocol/bls/curve.js';
 import { DealtCoin, dealCoins } from '../../dist/protocol/coin/dealt.js';
+import { localSubset } from '../../dist/protocol/subset/children.js';
+import { ValueAgreement } from '../../dist/protocol/subset/value-agreement.js';
 import { PredictableCoin } from '../../dist/testing.js';
 import { machine, machineLine } from '../kit/machine.mjs';
 
@@ -25,6 +28,8 @@ const { values: flags } = parseArgs({
 });
 const MEMBERS = [4, 7, 16];
 const ROUNDS = 40;
+/** As in a node. */
+const PHASES_MAX = Number.POSITIVE_INFINITY;
 const cluster = asDigest(new Uint8Array(32));
 if (cluster === undefined) throw new Error('32 bytes are a digest');
 const scope = { cluster, epoch: 1, instance: Uint8Array.of(1) };
@@ -64,14 +69,35 @@ const COINS = {
   },
 };
 
-/** One agreement in lockstep. @param {Committee} committee @param {readonly Coin[]} coins @param {number} seed */
-function decide(committee, coins, seed) {
+/** The agreements with local coins: the sizes and the number of runs that are worth measuring, and a member's machine. */
+const LOCAL = {
+  local: {
+    runs: 400,
+    members: MEMBERS,
+    machine: (committee, self, toss) => new Bracha87({ committee, self, toss, phasesMax: PHASES_MAX }),
+  },
+  'local, on bytes': {
+    runs: 100,
+    members: [4, 7],
+    input: (bit) => Uint8Array.of(bit),
+    machine: (committee, self, toss) => {
+      const digestOf = (proposer, payload) => asDigest(nativeSha256(Uint8Array.of(proposer), payload));
+      const proposals = { committee, self, form: 'early', digestOf, valid: () => true, payloadBytesMax: 1 };
+      return new ValueAgreement(localSubset({ ...proposals, toss, phasesMax: PHASES_MAX }));
+    },
+  },
+};
+
+/** One agreement in lockstep. @param {string} name @param {Committee} committee @param {readonly Coin[]} coins @param {number} seed */
+function decide(name, committee, coins, seed) {
   const prng = new Prng(seed);
-  const machines = committee.ids.map((self) => {
-    const coin = coins[self];
-    if (coin === undefined) throw new Error('a coin for each member');
-    return new BinaryAgreement({ committee, self, coin, scope });
-  });
+  const toss = () => (prng.chance(1, 2) ? 1 : 0);
+  const { machine: localMachine, input = (bit) => bit } = LOCAL[name] ?? {};
+  const machines = committee.ids.map(
+    (self) =>
+      localMachine?.(committee, self, toss) ??
+      new BinaryAgreement({ committee, self, coin: coins[self], scope }),
+  );
   /** @type {{ from: NodeId, to: NodeId, message: AgreementMessage }[]} */
   let under = [];
   /** @type {number[]} */
@@ -88,7 +114,7 @@ function decide(committee, coins, seed) {
       carry(self, machines[self]?.handle(self, effect.message) ?? []);
     }
   };
-  for (const self of committee.ids) carry(self, machines[self]?.propose(prng.chance(1, 2) ? 1 : 0) ?? []);
+  for (const self of committee.ids) carry(self, machines[self]?.propose(input(toss())) ?? []);
   while (under.length > 0) {
     const now = under;
     under = [];
@@ -102,18 +128,17 @@ function decide(committee, coins, seed) {
 
 /** @param {string} name @param {number} n */
 function measure(name, n) {
-  const known = COINS[name];
-  if (known === undefined) throw new Error(`no coin ${name}`);
+  const known = COINS[name] ?? { ...LOCAL[name], coins: () => [] };
   const runs = Math.max(2, Math.ceil(known.runs / (flags.quick === true ? 4 : 1)));
   const committee = new Committee(n, faultyMax(n));
   let [first, last, messages, cpuUs] = [0, 0, 0, 0];
   // While the program is still cold it measures the compiler.
   for (let seed = 1; seed <= Math.ceil(runs / 4); seed += 1)
-    decide(committee, known.coins(committee, runs + seed), runs + seed);
+    decide(name, committee, known.coins(committee, runs + seed), runs + seed);
   for (let seed = 1; seed <= runs; seed += 1) {
     const coins = known.coins(committee, seed);
     const { user } = process.cpuUsage();
-    const result = decide(committee, coins, seed);
+    const result = decide(name, committee, coins, seed);
     cpuUs += process.cpuUsage().user - user;
     first += result.first;
     last += result.last;
@@ -132,9 +157,9 @@ function measure(name, n) {
   };
 }
 
-const results = Object.keys(COINS)
+const results = Object.keys({ ...LOCAL, ...COINS })
   .filter((name) => flags.coin === undefined || name.startsWith(flags.coin))
-  .flatMap((name) => MEMBERS.map((n) => measure(name, n)));
+  .flatMap((name) => (LOCAL[name]?.members ?? MEMBERS).map((n) => measure(name, n)));
 if (flags.json === true) console.log(JSON.stringify({ machine: machine(), results }));
 else {
   const head = [
