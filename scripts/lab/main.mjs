@@ -4,6 +4,10 @@ import { runSubcommand } from '../subcommands.mjs';
 const RUNS = {
   campaigns: ['scripts/lab/campaigns.mjs', 'all simulated campaigns, explorations and mutants'],
   agreement: ['scripts/lab/agreement/main.mjs', 'the simulated campaigns of agreement'],
+  stalls: [
+    'scripts/lab/stalls.mjs',
+    'a scheduler that sees the coins, against the agreements of whole members',
+  ],
   ledger: ['scripts/lab/ledger.mjs', 'one simulated ledger run, or a fault at every write'],
   epochs: ['scripts/lab/epochs.mjs', 'hundreds of epoch changes in virtual time'],
   changes: ['scripts/lab/changes.mjs', 'one simulated run of changes with a quorum'],

@@ -16,6 +16,7 @@ import {
   memoryBoundBytes,
 } from '../../src/node/engine/memory-bound.ts';
 import { AgreementIndex } from '../../src/node/log/agreement-index.ts';
+import { encodeWideAfter } from '../../src/protocol/agreement/bracha87/codec.ts';
 import { Agreements } from '../../src/protocol/member/agreements/agreements.ts';
 import { Member } from '../../src/protocol/member/member.ts';
 import { variants } from '../kit/runs.ts';
@@ -171,6 +172,43 @@ describe('a flooded member stays within the formula', () => {
       expect(grown).toBeLessThan(most);
       expect(grown).toBeGreaterThan(most / 4);
       expect(log.memory().open.length).toBe(agreements.size);
+    },
+  );
+
+  test.each(variants([4, 10]))(
+    '%d members: every possible vote in 35 phases of the agreements of this member',
+    (n) => {
+      const committee = new Committee(n, faultyMax(n));
+      const topics = 32;
+      used();
+      const before = used();
+      const log = new AgreementIndex();
+      const place = {
+        sha256: portableSha256,
+        cluster: hasher.digest(committee.member(0), 1, new Uint8Array(0)),
+        epoch: 1,
+      };
+      const agreements = new Agreements({ committee, self: committee.member(0), toss: () => 0, ...place });
+      for (let topic = 0; topic < topics; topic += 1) {
+        const stated = [];
+        for (let phase = 1; phase <= 35; phase += 1)
+          for (const step of [1, 2, 3] as const)
+            for (const sender of committee.ids)
+              for (const kind of sender === 0 && phase < 35
+                ? ['initial', 'echo', 'ready']
+                : ['echo', 'ready'])
+                stated.push(
+                  encodeWideAfter(32, { kind: 'step', phase, step, sender, body: { kind, value: 1 } }),
+                );
+        const memory = { open: [{ topic: `${topic}`, form: 'bit', stated }], settled: [] } as const;
+        log.begin(memory);
+        agreements.restore(memory);
+      }
+      const grown = used() - before;
+      const most = bitAgreementsBoundBytes(n, topics) - bitAgreementsBoundBytes(n, 0);
+      expect([agreements.size, log.memory().open.length]).toEqual([topics, topics]);
+      expect(grown).toBeLessThan(most);
+      expect(grown).toBeGreaterThan(most / 4);
     },
   );
 

@@ -12,6 +12,7 @@ import type { NodePlatform, Ports } from '../../node/ports.ts';
 import { RECORD_SUPPORT } from '../../node/record/support.ts';
 import { textHashWith } from '../../node/record/text-hash.ts';
 import type { EpochHooks } from '../../node/running-epoch.ts';
+import type { Coin } from '../../protocol/coin/coin.ts';
 import type { AgreementParticipant, Agreements } from '../../protocol/member/agreements/agreements.ts';
 import { ADVERSARIES } from '../simulator/adversary/adversaries.ts';
 import type { Lie } from '../simulator/adversary/adversary.ts';
@@ -41,6 +42,8 @@ export interface Surroundings {
   /** Dispatches the node's events. It is kept across restarts, so that listeners stay registered. */
   readonly reporter: EventReporter;
   readonly toss: () => Bit;
+  /** This member's share of a common coin. Without it, agreements use `toss`. */
+  readonly coin?: Coin;
   readonly observer: Partial<EngineObserver>;
   readonly lied: (lie: Lie) => void;
   /** Called when the node stops by itself with an error. */
@@ -49,7 +52,7 @@ export interface Surroundings {
 
 /** Starts a member of a test cluster from what its storage holds. */
 export function startProcess(self: NodeId, surroundings: Surroundings): Node {
-  const { plan, ports, reporter, toss, observer, lied, failed } = surroundings;
+  const { plan, ports, reporter, toss, coin, observer, lied, failed } = surroundings;
   const { committee, members: cluster, validate, validateValue } = plan;
   const hasher = new PayloadHasher(portableSha256, cluster.digest);
   const liar = plan.byzantine.get(self);
@@ -76,6 +79,7 @@ export function startProcess(self: NodeId, surroundings: Surroundings): Node {
     cluster,
     self,
     member: { hasher },
+    coin,
     cosign: testCosigner(self),
     hooks: { toss, observer, ...lying },
   });
