@@ -161,6 +161,7 @@ describe('beside 0.10.0', () => {
       await restartAndCall(scene, [1, 2]);
       await scene.world.pass(15_000);
       expect([...scene.waiting]).toEqual([1, 2]);
+      expect(scene.member(1).group.status().reasons.join()).toContain('run 0.10.0 or earlier');
       expect(scene.view(1).explain).toMatch(
         /beyond phase 32: p00, p03\. Update those that run 0\.10\.0 .* same topic/,
       );
@@ -193,6 +194,7 @@ describe('beside 0.10.0', () => {
       45,
     );
     expect(segmentsOf(scene, 1).length).toBe(1);
+    for (const id of scene.correct) scheduler.dropVotesTo(id);
     await restartAndCall(scene, scene.correct, old);
     scheduler.letGo();
     while (segmentsOf(scene, 1).length === 1)

@@ -16,6 +16,7 @@ import { FRAME_KIND } from '../../../base/codec/frame.ts';
 import { Committee, type NodeId } from '../../../base/committee/committee.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
 import { Prng } from '../../../base/prng.ts';
+import type { JoinedGroup } from '../../../group/member/types.ts';
 import type { AgreeingNode, AgreementView } from '../../../node/calls/agreement.ts';
 import { shownValue } from '../../../node/calls/explain.ts';
 import type { Node } from '../../../node/node.ts';
@@ -49,6 +50,7 @@ export interface SceneOptions {
 interface Running {
   readonly node: Pick<Node, 'driver' | 'agreement' | 'current'>;
   readonly agree: AgreeingNode['agree'];
+  readonly group?: JoinedGroup;
   readonly connect?: () => void;
   readonly kill: () => void;
 }
@@ -214,7 +216,12 @@ export class Scene {
     };
     if (kind === 'group') {
       const started = await this.world.start(id, { ...group, code, hooks: () => ({ toss, observer }) });
-      return { node: started.parts.node, agree: started.group.agree, kill: started.kill };
+      return {
+        node: started.parts.node,
+        agree: started.group.agree,
+        group: started.group,
+        kill: started.kill,
+      };
     }
     const coin = this.hasCommonCoin ? new PredictableCoin({ committee, self: id, seed }) : undefined;
     const isOrdered = kind === 'ordered cluster';
