@@ -27,6 +27,6 @@ export async function servePeers(node: Node, decisions: Decisions, timeoutMs: nu
     if (waiting.length === 0 || spentMs >= timeoutMs || store.failed !== undefined)
       return behind.flatMap(({ name, reasonCode }) => (reasonCode === 'shutting-down' ? [] : name));
     for (const { id } of waiting) if (spentMs >= OFFER_MS && decisions.mayLack(id)) decisions.offerTo(id);
-    await pause(clock, Math.min(POLL_MS, timeoutMs - spentMs));
+    await pause(clock, Math.min(POLL_MS, Math.ceil(timeoutMs - spentMs)));
   }
 }
