@@ -5,6 +5,7 @@ import { portableCipher, TAG_BYTES } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { MessageKeys } from '../../src/group/member/message-keys.ts';
 import { PrivateMessages } from '../../src/group/member/private-messages.ts';
+import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 
 const filled = (byte: number, length = 32) => new Uint8Array(length).fill(byte);
 const DIGEST = filled(9);
@@ -97,4 +98,24 @@ describe('the keys for private messages', () => {
     await keys.idle();
     expect([keys.of(1), disk.errors]).toEqual([undefined, ['the disk is full']]);
   });
+});
+
+test("a member opens no private message until its sender's key is stored", async () => {
+  const world = new GroupWorld(4, 1);
+  const { parts } = await world.start(0);
+  // As if the disk were still writing the keys.
+  parts.keys.learn = () => {};
+  const others = [await world.start(1), await world.start(2), await world.start(3)];
+  await world.pass(100);
+  const { plan, keys } = others[2].parts;
+  const options = {
+    digest: plan.cluster.digest,
+    self: 3,
+    key: KEYS[0],
+    cipher: portableCipher,
+    random: randomBytes,
+  };
+  const message = new PrivateMessages(options).seal(0, keys.of(0), Buffer.from('under a second key'));
+  expect(parts.privateMessages.awaitsKey(3, message)).toBe(true);
+  expect(parts.privateMessages.open(3, message)).toBeUndefined();
 });

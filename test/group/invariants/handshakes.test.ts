@@ -192,6 +192,17 @@ test('the signature queue keeps 256 packets of a sender, and a later one takes a
   expect(seen).toEqual([...Array(256).keys()].with(7, 299));
 });
 
+test('a flood of handshakes through one transport displaces none from another', async () => {
+  const seen = [];
+  const claimant = { wants: (handshake) => seen.push(handshake) && false };
+  const queue = new SignatureQueue(() => 0, randomBytes, expect.unreachable);
+  for (let count = 0; count < 300; count += 1) queue.add(claimant, 'forged', 0);
+  queue.add(claimant, 'true', 1);
+  queue.run();
+  await settle();
+  expect([seen.indexOf('true'), seen.length]).toEqual([1, 257]);
+});
+
 describe.each([
   ['portable', portableCipher],
   ['native', nativeCipher],
