@@ -9,6 +9,7 @@ import {
   needsOwnProcess,
   runsCommands,
 } from './test/house/tiers.mjs';
+import { noteWaits } from './test/house/waits.mjs';
 
 // Node parses these certificates whenever it starts, which is most of what an empty process costs. Tests talk only to loopback.
 delete process.env['NODE_EXTRA_CA_CERTS'];
@@ -46,6 +47,15 @@ function programIn(folder: string): Plugin {
       const path = source ?? built;
       return watching || path === undefined ? null : pathOf(`${folder}/${path}.js`);
     },
+  };
+}
+
+/** Makes the tests of a project fail soon if they wait in vain, and name what they wait for. */
+function impatient<Project extends { test: object }>(project: Project): Project {
+  return {
+    ...project,
+    plugins: [noteWaits],
+    test: { ...project.test, runner: pathOf('test/house/waits.runner.ts') },
   };
 }
 
@@ -114,7 +124,7 @@ export default defineConfig(({ mode }) => {
             sequence: { groupOrder: 1 },
           },
         },
-      ],
+      ].map((project) => (mode === 'short' ? impatient(project) : project)),
     },
   };
 });
