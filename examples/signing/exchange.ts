@@ -2,6 +2,7 @@
 // quorumcast's guide docs/guides/signing.md has the rules, and says what is not promised.
 import type { Group, PrivateMessage, QuorumcastError } from 'quorumcast/group';
 
+/** It is part of every label, so another value would hide the seed and the rounds of a stored key generation. */
 const VERSION = 1;
 /** With a member's name, a label must fit into an idempotency key. */
 const LABEL_LENGTH_MAX = 224;
@@ -11,6 +12,11 @@ export interface Round {
   readonly toAll?: Uint8Array;
   /** Returns the private message for another member. */
   readonly toEach?: (name: string) => Uint8Array;
+  /**
+   * Whether a round with `toEach` ends with an empty broadcast of each member, which makes it safe to close afterwards. All
+   * members may pass false if another round follows. Default true.
+   */
+  readonly receipts?: boolean;
   /** Ends the wait. Without it, one silent member makes the call wait forever. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -30,26 +36,33 @@ export class IncompleteError extends Error {
   readonly missing: readonly string[];
 
   constructor(group: Group, topic: string, missing: readonly string[], cause: unknown) {
-    const { state, peers } = group.status();
-    const away = peers.filter((peer) => peer.state !== 'connected').map(({ name }) => name);
-    const links = away.length > 0 ? `Not connected: ${away.join(', ')}` : 'All members are connected';
-    super(
-      `round ${JSON.stringify(topic)} lacks the messages of ${missing.join(', ')}, which does not show who is at fault. ` +
-        (state === 'closed' ? 'The group is closed' : links),
-      { cause },
-    );
+    super(`round ${JSON.stringify(topic)} ${whyIncomplete(group, missing)}`, { cause });
     this.missing = missing;
   }
 }
 
+function whyIncomplete(group: Group, missing: readonly string[]): string {
+  const { state, peers, reasons } = group.status();
+  const away = peers.filter((peer) => peer.state !== 'connected').map(({ name }) => name);
+  // Without a relay every member looks absent. The first reason is then the transport's, such as a refusal of the room.
+  if (state !== 'closed' && away.length === peers.length && reasons.length > 0)
+    return `has reached nobody: ${reasons[0]}`;
+  const links = away.length > 0 ? `Not connected: ${away.join(', ')}` : 'All members are connected';
+  return (
+    `lacks the messages of ${missing.join(', ')}, which does not show who is at fault. ` +
+    (state === 'closed' ? 'The group is closed' : links)
+  );
+}
+
 /**
  * Sends this member's messages of one round, and resolves to everybody's. Each round needs its own topic. Only a sender's first
- * message counts, and a repeated call gets the same result, also after a restart.
+ * message counts, and a repeated call gets the same result, also after a restart. After its last round a member may
+ * close, with a `timeoutMs` that is long enough for the slowest connection.
  * @throws IncompleteError
  * @throws QuorumcastError as `broadcast`. Other bytes than in an earlier call fail with ERR_IDEMPOTENCY_CONFLICT, and are not sent.
  */
 export async function exchange(group: Group, topic: string, round: Round): Promise<Received> {
-  const { toAll, toEach, signal, ...unknown } = round;
+  const { toAll, toEach, receipts = true, signal, ...unknown } = round;
   checkGroup(group);
   if (Object.keys(unknown).length > 0) throw new TypeError(`exchange has no option ${Object.keys(unknown)}`);
   if (toAll === undefined && toEach === undefined) throw new TypeError('pass `toAll`, `toEach` or both');
@@ -57,25 +70,36 @@ export async function exchange(group: Group, topic: string, round: Round): Promi
   const others = group.members.filter((name) => name !== group.name);
   const broadcast = toAll === undefined ? undefined : framed(label, toAll);
   const privates = new Map(toEach === undefined ? [] : others.map((to) => [to, framed(label, toEach(to))]));
+  // Every member must help to deliver every private message, also one between two others. A sender's messages are delivered in
+  // order, so its receipt shows that this help is no longer needed.
+  const receipt = labelOf('sent', topic);
+  const hasReceipts = receipts && toEach !== undefined;
 
   async function send(): Promise<void> {
-    const once = (to = '') => ({ idempotencyKey: label + to, ...(signal && { signal }) });
+    const once = (idempotencyKey: string) => ({ idempotencyKey, ...(signal && { signal }) });
     // One at a time, so that nothing follows a conflict.
-    if (broadcast !== undefined) await group.broadcast(broadcast, once());
-    for (const [to, message] of privates) await group.sendPrivate(to, message, once(to));
+    if (broadcast !== undefined) await group.broadcast(broadcast, once(label));
+    for (const [to, message] of privates) await group.sendPrivate(to, message, once(label + to));
+    if (hasReceipts) await group.broadcast(receipt, once(receipt));
   }
 
   const all = new Inbox(label, broadcast === undefined ? [] : group.members);
   const mine = new Inbox(label, [...privates.keys()]);
+  const sent = new Inbox(receipt, hasReceipts ? group.members : []);
   const wait = signal && { signal };
   let cause: unknown;
   try {
     await send();
-    await Promise.all([all.fill(() => group.deliveries(wait)), mine.fill(() => group.privateMessages(wait))]);
+    await Promise.all([
+      all.fill(() => group.deliveries(wait)),
+      mine.fill(() => group.privateMessages(wait)),
+      sent.fill(() => group.deliveries(wait)),
+    ]);
   } catch (error) {
     if (!['ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED'].includes((error as QuorumcastError).code)) throw error;
     cause = error;
   }
+  // A member that lacks only receipts has its result.
   if (all.missing.size + mine.missing.size === 0) return { all: all.messages, mine: mine.messages };
   const missing = others.filter((name) => all.missing.has(name) || mine.missing.has(name));
   throw new IncompleteError(
@@ -88,7 +112,11 @@ export async function exchange(group: Group, topic: string, round: Round): Promi
 
 /**
  * Resolves to 32 secret bytes that last as long as this member's storage, so that a key generation can repeat its messages.
- * NEVER SIGN WITH THEM: a restored backup would repeat a nonce, and that reveals the key share.
+ *
+ * The safe default is not to call this: abandon a generation that crashed before its share was saved, and begin again in a new group.
+ * Use the seed only with a library that takes its randomness as an argument of each call. NEVER replace a global generator, such as
+ * `crypto.getRandomValues`, and NEVER seed a library's own generator: it stays seeded, and repeats its nonces after a restart.
+ * NEVER SIGN WITH THE SEED, for the same reason. Two signatures with one nonce can reveal the private key.
  */
 export async function keygenSeed(group: Group, { signal }: Pick<Round, 'signal'> = {}): Promise<Uint8Array> {
   checkGroup(group);
@@ -116,7 +144,7 @@ function checkGroup(group: Group): void {
 }
 
 /** No label is the beginning of another, since each is a whole JSON array. */
-function labelOf(kind: 'round' | 'seed', topic: string): string {
+function labelOf(kind: 'round' | 'seed' | 'sent', topic: string): string {
   if (typeof topic !== 'string') throw new TypeError('the topic must be a string');
   const label = JSON.stringify([kind, VERSION, topic]);
   if (label.length > LABEL_LENGTH_MAX) throw new RangeError('the topic is too long');

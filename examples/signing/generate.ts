@@ -36,6 +36,7 @@ export async function generate(
 
   onStep?.('commit');
   const seed = await keygenSeed(group, { signal });
+  // Seeding is safe only because this library takes the generator as an argument, and does not keep it.
   const stream = shake256.create().update(concatBytes(seed, Uint8Array.of(threshold)));
   const signers = { min: threshold, max: members.length };
   const own = frost.DKG.round1(idOf(self), signers, undefined, (length = 32) => stream.xof(length));
@@ -54,7 +55,8 @@ export async function generate(
 
   onStep?.('deal');
   const dealt = frost.DKG.round2(own.secret, committed);
-  const { mine } = await exchange(group, 'deal', { toEach: (to) => dealt[idOf(to)].signingShare, signal });
+  const toEach = (to: string) => dealt[idOf(to)].signingShare;
+  const { mine } = await exchange(group, 'deal', { toEach, receipts: false, signal });
   const received = Array.from(mine, ([name, signingShare]) => ({ identifier: idOf(name), signingShare }));
   const key = frost.DKG.round3(own.secret, committed, received);
 

@@ -6,6 +6,9 @@ import { exchange, IncompleteError } from './exchange.ts';
 import { type GenerateOptions, generate } from './generate.ts';
 import { readShareFile, type ShareRecord, writeShareFile } from './share-file.ts';
 
+/** How long a holder that has finished goes on helping the others, if they are slow or their connection is interrupted. */
+const HELP_MS = 30_000;
+
 export interface MakeKeyOptions
   extends Pick<GroupOptions, 'name' | 'members' | 'key' | 'transport'>,
     Omit<GenerateOptions, 'save'> {
@@ -41,7 +44,10 @@ export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
         (error) => (error instanceof IncompleteError ? false : Promise.reject(error)),
       );
       // This precedes the deletion, or a restart would begin a second key.
-      if (isFinished) await writeShareFile(file, { share, terms, isFinished });
+      if (isFinished) {
+        await writeShareFile(file, { share, terms, isFinished });
+        await group.close({ timeoutMs: HELP_MS });
+      }
       return { share, terms, isFinished };
     } finally {
       await group.close();

@@ -1,7 +1,7 @@
 // One attempt at a FROST(Ed25519) signature. It has had no audit.
 // It must never resume: a co-signer who gets several parts for one nonce can compute this signer's share.
 import { ed25519_FROST as frost } from '@noble/curves/ed25519.js';
-import { concatBytes, copyBytes, equalBytes } from '@noble/curves/utils.js';
+import { bytesToHex, concatBytes, copyBytes, equalBytes } from '@noble/curves/utils.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { type GroupOptions, joinGroup } from 'quorumcast/group';
 import { exchange } from './exchange.ts';
@@ -17,6 +17,14 @@ export interface SignOptions extends Pick<GroupOptions, 'members' | 'key' | 'tra
   /** A new name of up to 248 bytes, such as `crypto.randomUUID()`. A repeated one leaks nothing, but the attempt may stall. */
   readonly attempt: string;
   readonly signal: AbortSignal;
+}
+
+/** How long a signer that has the signature goes on helping the others, if they are slow or their connection is interrupted. */
+const HELP_MS = 30_000;
+
+/** Returns a room for an attempt. A relay allows only short names of letters, digits and a few signs. */
+export function roomOf(attempt: string): string {
+  return `sign-${bytesToHex(sha256(new TextEncoder().encode(attempt)).subarray(0, 16))}`;
 }
 
 /** Resolves to a verified Ed25519 signature of 64 bytes. After a failure or a restart, all signers begin a new attempt. */
@@ -49,7 +57,9 @@ export async function sign(options: SignOptions): Promise<Uint8Array> {
     const part = frost.signShare(frostKey.secret, frostKey.public, nonces, list, message);
     const { all } = await exchange(group, 'part', { toAll: part, signal });
     const parts = Object.fromEntries(Array.from(all, ([name, bytes]) => [idOf(name), bytes]));
-    return frost.aggregate(frostKey.public, list, message, parts);
+    const signature = frost.aggregate(frostKey.public, list, message, parts);
+    await group.close({ timeoutMs: HELP_MS });
+    return signature;
   } finally {
     await group.close();
   }

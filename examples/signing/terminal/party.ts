@@ -3,7 +3,7 @@ import { readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadKey, webSocketTransport } from 'quorumcast/group';
 import { makeKey } from '../make-key.ts';
-import { sign } from '../sign.ts';
+import { roomOf, sign } from '../sign.ts';
 
 export interface Job {
   readonly folder: string;
@@ -31,7 +31,7 @@ async function run({ folder, relay, members, diesAt, request }: Job): Promise<st
   });
   if (request === undefined) return share.publicKey;
   const { attempt, signers, text } = request;
-  const transport = webSocketTransport(`${relay}/${attempt}`);
+  const transport = webSocketTransport(`${relay}/${roomOf(attempt)}`);
   const signature = await sign({ ...party, share, attempt, signers, message: Buffer.from(text), transport });
   return Buffer.from(signature).toString('hex');
 }

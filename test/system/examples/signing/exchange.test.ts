@@ -1,6 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
 import { exchange, keygenSeed } from '../../../../examples/signing/exchange.ts';
+import { throttle } from '../../../../src/lab/campaigns/groups/lines.ts';
 import { NODE_CODE } from '../../../../src/lab/virtual/group-world.ts';
 import { bytes, DELAY_MS, framed, MODE, NAMES, virtualParties } from './parties.ts';
 
@@ -31,6 +32,48 @@ test('a round among three takes at most 2.5 one-way delays', async () => {
   for (const topic of '12345')
     expect((await each((group, signal) => greet(group, signal, topic)))[0].all.size).toBe(3);
   expect((world.nowMs - startMs) / 5 / DELAY_MS).toBeLessThanOrEqual(2.5);
+});
+
+// ben calls last, so the messages for it are there already.
+test.each([
+  ['an outage of 2 s', { outageMs: 2_000 }],
+  ['100 kB at 1 Mbit/s', { length: 100_000, kbits: 1_000 }],
+  ['100 kB at 200 kbit/s', { length: 100_000, kbits: 200, close: { timeoutMs: 60_000 } }],
+  ['an outage of 8 s, and `toAll` too', { outageMs: 8_000, more: { toAll } }],
+])('a member that closes after a private round strands nobody, despite %s', async (_, trouble) => {
+  const { outageMs = 0, length = 32, kbits = 10_000, close, more } = trouble;
+  const { world, parties } = await virtualParties();
+  const callMs = world.nowMs + 2_000;
+  const isCut = (names) => names.includes('ben') && world.nowMs >= callMs && world.nowMs < callMs + outageMs;
+  world.relay = ({ from, to, packet }) => isCut([from, to]) || world.deliver(to, packet, DELAY_MS);
+  throttle(world, { lineOf: (name) => ({ upKbits: name === 'ben' ? kbits : 10_000 }) });
+  async function takePart({ group }) {
+    if (group.name === 'ben') await new Promise((resolve) => world.after(2_000, resolve));
+    const { mine } = await exchange(group, 'last', { toEach: () => world.prng.bytes(length), ...more });
+    await group.close(close);
+    return mine.size;
+  }
+  expect(await world.wait(Promise.all(parties.map(takePart)), 120_000)).toEqual([2, 2, 2]);
+});
+
+test('a member stays until a private message between two others has arrived', async () => {
+  const { world, parties } = await virtualParties();
+  throttle(world, { lineOf: (name) => ({ upKbits: name === 'anna' ? 100 : 10_000 }) });
+  async function takePart({ group }) {
+    const toEach = (to) => world.prng.bytes(group.name === 'anna' && to === 'cleo' ? 100_000 : 1);
+    const { mine } = await exchange(group, 'last', { toEach });
+    await group.close(group.name === 'ben' ? {} : { timeoutMs: 60_000 });
+    return mine.size;
+  }
+  expect(await world.wait(Promise.all(parties.map(takePart)), 120_000)).toEqual([2, 2, 2]);
+});
+
+test('a member that lacks only a receipt gets its result when the signal fires', async () => {
+  const { each } = await virtualParties();
+  const [{ mine }] = await each((group, signal) =>
+    exchange(group, 'x', { toEach: bytes, receipts: group.name !== 'cleo', signal }),
+  );
+  expect(texts(mine)).toEqual(['anna', 'anna']);
 });
 
 test('messages of 100 kB arrive whole', async () => {

@@ -4,6 +4,7 @@ import { copyFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { createMemoryRelay } from '../../../../src/group.ts';
 import { startRelay } from '../../../../src/relay.ts';
 import { temporaryFolder } from '../../../kit/cli.ts';
 import { createDice } from '../../../kit/dice.ts';
@@ -45,10 +46,34 @@ test('the wallet of the guide signs, with the versions that the guide installs',
   const { keys, members } = identities();
   const [anna, , cleo] = await Promise.all(
     NAMES.map((name) =>
-      openWallet({ members, key: keys[name], relay: relay.url, file: join(project, name) }),
+      openWallet({ members, key: keys[name], relay: `${relay.url}/?token=1`, file: join(project, name) }),
     ),
   );
-  const request = { message: bytes('pay 100'), signers: ['anna', 'cleo'], attempt: crypto.randomUUID() };
-  const [signature] = await Promise.all([anna.sign(request), cleo.sign(request)]);
-  expect(isValid(anna.publicKey, request.message, signature)).toBe(true);
+  for (const attempt of [crypto.randomUUID(), 'invoice 7', '../?ä#🌿', 'a'.repeat(248)]) {
+    const request = { message: bytes('pay 100'), signers: ['anna', 'cleo'], attempt };
+    const [signature] = await Promise.all([anna.sign(request), cleo.sign(request)]);
+    expect(isValid(anna.publicKey, request.message, signature)).toBe(true);
+  }
+});
+
+test('holders confirm a saved key in a new group, unless one has another', async () => {
+  copy('exchange.ts');
+  writeFileSync(join(project, 'runs.mjs'), sampleOf('signing', 'function confirm'));
+  const { run, confirm } = await import(join(project, 'runs.mjs'));
+  const { keys, members } = identities();
+  const transport = createMemoryRelay();
+  const confirmAll = (name, keyOf) =>
+    Promise.all(
+      NAMES.map((holder) =>
+        run(name, { members, key: keys[holder], transport }, (group, signal) =>
+          confirm(group, keyOf(holder), signal),
+        ).then(
+          () => 'confirmed',
+          ({ message }) => message,
+        ),
+      ),
+    );
+  const [anna, ben] = await confirmAll('confirm 1', (holder) => bytes(holder === 'cleo' ? 'key 2' : 'key'));
+  expect([anna, ben]).toEqual(new Array(2).fill('cleo has not confirmed this key'));
+  expect(await confirmAll('confirm 2', () => bytes('key'))).toEqual(new Array(3).fill('confirmed'));
 });

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { generate } from '../../../../examples/signing/generate.ts';
 import { sign } from '../../../../examples/signing/sign.ts';
 import { cosign } from './cosigner.ts';
@@ -28,17 +28,6 @@ test('a signer sends no part if a co-signer has another message', async () => {
   await expect(sign(optionsOf('anna'))).rejects.toThrow('ben has another message');
   await group.close({ timeoutMs: 0 });
   expect((await cheating).missing).toEqual(['anna']);
-});
-
-test('an attempt with the name of another group does not bring the signer into that group', async () => {
-  const { optionsOf, join, stop } = attemptOf(shares, ['anna', 'ben']);
-  const generation = await join('ben', { name: 'wallet 1' });
-  const signing = outcomeOf(sign({ ...optionsOf('anna'), attempt: 'wallet 1' }));
-  const stateOfAnna = () => generation.status().peers[0].state;
-  await vi.waitUntil(() => ['connected', 'other-settings'].includes(stateOfAnna()), { timeout: 60_000 });
-  expect(stateOfAnna()).toBe('other-settings');
-  stop.abort();
-  await signing;
 });
 
 test('a caller that reuses its buffer does not change what is signed', async () => {
