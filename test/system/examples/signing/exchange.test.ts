@@ -39,9 +39,9 @@ test.each([
   ['an outage of 2 s', { outageMs: 2_000 }],
   ['100 kB at 1 Mbit/s', { length: 100_000, kbits: 1_000 }],
   ['100 kB at 200 kbit/s', { length: 100_000, kbits: 200, close: { timeoutMs: 60_000 } }],
-  ['an outage of 8 s, and `toAll` too', { outageMs: 8_000, more: { toAll } }],
+  ['an outage of 30 s', { outageMs: 30_000 }],
 ])('a member that closes after a private round strands nobody, despite %s', async (_, trouble) => {
-  const { outageMs = 0, length = 32, kbits = 10_000, close, more } = trouble;
+  const { outageMs = 0, length = 32, kbits = 10_000, close } = trouble;
   const { world, parties } = await virtualParties();
   const callMs = world.nowMs + 2_000;
   const isCut = (names) => names.includes('ben') && world.nowMs >= callMs && world.nowMs < callMs + outageMs;
@@ -49,23 +49,29 @@ test.each([
   throttle(world, { lineOf: (name) => ({ upKbits: name === 'ben' ? kbits : 10_000 }) });
   async function takePart({ group }) {
     if (group.name === 'ben') await new Promise((resolve) => world.after(2_000, resolve));
-    const { mine } = await exchange(group, 'last', { toEach: () => world.prng.bytes(length), ...more });
+    const { mine } = await exchange(group, 'last', { toEach: () => world.prng.bytes(length) });
     await group.close(close);
     return mine.size;
   }
   expect(await world.wait(Promise.all(parties.map(takePart)), 120_000)).toEqual([2, 2, 2]);
 });
 
-test('a member stays until a private message between two others has arrived', async () => {
-  const { world, parties } = await virtualParties();
-  throttle(world, { lineOf: (name) => ({ upKbits: name === 'anna' ? 100 : 10_000 }) });
-  async function takePart({ group }) {
-    const toEach = (to) => world.prng.bytes(group.name === 'anna' && to === 'cleo' ? 100_000 : 1);
-    const { mine } = await exchange(group, 'last', { toEach });
-    await group.close(group.name === 'ben' ? {} : { timeoutMs: 60_000 });
+test.each([
+  ['without', {}],
+  ['with', { toAll }],
+])('a member stays until a private message between two others has arrived, %s `toAll`', async (_, more) => {
+  const { world, each } = await virtualParties();
+  const sizes = await each(async (group, signal) => {
+    async function sendPrivate(to, ...rest) {
+      if (group.name === 'anna' && to === 'cleo')
+        await new Promise((resolve) => world.after(10_000, resolve));
+      return group.sendPrivate(to, ...rest);
+    }
+    const { mine } = await exchange({ ...group, sendPrivate }, 'last', { toEach: bytes, ...more, signal });
+    await group.close();
     return mine.size;
-  }
-  expect(await world.wait(Promise.all(parties.map(takePart)), 120_000)).toEqual([2, 2, 2]);
+  });
+  expect(sizes).toEqual([2, 2, 2]);
 });
 
 test('a member that lacks only a receipt gets its result when the signal fires', async () => {
