@@ -22,7 +22,7 @@ import { showLies, showMembers, showVerdict } from './report.ts';
 import { judge, type MemberLog, type SubmittedMessage } from './verdict.ts';
 
 /** The sample text whose lines the demo broadcasts if no file is given. */
-const DEFAULT_TEXT = fileURLToPath(new URL('../../../examples/kit/demo.txt', import.meta.url));
+const DEFAULT_TEXT = fileURLToPath(new URL('../../../examples/demo.txt', import.meta.url));
 /** The maximum number of lines in flight. */
 const IN_FLIGHT_MAX = 64;
 /** A faulty member broadcasts a message of its own after this many lines. */

@@ -5,7 +5,8 @@ const index = read('examples/README.md');
 const paths = tree('examples').map((path) => path.slice('examples/'.length));
 
 test('no example lies outside a folder', () => {
-  expect(paths.filter((path) => !path.includes('/'))).toEqual(['README.md']);
+  // Users' copies of deploy/Containerfile name examples/demo.txt, so it cannot move.
+  expect(paths.filter((path) => !path.includes('/')).sort()).toEqual(['README.md', 'demo.txt']);
 });
 
 test('the index links to every application, and to every program of the other folders', () => {

@@ -246,6 +246,6 @@ test('Containerfile: the copied files are enough to build the program, and conta
   expect(`${built.stdout}${built.stderr}`).toBe('');
   const told = spawnSync(join(image, 'dist/command/main.js'), ['version'], { encoding: 'utf8' });
   expect(told.stdout).toContain(`quorumcast ${VERSION} `);
-  for (const kept of ['examples/kit/demo.txt', 'package.json', 'LICENSE'])
+  for (const kept of ['examples/demo.txt', 'package.json', 'LICENSE'])
     expect(existsSync(join(image, kept))).toBe(true);
 });
