@@ -3,7 +3,7 @@ import Spec.Unanimous
 
 /-!
 The assumptions can be met, and the numbers matter. Each control is a run that Lean's kernel
-executes, so a wrong number is shown to break a guarantee, and not just a proof.
+executes, so a wrong number is shown to break a guarantee, and not just a proof. `Controls/` has more.
 -/
 
 namespace Broadcast
@@ -55,8 +55,8 @@ end Broadcast
 namespace Consensus
 
 /-- Member 0 is faulty. -/
-def among (n : Nat) (change : Quorums → Quorums := id) : Instance :=
-  { n, f := 1, faulty := [0], quorums := change (quorumsOf n 1) }
+def among (n : Nat) (change : Quorums → Quorums := id) (chained := 32) : Instance :=
+  { n, f := 1, faulty := [0], quorums := change (quorumsOf n 1), chained }
 
 def Possible (c : Instance) (P : State → Prop) := c.Tolerates ∧ ∃ s, Reachable c s ∧ P s
 

@@ -7,10 +7,15 @@ Figures 3 and 4 in Bracha's paper of 1987, as `src/protocol/agreement/bracha87/`
 `Committee.lean` explains the notation. A bit is `false` for 0 and `true` for 1.
 
 A phase has three steps, and rounds number the steps of all phases from 0: rounds 0, 1 and 2 are the
-first phase. In each round every member broadcasts one value.
+first phase. In each round every member broadcasts one value. Phases count from 0 here, and from 1 in the code.
+
+The first phases are *chained*, as in the paper: their first step is validated against the phase before. Later ones are
+*late*: both bits are valid in their first step, and a member may skip into them. So members can forget old phases.
+
+This file says what a member may do. `Termination.lean` says what it must do.
 
 **The broadcast is assumed:** a member has at most one value in a round, even if it is faulty, and all
-that receive a value receive that one. These are agreement and integrity of `Broadcast.lean`. Nothing
+that receive a value receive that one. `Stack.lean` replaces that assumption by real broadcasts. Nothing
 is assumed of when values arrive, or of coins: a toss may give any bit.
 -/
 namespace Consensus
@@ -103,12 +108,14 @@ def justifies (t : Quorums) (round : Nat) (own : Option Value) (m : Counts) : Va
 /-- What is fixed before the consensus begins. It has `n`, `f` and `faulty` too. -/
 structure Instance extends Committee where
   quorums : Quorums
+  /-- The number of chained phases: `CHAINED_PHASES`, or `phasesMax` if that is finite. -/
+  chained : Nat
 
 structure State where
   /-- `sent round q`: the value of the broadcast of `q`. In round 0 that is its proposal. -/
   sent : Nat → Nat → Option Value := fun _ _ => none
   /-- `valid p round q`: that value, once `p` has received and validated it. The sets VALID of the paper.
-  A member that restarts has a part of its sets, and the rules allow whatever it does with that part. -/
+  A member that restarts or forgets has a part of its sets, and the rules allow whatever it does with that part. -/
   valid : Nat → Nat → Nat → Option Value := fun _ _ _ => none
   decided : Nat → Option Bool := fun _ => none
 
@@ -135,10 +142,27 @@ def maySend (p : Nat) (value : Value) : (round : Nat) → Bool
       let used : Counts := { zeros, ones, flaggedZeros, flaggedOnes }
       used.total = c.quorums.correct && leadsTo c.quorums round own used value
 
-/-- Every proposal is valid. A later message of `q` is valid at `p` if the round before justifies it there. -/
-def mayValidate (p q : Nat) (value : Value) : (round : Nat) → Bool
+/-- If all valid messages of step 3 are one flag, a member decides before it goes on to `round`. `#leave` -/
+def owesDecision (p round : Nat) : Bool :=
+  0 < round ∧ round % 3 = 0 ∧ s.decided p = none ∧
+    ∃ bit, (counts c s p (round - 1)).flagged bit = (counts c s p (round - 1)).total
+
+/-- The round is step 1 of a late phase. -/
+abbrev Fresh (round : Nat) := round % 3 = 0 ∧ 3 * c.chained ≤ round
+
+/-- A member begins a late phase with the majority of n-f values of its step 1, whatever it has adopted or decided. `#skip` -/
+def maySkip (p : Nat) (value : Value) (round : Nat) : Bool :=
+  Fresh c round ∧ ∃ zeros ≤ votes c s p round (.plain false), ∃ ones ≤ votes c s p round (.plain true),
+    zeros + ones = c.quorums.correct ∧ value = .plain (ones > zeros)
+
+/-- Every proposal is justified. A later message of `q` is justified at `p` by the valid messages of the round before. -/
+def isJustified (p q : Nat) (value : Value) : (round : Nat) → Bool
   | 0 => value = .plain false ∨ value = .plain true
   | round + 1 => justifies c.quorums round (s.valid p round q) (counts c s p round) value
+
+/-- A message is valid if it is justified. In step 1 of a late phase either bit is valid. `#justified` -/
+def mayValidate (p q : Nat) (value : Value) (round : Nat) : Bool :=
+  if Fresh c round then value = .plain false ∨ value = .plain true else isJustified c s p q value round
 
 /-- 2f+1 valid flags in step 3 of a phase, or f+1 DECIDEs, of which the faulty members may send any. -/
 abbrev MayDecide (p phase : Nat) (bit : Bool) :=
@@ -151,12 +175,13 @@ inductive Step
   | send (p round : Nat) (value : Value)
   /-- `p` validates the message of `q`. -/
   | validate (p round q : Nat) (value : Value)
-  /-- Phases count from 0 here. -/
   | decide (p phase : Nat) (bit : Bool)
 
-/-- Whether a step may come next. A faulty member may send any value, but only one in a round. -/
+/-- Whether a step may come next. A faulty member may send any value, but only one in a round. No rule makes a member act,
+so it may forget phases. After a skip it may even go on in an earlier phase. -/
 def allows : Step → Bool
-  | .send p round value => s.sent round p = none ∧ (p ∈ c.faulty ∨ maySend c s p value round)
+  | .send p round value => s.sent round p = none ∧
+    (p ∈ c.faulty ∨ (maySend c s p value round ∧ ¬owesDecision c s p round) ∨ maySkip c s p value round)
   | .validate p round q value => c.Correct p ∧ s.sent round q = some value ∧ mayValidate c s p q value round
   | .decide p phase bit => c.Correct p ∧ s.decided p = none ∧ MayDecide c s p phase bit
 
