@@ -173,6 +173,10 @@ export class Joining {
     const name = checkedName(typed);
     if (store.ownSeat !== undefined) throw new LobbyError('started', 'a seat keeps its name');
     await store.saveSeat({ names: [...new Set([name, ...store.seat.record.names])].slice(0, NAMES_MAX) });
+    // The person may have declined the true list by mistake.
+    this.#declined.clear();
+    this.#lastDeclined = undefined;
+    if (this.#first && this.#confirmation.offer === undefined) this.#offer(this.#first);
   }
 
   async start(options: Parameters<Lobby['start']>[0]): Promise<void> {

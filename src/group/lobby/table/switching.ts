@@ -101,7 +101,7 @@ export class Switching {
     await this.sit();
   }
 
-  /** Does what the stored sitting demands of this person. */
+  /** Starts the group of the stored sitting, if this person may take part in it. */
   async sit(): Promise<void> {
     const { store } = this.#context;
     const current = store.kept.at(-1);
@@ -115,10 +115,16 @@ export class Switching {
       this.group.run((next) => this.#move(next));
     }
     this.group?.notify();
+  }
+
+  /** Opens or withdraws the question about a weaker list. A leaver is asked only if a game has begun, which may need it. */
+  askIfDue(): void {
+    const { kept, ownSeat, record } = this.#context.store;
     const { confirmation } = this.#parts;
-    if (isLeaving) confirmation.withdraw();
-    else if (!isConfirmed && !this.hasDeclined && confirmation.offer === undefined)
-      confirmation.ask(current, (isAccepted) => this.#takeAnswer(isAccepted));
+    if (ownSeat === undefined || record.isConfirmed || this.hasDeclined) return;
+    if (record.isLeaving && this.group?.tally.players === undefined) confirmation.withdraw();
+    else if (confirmation.offer === undefined)
+      confirmation.ask(kept.at(-1) as Certificate, (isAccepted) => this.#takeAnswer(isAccepted));
   }
 
   async #takeAnswer(isAccepted: boolean): Promise<void> {
