@@ -17,6 +17,7 @@ const RUNS = {
     'simulated groups with a hostile relay, crashes and liars, also slow ones',
   ],
   'group-limits': ['scripts/lab/group-limits.mjs', 'simulated groups beyond their limits, and at their end'],
+  tables: ['scripts/lab/tables.mjs', 'simulated evenings at a table, where people come, leave and lie'],
   attack: ['scripts/lab/attack.mjs', 'the attacker, seed by seed'],
   fuzz: ['scripts/lab/fuzz.mjs', 'malformed input for the decoders'],
   kills: ['scripts/lab/kills.mjs', "find a seed that kills each of the simulator's mutants"],

@@ -46,6 +46,7 @@ export interface Surroundings {
 
 /** One call of `play`. */
 export interface PlayedGame extends TableGame {
+  readonly sitting: Sitting;
   readonly digest: string;
   readonly last: unknown;
   readonly beganMs: number;
@@ -67,6 +68,8 @@ export class Device {
   /** The lists that `confirm` has shown. */
   readonly confirms: Roster[] = [];
   readonly logged: string[] = [];
+  /** The errors behind `logged`. */
+  readonly errors: unknown[] = [];
   /** The sittings whose groups it has opened, also before a reload. */
   readonly sittings: Sitting[] = [];
   /** The group that it has opened last. */
@@ -209,6 +212,7 @@ export class Device {
     const { world, thinkMs } = this.#around;
     const played: PlayedGame = {
       ...game,
+      sitting: this.sittings.at(-1) as Sitting,
       digest: group.digest,
       last: structuredClone(last),
       beganMs: world.nowMs,
@@ -239,7 +243,10 @@ export class Device {
       ...PLATFORM,
       clock,
       random,
-      listenerThrew: (text) => void this.logged.push(text),
+      listenerThrew: (text, error) => {
+        this.logged.push(text);
+        this.errors.push(error);
+      },
       async openStorage({ id }, retentionBytes) {
         lock(id);
         await disk.makeDirectory(`/${id}`);
