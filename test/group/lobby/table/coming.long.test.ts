@@ -114,6 +114,17 @@ test.each([
   expect([people[0].names, zoe.played, zoe.disk.names.size]).toEqual([['Anna', 'Ben'], [], 0]);
 });
 
+test('whoever has declined the true list by mistake is told so, and is asked again after `setName`', async () => {
+  const scene = new Scene({ isIdle: true });
+  const [anna, ben] = await scene.meet(2);
+  ben.accepts = () => ben.confirms.length > 1;
+  await scene.wait(anna.table.start());
+  await scene.pass(10_000);
+  expect(ben.status).toMatchObject({ state: 'knocking', reason: expect.stringContaining('declined') });
+  await scene.wait(ben.table.setName('Ben'));
+  await scene.until(() => ben.status.state === 'break');
+});
+
 test('a newcomer who reads slowly sees the fingerprint that the others show', async () => {
   const scene = new Scene();
   const people = await scene.begin(5);

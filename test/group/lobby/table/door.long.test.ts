@@ -1,0 +1,88 @@
+// What strangers with the link can do at the door.
+import { expect, test } from 'vitest';
+import { openLobby } from '../../../../src/group/lobby/open.ts';
+import { firstSitting } from '../../../../src/group/lobby/table/sitting.ts';
+import { generateKey } from '../../../../src/group.ts';
+import { never, Scene } from './scene.ts';
+
+/** Runs `send` every `ms`, for ever. */
+function repeat(scene, ms, send) {
+  send();
+  scene.world.after(ms, () => repeat(scene, ms, send));
+}
+
+function withPuppets(seats) {
+  const puppets = ['Max', 'Pia', 'Rex'].map((name) => ({ name, publicKey: generateKey().publicKey }));
+  return firstSitting({ seats: [...seats, ...puppets], data: '' }, 32, {
+    unanimousUpTo: 3,
+    payloadBytes: 3_000,
+  });
+}
+
+test('only the host starts the table, although a stranger offers its own list all the time', async () => {
+  const scene = new Scene({ isIdle: true });
+  const people = await scene.meet(4);
+  await scene.pass(2_000);
+  const forged = withPuppets(people[0].status.seats);
+  repeat(scene, 20, () => scene.forge(forged));
+  await scene.pass(3_000);
+  expect(people.map(({ status }) => status.state)).toEqual(['seated', 'seated', 'seated', 'seated']);
+  await scene.wait(people[0].table.start());
+  await scene.until(() => people.every(({ status }) => status.state === 'break'));
+  expect(people.flatMap(({ confirms }) => confirms.map(({ seats }) => seats.length))).toEqual([4, 4, 4, 4]);
+});
+
+test("the host's list replaces one that a stranger has offered while the host was silent", async () => {
+  const scene = new Scene({ isIdle: true });
+  const [anna, ben] = await scene.meet(2);
+  await scene.until(() => ben.status.state === 'seated');
+  ben.accepts = never;
+  scene.passes = ({ from }) => from !== anna;
+  await scene.until(() => ben.status.waitingFor === 'host');
+  await scene.forge(withPuppets(anna.status.seats));
+  await scene.until(() => ben.confirms.length === 1);
+  scene.passes = () => true;
+  await scene.wait(anna.table.start());
+  await scene.until(() => ben.confirms.at(-1).fingerprint === anna.status.fingerprint);
+});
+
+test('a code that one member types gets a knock past a crowd that fills all places', async () => {
+  const scene = new Scene({ isIdle: true });
+  const people = await scene.begin(4);
+  const keys = Array.from({ length: 20 }, () => generateKey());
+  repeat(scene, 4_000, () => keys.map((key) => scene.door.greet(key, 0, 'Zoe')));
+  await scene.until(() => people.every(({ status }) => status.knocks.length === 16));
+  const zoe = await scene.device('Zoe').open({ name: 'Zoe' });
+  await scene.until(() => zoe.status.code !== undefined);
+  await scene.wait(people[0].table.approve(zoe.status.code.toLowerCase().replaceAll('-', ' ')));
+  await scene.untilShown(zoe, people);
+  expect(people.map(({ status }) => status.knocks.length)).toEqual([17, 17, 17, 17]);
+  await scene.approve(people.slice(1, 3), zoe);
+  await scene.until(() => zoe.status.state === 'break');
+});
+
+test('games go on and a sleeper catches up, under a hundred forged sittings a second', async () => {
+  const scene = new Scene({ thinkMs: 0 });
+  const people = await scene.begin(4);
+  const signatures = [0, 1, 2].map((at) => ({ at, signature: scene.world.prng.bytes(64).fill(0, 63) }));
+  const sitting = { ...scene.falseSuccessorOf(people[0].storedSitting), number: 999 };
+  people[3].kill();
+  await scene.play(people.slice(0, 3));
+  repeat(scene, 10, () => scene.door.show({ sitting, signatures }));
+  await people[3].open();
+  await scene.play(people);
+  for (const { status, confirms } of people) expect([status.games < 99, confirms.length]).toEqual([true, 1]);
+  scene.expectOneHistory();
+});
+
+test('a latecomer at a link that `joinLobby` has started is told that nobody answers', async () => {
+  const scene = new Scene();
+  const anna = scene.device('Anna');
+  await scene.invite(anna);
+  const { options, platform } = anna.boot();
+  const lobby = await scene.wait(openLobby({ ...options, name: 'Anna' }, platform));
+  await scene.wait(lobby.start());
+  const zoe = await scene.device('Zoe').open({ name: 'Zoe' });
+  await scene.until(() => zoe.status.reason.startsWith('nobody answers'));
+  expect(zoe.status.state).toBe('knocking');
+});

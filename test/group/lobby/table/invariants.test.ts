@@ -1,0 +1,305 @@
+// The parts of a table that need no group: the tally, the seats that follow from it, certificates, results and the door's bounds.
+import { describe, expect, test } from 'vitest';
+import { invitationOf } from '../../../../src/group/lobby/invitation.ts';
+import { follows, statementOf } from '../../../../src/group/lobby/table/certificate.ts';
+import { Door } from '../../../../src/group/lobby/table/door.ts';
+import { Knocks } from '../../../../src/group/lobby/table/knocks.ts';
+import { Leaving } from '../../../../src/group/lobby/table/leaving.ts';
+import { encodeResult } from '../../../../src/group/lobby/table/result.ts';
+import { successorOf } from '../../../../src/group/lobby/table/seating.ts';
+import { firstSitting, isWeaker, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
+import { Tally } from '../../../../src/group/lobby/table/tally.ts';
+import { votesAfter } from '../../../../src/group/lobby/table/voting.ts';
+import { PLATFORM } from '../../../../src/group/platforms/node.ts';
+import { generateKey } from '../../../../src/group.ts';
+
+const INVITATION = invitationOf(new Uint8Array(16), new Uint8Array(32));
+const TERMS = { unanimousUpTo: 3, payloadBytes: 3_000 };
+
+/** Seats are named by letters. The tally checks no keys, so any will do. */
+const holder = (name, key = name) => ({ name, publicKey: Buffer.from(key).toString('hex').padEnd(64, '0') });
+const against = (...names) => ({ kind: 'votes', votes: names.map((name) => ({ name, publicKey: NOBODY })) });
+const sittingOf = (letters, seatsMax = 32) =>
+  firstSitting({ seats: [...letters].map((name) => holder(name)), data: '' }, seatsMax, TERMS);
+
+function breakOf(letters, seatsMax) {
+  const sitting = sittingOf(letters, seatsMax);
+  const tally = new Tally(sitting);
+  const say = (senders, message) => {
+    for (const sender of senders) tally.take(letters.indexOf(sender), message);
+  };
+  return {
+    sitting,
+    tally,
+    say,
+    answer: (senders) => say(senders, { kind: 'answer', rollCall: tally.rollCall }),
+    next: () => tally.nextSeats?.map(({ name }) => name).join(''),
+  };
+}
+
+describe('seats', () => {
+  test.each([
+    ['abcd', 'bcd'],
+    ['abcde', 'bcd'],
+    ['abcdef', 'bcde'],
+    ['abcdefg', 'bcdef'],
+    ['abcdefgh', 'bcdef'],
+    ['abcdefghi', 'bcdefg'],
+    ['abcdefghij', 'bcdefgh'],
+    ['abcdefghijk', 'bcdefgh'],
+    ['abcdefghijkl', 'bcdefghi'],
+  ])(
+    'no seat of %s goes until a quorum of the rest, %s, has answered the latest roll call',
+    (letters, quorum) => {
+      const { say, answer, next } = breakOf(letters);
+      answer(letters);
+      say('a', { kind: 'farewell' });
+      say(letters, { kind: 'answer', rollCall: 0 });
+      answer(`a${quorum.slice(1)}`);
+      expect(next()).toBeUndefined();
+      answer(quorum[0]);
+      expect(next()).toBe(letters.slice(1));
+    },
+  );
+
+  test('a removal takes n−f standing votes, and then a roll call', () => {
+    const { tally, say, answer, next } = breakOf('abcd');
+    say('ab', against('d'));
+    say('a', against());
+    say('cc', against('d'));
+    expect(tally.isAnyGoing).toBe(false);
+    say('a', against('d'));
+    expect([tally.isAnyGoing, next()]).toEqual([true, undefined]);
+    answer('abc');
+    expect(next()).toBe('abc');
+  });
+
+  test('if the rest cannot go on without the leavers, the seats that were voted out go first', () => {
+    const { say, answer, next } = breakOf('abcdefg');
+    say('cde', { kind: 'farewell' });
+    say('abcde', against('g'));
+    answer('abcde');
+    expect(next()).toBe('abcdef');
+  });
+
+  test('each seat begins at most three roll calls', () => {
+    const { tally, say } = breakOf('abcd');
+    say('ab', against('d'));
+    for (let time = 0; time < 5; time += 1) {
+      for (const message of [against('d'), against(), against('x')]) say('c', message);
+      for (const message of [{ kind: 'farewell' }, { kind: 'answer', rollCall: 255 }]) say('d', message);
+    }
+    expect(tally.rollCall).toBe(3);
+  });
+
+  test.each([
+    ['the last seat goes to the first name', 5, [holder('y'), holder('x')], 'abcdx'],
+    ['a key gets one seat', 9, [holder('x', 'k'), holder('y', 'k')], 'abcdx'],
+    ['a key that has a seat gets no other', 9, [holder('z', 'a')], undefined],
+    ['a list depends on at most one key that has never taken part', 9, [holder('x'), holder('y')], 'abcdx'],
+  ])('%s', (_, seatsMax, votes, expected) => {
+    const { say, next } = breakOf('abcd', seatsMax);
+    say('d', against());
+    say('abc', { kind: 'votes', votes });
+    expect(next()).toBe(expected);
+  });
+
+  test('a member has one vote for all names that read alike, also after one of them has got a seat', () => {
+    const last = sittingOf('abcd');
+    const next = { ...last, seats: [...last.seats, holder('Zoe')] };
+    const votes = [holder('ZOE'), holder('Zoe', 'other'), holder('Max')];
+    expect(votesAfter(votes, last, next, 0).map(({ name }) => name)).toEqual(['Max']);
+  });
+
+  test('people confirm again if the mode changes or f falls', () => {
+    const letters = 'abcdefghijkl';
+    const steps = [...letters]
+      .flatMap((_, n) => [
+        [n + 1, n],
+        [n, n + 1],
+      ])
+      .filter((sizes) => !sizes.includes(0));
+    const weaker = steps.filter((sizes) => isWeaker(...sizes.map((n) => sittingOf(letters.slice(0, n)))));
+    expect(weaker).toEqual([
+      [4, 3],
+      [3, 4],
+      [7, 6],
+      [10, 9],
+    ]);
+  });
+});
+
+describe('the outcome', () => {
+  test('seats change only before the game, and a farewell in it is carried to the next sitting', () => {
+    const { sitting, tally, say, answer, next } = breakOf('abcd');
+    say('ab', { kind: 'choice', plays: true });
+    say('ac', { kind: 'choice', plays: false });
+    say('aab', { kind: 'begin' });
+    expect(tally.players).toBeUndefined();
+    say('c', { kind: 'begin' });
+    say('a', { kind: 'farewell' });
+    answer('abc');
+    say('abc', { kind: 'votes', votes: [holder('x')] });
+    expect([tally.players, next()]).toEqual([['a', 'b'], undefined]);
+    const successor = successorOf(INVITATION, sitting, tally, { result: '1' });
+    expect(successor.seats.map(({ isLeaving, isAwaited }) => [isLeaving, isAwaited])).toEqual([
+      [true, false],
+      [false, false],
+      [false, false],
+      [false, true],
+    ]);
+    expect(new Tally(successor)).toMatchObject({ rollCall: 1, answered: new Set() });
+  });
+
+  test('it is a function of the order alone, and never changes', () => {
+    const { sitting, tally, say } = breakOf('abcd');
+    say('abc', { kind: 'returned', hash: 'too early' });
+    say('abc', { kind: 'begin' });
+    say('aab', { kind: 'returned', hash: 'one' });
+    say('c', { kind: 'returned', hash: 'other' });
+    expect(tally.resultHash).toBeUndefined();
+    say('c', { kind: 'returned', hash: 'one' });
+    const successor = successorOf(INVITATION, sitting, tally, { result: '1' });
+    say('abcd', { kind: 'returned', hash: 'other' });
+    say('d', { kind: 'farewell' });
+    expect([tally.resultHash, successorOf(INVITATION, sitting, tally, { result: '1' })]).toEqual([
+      'one',
+      successor,
+    ]);
+  });
+});
+
+test('a certificate counts only against its origin, and with a quorum of different seats', async () => {
+  const keys = Array.from({ length: 4 }, generateKey);
+  const seats = keys.map(({ publicKey }, at) => ({ name: `p${at}`, publicKey }));
+  const known = firstSitting({ seats, data: '' }, 32, TERMS);
+  const next = successorOf(INVITATION, known, new Tally(known), { result: '1' });
+  async function counts(sitting, places, signers = places) {
+    const sign = (index) => keys[signers[index]].sign(statementOf(INVITATION, sitting));
+    const signatures = await Promise.all(
+      places.map(async (at, index) => ({ at, signature: await sign(index) })),
+    );
+    return follows(INVITATION, known, { sitting, signatures }, () => true);
+  }
+  expect(await counts(next, [3, 0, 2])).toBe(true);
+  expect(await counts(next, [0, 1])).toBe(false);
+  expect(await counts(next, [0, 1, 1])).toBe(false);
+  expect(await counts(next, [0, 1, 2], [0, 1, 1])).toBe(false);
+  expect(await counts(next, [0, 1, 9], [0, 1, 2])).toBe(false);
+  expect(await counts({ ...next, number: 1 }, [0, 1, 2])).toBe(false);
+  expect(await counts({ ...next, origin: 'ab'.repeat(20) }, [0, 1, 2])).toBe(false);
+});
+
+test.each([
+  ['abcd', 'ab'],
+  ['abcdefg', 'abc'],
+  ['abc', 'a'],
+])(
+  'a leaver stays until, of the new list %s, the seats %s have greeted; a newcomer does not count',
+  async (letters, needed) => {
+    const seats = [...letters].map((name) => ({ ...holder(name), isAwaited: name === letters.at(-1) }));
+    const latest = { ...sittingOf(letters), number: 5, seats };
+    const leaving = new Leaving({ store: { latest, record: { isLeaving: true } } });
+    const greet = (name, number, isAuthentic = true) =>
+      leaving.hear({ ...holder(name), number }, async () => isAuthentic);
+    for (const name of [...needed.slice(1), letters.at(-1), 'x']) await greet(name, 5);
+    await greet('a', 4);
+    await greet('a', 5, false);
+    expect(leaving.isDone).toBe(false);
+    await greet('a', 5);
+    expect(leaving.isDone).toBe(true);
+  },
+);
+
+describe('results', () => {
+  const cycle = { list: [] };
+  cycle.list.push(cycle);
+
+  test.each([
+    [undefined, 'the result is undefined'],
+    [{ a: [1, undefined] }, 'the result["a"][1] is undefined'],
+    [{ a: Number.NaN }, 'is NaN'],
+    [{ a: 1n }, 'is a bigint'],
+    [{ toJSON: () => 1 }, 'is a function'],
+    [[new Date(0)], 'an instance of Date'],
+    [new Uint8Array(1), 'an instance of Uint8Array'],
+    [new (class Scores {})(), 'an instance of Scores'],
+    [cycle, 'is a cycle'],
+  ])('%o is refused, since JSON would change it', (result, message) => {
+    expect(() => encodeResult(result)).toThrow(message);
+  });
+
+  test('plain JSON passes, up to 4,096 bytes', () => {
+    const shared = Object.assign(Object.create(null), { a: null, b: undefined });
+    expect(encodeResult([shared, shared, -1.5, true])).toBe('[{"a":null},{"a":null},-1.5,true]');
+    expect(encodeResult('é'.repeat(2_047))).toHaveLength(2_049);
+    expect(() => encodeResult(`${'é'.repeat(2_047)}x`)).toThrow('4097 bytes');
+  });
+});
+
+describe('a flood at the door', () => {
+  /** A door behind two relays. `flood` sends one certificate through one of them, many times. */
+  function doorWith(onCertificate) {
+    const time = { nowMs: 0 };
+    const platform = { ...PLATFORM, clock: { nowMs: () => time.nowMs } };
+    const [listeners, packets] = [[], []];
+    const transport = () => ({
+      send: (_, packet) => packets.push(packet),
+      listen: (onPacket) => {
+        listeners.push(onPacket);
+        return () => {};
+      },
+    });
+    const door = new Door(
+      { relays: ['bad', 'good'].map((name) => ({ name, transport })) },
+      INVITATION,
+      platform,
+    );
+    door.open({ isPaused: () => false, onHello: async () => {}, onCertificate });
+    door.show({ sitting: sittingOf('abcd'), signatures: [] });
+    async function flood(via, count) {
+      for (let sent = 0; sent < count; sent += 1) {
+        listeners[via](packets[0].slice());
+        await new Promise(setImmediate);
+      }
+    }
+    return { time, flood };
+  }
+
+  test('costs bounded memory for each relay', async () => {
+    let waiting = 0;
+    const { flood } = doorWith(() => new Promise(() => (waiting += 1)));
+    await flood(0, 200);
+    expect(waiting).toBe(64);
+    await flood(1, 1);
+    expect(waiting).toBe(65);
+  });
+
+  test('costs a bounded number of checks a second for each relay', async () => {
+    let checks = 0;
+    const { time, flood } = doorWith(async (_, mayCheck) => {
+      checks += Number(mayCheck());
+    });
+    await flood(0, 100);
+    expect(checks).toBe(32);
+    time.nowMs += 1_000;
+    await flood(0, 100);
+    expect(checks).toBe(48);
+    await flood(1, 1);
+    expect(checks).toBe(49);
+  });
+
+  test('lists 16 knocks of strangers, and no more for a liar than it votes for', async () => {
+    let wanted = '';
+    const knocks = new Knocks(
+      { invitation: INVITATION, clock: { nowMs: () => 0 } },
+      (_, { name }) => name === wanted,
+    );
+    for (let at = 0; at < 100; at += 1) {
+      wanted = `Zoe ${at}`;
+      await knocks.hear(holder(wanted), async () => true);
+      await knocks.hear(holder(`Max ${at}`), async () => true);
+    }
+    expect([knocks.all.size, [...knocks.all.values()].at(-1).name]).toEqual([17, 'Zoe 99']);
+  });
+});
