@@ -5,6 +5,7 @@
 //   --only PART,...     default: all
 //                       waits      what a player of the dice template waits for, in virtual time with the cost of writes
 //                       history    what a reload reads and writes after 48 and 504 turns of a duel, likewise. It takes minutes
+//                       table      `joinTable`: the time to the next game, from a click to its die, and a reload after 10 and 100 games, in virtual time
 //                       die        from a click to its die in Chromium over a delayed relay, beside a trusted server
 //                       moves      one move, and a move of everybody, on wide and narrow lines and with f absent, in virtual time
 //                       computing  the processor time of one move, with the cipher and the hash of browsers, in virtual time
@@ -148,6 +149,18 @@ const PARTS = {
       [0, 0.05].map((loss) => [`${n} players, ${100 * loss} % loss, ms`, waitsOf({ n, loss })]),
     ),
   history: () => [48, 504].map((turns) => [`a reload after ${turns} turns`, waitsOf({ n: 2, turns })]),
+  table() {
+    const run = (trial, n) => (seed) => inProcess({ trial, n, seed, thinkMs: THINK_MS }, 'waits/table.mjs');
+    const inLobby = (n) => async (seed) => (await waitsOf({ n, loss: 0 }).group(seed))['click to die'];
+    return [
+      ...[4, 12].map((n) => [
+        `from the end of a game to the next, ${n} players, ms`,
+        { table: run('nextGame', n) },
+      ]),
+      ...[2, 4].map((n) => [`click to die, ${n} players, ms`, { table: run('die', n), lobby: inLobby(n) }]),
+      ['a reload of one of 4 players', { table: run('history', 4) }],
+    ];
+  },
   die() {
     const run = (name, trial) => async () =>
       (await import('./waits/chromium.mjs'))[name]({ ...trial, thinkMs: THINK_MS });

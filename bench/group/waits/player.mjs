@@ -5,6 +5,7 @@ import { ask } from 'quorumcast/group';
 import { createInvitation, joinLobby } from 'quorumcast/lobby';
 
 const storage = 'indexeddb';
+export const SETTINGS = { storage, unanimousUpTo: 3, group: { payloadBytes: 3_000 } };
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 let lobby;
 let group;
@@ -14,8 +15,7 @@ export const invite = (profile) => createInvitation({ storage, profile });
 
 /** Resolves once the player has a seat. */
 export async function enter({ invitation, relay, profile }) {
-  const settings = { storage, unanimousUpTo: 3, group: { payloadBytes: 3_000 } };
-  lobby = await joinLobby({ ...settings, invitation, relay, profile, name: profile });
+  lobby = await joinLobby({ ...SETTINGS, invitation, relay, profile, name: profile });
   while (!lobby.status().seats.some(({ member }) => member === lobby.member)) await sleep(1);
 }
 
@@ -35,8 +35,10 @@ export function nextMove() {
   return reader.next();
 }
 
+export const play = (options) => playMatches(group, options);
+
 /** Rolls twice in each turn, and holds. Returns the milliseconds from each click to its result on this page. */
-export async function play({ first = 1, last, thinkMs }) {
+export async function playMatches(group, { first = 1, last, thinkMs }) {
   const waits = { roll: [], hold: [] };
   let asked;
   let click;

@@ -21,6 +21,10 @@ class Extents {
     return rows.sort((one, other) => one.position - other.position);
   }
 
+  all() {
+    return [...this.#files.values()].flatMap((rows) => [...rows.values()]);
+  }
+
   delete(range) {
     for (const { position } of this.values(range)) this.#rowsOf(range.id).delete(position);
   }
@@ -69,5 +73,10 @@ export function virtualIndexedDb({ databases, counts, after }, vary) {
     return request({ transaction, close: () => undefined }, isNew ? WRITE_MS : READ_MS);
   }
 
-  return { indexedDB: { open }, IDBKeyRange: { bound: ([id, from], [, to]) => ({ id, from, to }) } };
+  const deleteDatabase = (name) => request(databases.delete(name), WRITE_MS);
+
+  return {
+    indexedDB: { open, deleteDatabase },
+    IDBKeyRange: { bound: ([id, from], [, to]) => ({ id, from, to }) },
+  };
 }

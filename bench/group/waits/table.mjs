@@ -1,0 +1,74 @@
+// What the players at a table wait for and store, in virtual time. The argument and the output are JSON.
+import { importBuilt, ROOT } from '../../kit/checkout.mjs';
+import { percentile } from '../../kit/numbers.mjs';
+import { bundlePlayer } from './bundle.mjs';
+import { VirtualPages } from './virtual-pages.mjs';
+
+const SWITCHES = 3;
+const [FEW, MANY] = [10, 100];
+
+const { trial, n, seed, thinkMs } = JSON.parse(process.argv[2]);
+const mean = (values) => values.reduce((sum, value) => sum + value) / values.length;
+
+/** From the last return of `play` to its last next call. Packets take 50 ms, uplinks have 1 Mbit/s, and all are ready at once. */
+async function nextGame() {
+  const { Evening } = await importBuilt(ROOT, 'lab/campaigns/tables/evening.js');
+  const evening = new Evening({ seed, kbits: 1_000, thinkMs: 0 });
+  const people = await evening.begin(n);
+  await evening.play(people, SWITCHES);
+  const lastMs = (at, field) => Math.max(...people.map(({ played }) => played[at][field] ?? 0));
+  const timesMs = Array.from(
+    { length: SWITCHES },
+    (_, at) => lastMs(at + 1, 'beganMs') - lastMs(at, 'returnedMs'),
+  );
+  return percentile(timesMs, 50);
+}
+
+/** Pages with IndexedDB, as in `virtual.mjs`. */
+async function startPages() {
+  const script = await bundlePlayer(ROOT, new URL('table-player.mjs', import.meta.url));
+  const world = new VirtualPages(script, { seed });
+  const pages = Array.from({ length: n }, () => world.open());
+  const [invitation] = await world.wait(pages[0].player.invite('p0'));
+  const enter = (id) =>
+    world.wait(pages[id].player.enter({ invitation, profile: `p${id}`, relay: 'ws://relay.invalid/' }));
+  for (const id of pages.keys()) await enter(id);
+  await world.pass(2_000);
+  await world.wait(pages[0].player.start());
+  const playUntil = (goal) => world.wait(...pages.map(({ player }) => player.playUntil(goal)));
+  return { world, pages, enter, playUntil };
+}
+
+async function die() {
+  const { pages, playUntil } = await startPages();
+  await playUntil({ games: Math.ceil(8 / n), thinkMs });
+  return mean(pages.flatMap(({ player }) => player.rollsMs));
+}
+
+function storedBytes({ databases }) {
+  const rows = [...databases.values()].flatMap(({ extents }) => extents.all());
+  return rows.reduce((sum, { bytes }) => sum + bytes.length, 0);
+}
+
+/** One page reloads in a break. Reads count for five seconds. */
+async function history() {
+  const { world, pages, enter, playUntil } = await startPages();
+  const figures = {};
+  for (let games = FEW; games <= MANY; games += FEW) {
+    await playUntil({ games });
+    console.error(`${games} of ${MANY} games`);
+    if (games !== FEW && games !== MANY) continue;
+    await world.pass(10_000);
+    figures[`bytes after ${games}`] = storedBytes(pages[1]);
+    pages[1] = world.reload(pages[1]);
+    await enter(1);
+    await world.pass(5_000);
+    figures[`rows read after ${games}`] = pages[1].counts.rowsRead;
+  }
+  for (const what of ['bytes', 'rows read'])
+    figures[`${what}, ${MANY} ÷ ${FEW}`] = figures[`${what} after ${MANY}`] / figures[`${what} after ${FEW}`];
+  return figures;
+}
+
+console.log(JSON.stringify(await { nextGame, die, history }[trial]()));
+process.exit();
