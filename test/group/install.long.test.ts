@@ -106,6 +106,17 @@ test('a project of `new --template group` depends on this very file', async () =
   ).toBe(true);
 });
 
+test('it runs the test of the guide to tables', async () => {
+  await installed();
+  const [rules, , ofRules] = Array.from(
+    read('docs/guides/table.md').matchAll(/```js\n(.*?)```/gs),
+    ([, code]) => code,
+  );
+  write(project, { 'table/rules.js': rules, 'table/rules.test.js': ofRules });
+  const finished = runNode(project, ['--test', '--test-reporter=tap', 'table/rules.test.js']);
+  expect(finished).toEqual({ status: 0, text: expect.stringContaining('# pass 1') });
+});
+
 test('it runs the tests of the guide to rehearsals under node:test, and leaves nothing running', async () => {
   await installed();
   write(project, {
