@@ -1,10 +1,18 @@
-// One player's seat at one table: it joins the lobby, knows who has left, and leaves. Nothing here depends on the game.
-import type { JoinedGroup } from 'quorumcast/group';
-import { createInvitation, joinLobby, type LobbyOptions } from 'quorumcast/lobby';
+// One player's seat at one table, for a whole evening: it checks lists, runs each game, and counts wins. Nothing here depends on the game.
+import type { JoinedGroup, Question } from 'quorumcast/group';
+import {
+  createInvitation,
+  joinTable,
+  type Roster,
+  type TableGame,
+  type TableOptions,
+  type TableStatus,
+} from 'quorumcast/lobby';
+import { addGame, dataOf, type Outcome, type Row, readStandings, type Standings } from './standings.ts';
 
 /** Where this player meets the others, and keeps its data. */
 export type Place = Pick<
-  LobbyOptions,
+  TableOptions,
   'relay' | 'relays' | 'storage' | 'profile' | 'group' | 'unanimousUpTo'
 >;
 
@@ -16,127 +24,168 @@ export interface Terms {
   readonly playersMax: number;
 }
 
-interface State {
-  /** Set while the player is asked to check the final list. */
-  accept?: () => void;
+/** What this page knows of the latest game that it has run. It may have missed a later one. */
+interface GameState {
   group?: JoinedGroup;
-  /** The members who have said that they leave, each with the invitation of its new table if it has one. */
-  farewells?: ReadonlyMap<string, string | undefined>;
-  /** Whether a round has closed that players enter only once they have the result of the latest game. */
-  isSettled?: boolean;
+  about?: TableGame;
+  /** Its `answer` gives up an untimed game. */
+  giveUp?: Question<true>;
+  /** Whether the rules have returned. The table then waits for the results of the others. */
+  isFinished?: boolean;
   /** Whether pages have reported different states. That does not tell who is right. */
   isDisputed?: boolean;
-  /** Whether no further game follows at this table. */
-  isClosed?: boolean;
-  isLeaving?: boolean;
+  /** What the rules have thrown. */
   error?: Error;
 }
 
-export type Seat = Omit<Awaited<ReturnType<typeof takeSeat<object>>>, 'update'>;
+interface State extends GameState {
+  /** Set while this player is asked to check a list. A yes to its `isFirst` list is also a yes to the next game. */
+  check?: { readonly roster: Roster; readonly isFirst: boolean; answer(isAccepted: boolean): void };
+  /** Whether this page has taken part since it was opened, and has not lost its seat. */
+  hasSat?: boolean;
+  /** Whether no game has begun with the present list, so that somebody may still be checking it. */
+  isListNew?: boolean;
+  /** What this player has last passed to `ready`, and after how many games. It counts once `status()` shows it. */
+  choice?: { readonly games: number; readonly plays: boolean };
+  isLeaving?: boolean;
+}
 
-/** How long a player who leaves tries to tell the others. */
-const FAREWELL_MS = 3_000;
+/** Plays one game, and returns the outcome of each player. `update` tells the page. */
+export type Play<Own> = (
+  group: JoinedGroup,
+  about: TableGame,
+  update: (fields: GameState | Partial<Own>) => void,
+) => Promise<ReadonlyMap<string, Outcome>>;
+
+export type Seat<Own = object> = Awaited<ReturnType<typeof takeSeat<Own>>>;
+
 /** With longer messages, a liar could delay a player beyond its turn by sending them slowly. */
 export const LIMITS = { payloadBytes: 3_000 };
 
-export function invite({ storage, profile }: Place, { rules, playersMax }: Terms): Promise<string> {
-  return createInvitation({ storage, profile, seatsMax: playersMax, data: rules });
+const OTHER_RULES = 'This table has other rules than this page. Reload it, or open a new table.';
+
+/** `rows` are the standings of a table that cannot go on. */
+export function invite({ storage, profile }: Place, terms: Terms, rows?: readonly Row[]): Promise<string> {
+  return createInvitation({ storage, profile, seatsMax: terms.playersMax, data: dataOf(terms.rules, rows) });
 }
 
-/** `Own` is what the game adds to `state`. `onChange` is called when `state` or the lobby changes. */
-export async function takeSeat<Own>(place: Place, terms: Terms, invitation: string, onChange: () => void) {
-  const state: State & Partial<Own> = {};
-  function update(fields: State | Partial<Own>): void {
-    Object.assign(state, fields);
+/** Why this page cannot play at a table. Whoever has offered its list may lie. */
+export function objectionTo({ data, result, seatsMax }: TableStatus, terms: Terms): string | undefined {
+  if (seatsMax === undefined) return undefined;
+  if (readStandings(terms.rules, data, result) === undefined) return OTHER_RULES;
+  return seatsMax > terms.playersMax ? `This table has more than ${terms.playersMax} seats.` : undefined;
+}
+
+/** `Own` is what the game adds to `state`. `onChange` is called when `state` or `status()` changes. */
+export async function takeSeat<Own>(
+  place: Place,
+  terms: Terms,
+  invitation: string,
+  play: Play<Own>,
+  onChange: () => void,
+) {
+  const state = {} as State & Partial<Own>;
+  let wantsToPlay = false;
+  let knownFingerprint: string | undefined;
+
+  function confirm(roster: Roster): Promise<boolean> {
+    return new Promise((resolve) => {
+      const isFirst = !state.hasSat;
+      function answer(isAccepted: boolean): void {
+        if (isAccepted && objectionTo(table.status(), terms) !== undefined) return;
+        if (state.check?.roster !== roster) return;
+        state.check = undefined;
+        wantsToPlay = isAccepted && isFirst;
+        resolve(isAccepted);
+      }
+      // Whoever is left alone has nobody to check.
+      if (!isFirst && roster.seats.length === 1) return resolve(true);
+      state.check = { roster, isFirst, answer };
+      onChange();
+    });
+  }
+
+  function onStatus({ state: step, games, fingerprint }: TableStatus): void {
+    if (step === 'break' || step === 'playing') {
+      state.hasSat = true;
+      if (step === 'playing' || (knownFingerprint === undefined && games > 0)) knownFingerprint = fingerprint;
+      state.isListNew = fingerprint !== knownFingerprint;
+      if (wantsToPlay && step === 'break') ready().catch(console.warn);
+      wantsToPlay = false;
+    }
+    if (step === 'unnamed') state.hasSat = false;
+    state.isLeaving ||= step === 'leaving';
+    onUpdate();
+  }
+
+  function onUpdate(): void {
+    // A seat becomes free only after the game, so a leaver must not hold that up.
+    if (state.isLeaving) state.giveUp?.answer?.(true).catch(console.warn);
     onChange();
   }
 
-  const lobby = await joinLobby({
+  const table = await joinTable<Standings>({
     // Two or three players cannot outvote a liar, so every step needs all of them.
     unanimousUpTo: 3,
     ...place,
     group: { ...LIMITS, ...place.group },
     invitation,
     seatsMin: terms.playersMin,
-    confirm: () =>
-      new Promise((resolve) => update({ accept: () => objection() === undefined && resolve(true) })),
+    confirm,
+    play: rulesOf(terms, play, state, onUpdate),
   });
-  lobby.subscribe(onChange);
+  table.subscribe(onStatus);
 
-  /** Why this page cannot play with the final list. The host chooses the list, and may lie. */
-  function objection(): string | undefined {
-    const { data, seats } = lobby.status();
-    if (data !== terms.rules)
-      return 'This table has other rules than this page. Reload it, or open a new table.';
-    return seats.length > terms.playersMax
-      ? `This table has more than ${terms.playersMax} players.`
-      : undefined;
+  async function ready(plays = true): Promise<void> {
+    const { games } = table.status();
+    await table.ready(plays);
+    state.choice = { games, plays };
+    onChange();
   }
 
-  function dispute(error: Error): void {
-    console.warn(error);
-    update({ isDisputed: true });
+  function leave(options?: { readonly force?: boolean }): Promise<void> {
+    state.isLeaving = true;
+    return table.leave(options);
   }
 
-  function fail(error: Error & { code?: string }): void {
-    if (state.isLeaving) return;
-    // Others have asked a question in another way. The message names them, although they may be right.
-    if (error.code === 'ERR_IDEMPOTENCY_CONFLICT') dispute(error);
-    else update({ error: lobby.status().state === 'ended' ? lobby.status().error : error });
-  }
+  return { ...table, terms, state, ready, leave };
+}
 
-  /** Runs the rules once this player has accepted the list. Never rejects: errors go into `state`. */
-  async function run(play: (group: JoinedGroup) => Promise<unknown>): Promise<void> {
+/** Wraps one game for `joinTable`. Each game begins with a new `GameState`, which an earlier one can no longer change. */
+function rulesOf<Own>(
+  { rules }: Terms,
+  play: Play<Own>,
+  state: GameState,
+  onChange: () => void,
+): TableOptions<Standings>['play'] {
+  const used = new Set<string>();
+  return async (group, last, about) => {
+    function update(fields: GameState | Partial<Own>): void {
+      if (state.group !== group) return;
+      for (const field of Object.keys(fields)) used.add(field);
+      Object.assign(state, fields);
+      onChange();
+    }
+    for (const field of used) Reflect.deleteProperty(state, field);
+    state.group = group;
+    update({ about });
+    // Warnings point to mistakes in the rules, and to liars. That players are away, the page says itself.
+    group.addEventListener('warning', ({ detail: { code, message, hint } }) => {
+      if (code !== 'quorum-lost') console.warn(`${code}: ${message}\n${hint}`);
+      if (code === 'stream-conflict') update({ isDisputed: true });
+    });
     try {
-      const group = await lobby.group;
-      // A reload may have brought other rules since this player accepted.
-      if (objection() !== undefined) throw new Error(objection());
-      // Warnings point to mistakes in the rules, and to liars. That players are away, the page says itself.
-      group.addEventListener('warning', ({ detail: { code, message, hint } }) => {
-        if (code !== 'quorum-lost') console.warn(`${code}: ${message}\n${hint}`);
-        if (code === 'stream-conflict') update({ isDisputed: true });
-      });
-      update({ group, accept: undefined });
-      collectFarewells(group).catch(fail);
-      await play(group);
-    } catch (error) {
-      fail(error as Error);
+      // A reload may have brought other rules since this player checked the list.
+      const before = readStandings(rules, about.data, last);
+      if (before === undefined) throw new Error(OTHER_RULES);
+      const outcomes = await play(group, about, update);
+      update({ isFinished: true });
+      return addGame(before, about.seats, outcomes);
+    } catch (thrown) {
+      const error = thrown as Error & { code?: string };
+      // The table closes the group of a page that the others have overtaken.
+      if (error.code !== 'ERR_CLOSED') update({ error });
+      throw error;
     }
-    update({ isClosed: true });
-  }
-
-  /** Like a chat, these messages are only for the page. The rules never read them. A liar can send any text. */
-  async function collectFarewells(group: JoinedGroup): Promise<void> {
-    for await (const { senderName, text } of group.deliveries()) {
-      const farewell = /^leave ([0-9a-z]{88})?$/.exec(text());
-      if (farewell !== null) update({ farewells: new Map(state.farewells).set(senderName, farewell[1]) });
-    }
-  }
-
-  /** Who is `away`, and who of those has `left`. The table `isPaused` while too many are away, and `isDeserted` if too many have left. */
-  function missing() {
-    const { peers = [], tolerates } = state.group?.status() ?? {};
-    const away = peers.filter((peer) => peer.state !== 'connected');
-    const left = away.filter((peer) => peer.state === 'state-lost' || state.farewells?.has(peer.name));
-    const spare = tolerates?.absent ?? 0;
-    return {
-      away: away.map(({ name }) => name),
-      left: left.map(({ name }) => name),
-      isPaused: away.length > spare,
-      isDeserted: left.length > spare,
-    };
-  }
-
-  /** Leaves the table. `next` is the invitation of a new one, to which the others may follow. */
-  async function leave(next = ''): Promise<void> {
-    update({ isLeaving: true });
-    // This fails if too few players are left to hear it.
-    const farewell = { waitFor: 'delivered', signal: AbortSignal.timeout(FAREWELL_MS) } as const;
-    if (!missing().isDeserted) await Promise.allSettled([state.group?.broadcast(`leave ${next}`, farewell)]);
-    // At a unanimous table, another player may need this one to return for the last result. `close` keeps the storage for that.
-    const isNeeded = state.group?.status().unanimous && !state.isSettled;
-    await (isNeeded ? lobby.close() : lobby.leave());
-  }
-
-  return { lobby, terms, state, update, dispute, fail, run, objection, missing, leave };
+  };
 }

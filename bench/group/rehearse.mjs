@@ -40,6 +40,9 @@ function playTurns(count) {
 async function diceRules() {
   const { outputFiles } = await build({
     entryPoints: [fileURLToPath(new URL('../../template-group/game.ts', import.meta.url))],
+    bundle: true,
+    format: 'esm',
+    packages: 'external',
     write: false,
   });
   const code = outputFiles[0].text.replace(

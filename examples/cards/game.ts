@@ -1,17 +1,14 @@
 // The rules of Thirty-One with three open cards, also called Schwimmen. Every player runs them, and again after a reload.
 //
 // Rules cannot test hidden cards. So every move is legal with every hand, holding 31 does not end the hand, and a time-out is a
-// pass, which opens nothing. Nobody is eliminated, because every card needs every player's key.
-import { ask, type JoinedGroup, type Question, seededRandom } from 'quorumcast/group';
+// pass, which opens nothing. Whoever sits out or has given up still runs the rules, because every card needs every member's key.
+import { type JoinedGroup, type Question, seededRandom } from 'quorumcast/group';
 import * as v from 'valibot';
+import { type MoveQuestion, movesWithGivingUp, UNTIMED_MS } from '../../template-group/give-up.ts';
 import type { Back, Cards } from './lib/cards.ts';
 
 /** Change `rules` whenever you change the rules or `lib/`. Pages that differ then refuse to play together. */
-export const TERMS = { rules: 'thirty-one 2', playersMin: 2, playersMax: 6 };
-/** This ends a table well before its quota does. */
-export const HANDS_MAX = 20;
-/** The largest `timeoutMs`, which is almost 25 days. */
-const UNTIMED_MS = 2 ** 31 - 1;
+export const TERMS = { rules: 'thirty-one 3', playersMin: 2, playersMax: 6 };
 
 /** A card's value is 8 × suit + rank. */
 export const DECK = Array.from({ length: 32 }, (_, value) => value);
@@ -38,9 +35,6 @@ const POSITION = v.pipe(v.number(), v.values([0, 1, 2]));
 const MOVE = v.union([v.picklist(['pass', 'knock', 'all']), v.object({ give: POSITION, take: POSITION })]);
 export type Move = v.InferOutput<typeof MOVE>;
 
-const VOTES = ['yes', 'no'] as const;
-export type Vote = (typeof VOTES)[number];
-
 /** What all players know of one hand. They are named as in `group.members`. */
 export interface Game {
   /** Counts the hands at this table, from 1. */
@@ -57,29 +51,23 @@ export interface Game {
   player?: string;
   knocker?: string;
   /** Without a `move` the time was up. `isRenewed` says that all have passed, and that the middle has new cards. */
-  last?: { readonly player: string; readonly move?: Move; readonly isRenewed: boolean };
-  result?: { readonly scores: Map<string, number>; readonly winners: string[] };
-}
-
-/** The answer to "Another hand?". It has no counts if somebody has not voted. */
-export interface Decision {
-  readonly voters: readonly string[];
-  readonly counts: ReadonlyMap<Vote, number> | undefined;
-  readonly isAgreed: boolean;
+  last?: { readonly player: string; readonly move?: Move | 'give up'; readonly isRenewed?: boolean };
+  /** Their cards stay hidden, and they get no score. */
+  readonly gaveUp: string[];
+  /** Set once the hand is over. */
+  scores?: Map<string, number>;
 }
 
 /** How the rules reach this player's page. It gets copies, which it may change. */
 export interface View {
-  /** How long a player may think. A vote may take ten times as long. */
-  readonly turnMs: number;
-  /** Lifts the time limit of moves. Only tests do without it, because a liar chooses when the next player's clock starts. */
-  readonly isUntimed?: boolean;
+  /** How long a player may think. Only tests set it, because a liar chooses when the next player's clock starts. */
+  readonly turnMs?: number;
   show(game: Game): void;
   /** The cards that are dealt to this player. */
   onDealt(values: Map<Back, number>): void;
-  onMove(question: Question<Move>): void;
-  onVote(question: Question<Vote>): void;
-  onDecision(decision: Decision): void;
+  onMove(question: MoveQuestion<Move>): void;
+  /** This player can answer it at any time. */
+  onGiveUp?(question: Question<true>): void;
 }
 
 /** Plays one hand, and resolves to its last state. `deck` needs three cards for each player and for the middle. */
@@ -88,9 +76,23 @@ export async function playHand(
   cards: Cards,
   view: View,
   number: number,
-  deck: readonly number[] = DECK,
+  { players = group.members, deck = DECK }: { players?: readonly string[]; deck?: readonly number[] } = {},
 ): Promise<Game> {
-  const game: Game = { number, hands: new Map(), middle: [], stock: [], open: new Map(), turn: 0 };
+  const game: Game = {
+    number,
+    hands: new Map(),
+    middle: [],
+    stock: [],
+    open: new Map(),
+    turn: 0,
+    gaveUp: [],
+  };
+  const { askMove, endMoves } = movesWithGivingUp(
+    group,
+    number,
+    view.turnMs === undefined ? players : [],
+    view.onGiveUp,
+  );
   const show = (): void => view.show(structuredClone(game));
 
   async function deal(hand: Back[], holder: string): Promise<void> {
@@ -105,38 +107,57 @@ export async function playHand(
   show();
   game.stock = await cards.deck(`deck ${number}`, deck);
   // By its key, a liar could choose to have the first pick, or to sit behind a careless player. So the seats are drawn.
-  const members = seededRandom(await group.random(`order ${number}`)).shuffled(group.members);
+  const members = seededRandom(await group.random(`order ${number}`)).shuffled(players);
   const hands = members.map(() => game.stock.splice(0, 3));
   game.middle = game.stock.splice(0, 3);
   // Awaited before the first question, or a liar could spend a player's time by withholding its shares.
   await Promise.all([...hands.map((hand, seat) => deal(hand, members[seat])), turnUp(game.middle)]);
   game.hands = new Map(members.map((member, seat) => [member, hands[seat]]));
 
-  for (let passes = 0; passes < members.length; game.turn += 1) {
+  const question = { schema: MOVE, timeoutMs: view.turnMs ?? UNTIMED_MS, onChange: view.onMove };
+  const remaining = (): string[] => members.filter((member) => !game.gaveUp.includes(member));
+  /** Asks until the player has moved. Resolves to undefined once the player is out, or the only one left. */
+  async function turnOf(player: string): Promise<{ move?: Move } | undefined> {
+    while (remaining().includes(player) && remaining().length > 1) {
+      game.player = player;
+      show();
+      const { move, gaveUp } = await askMove(`move ${number} ${game.turn}`, player, question);
+      if (gaveUp === undefined) return { move };
+      game.gaveUp.push(gaveUp);
+      game.last = { player: gaveUp, move: 'give up' };
+    }
+  }
+
+  /** Who has passed since the middle has last changed, or somebody has knocked. */
+  const passed = new Set<string>();
+  for (let isExhausted = false; !isExhausted && remaining().length > 1; game.turn += 1) {
     const seat = game.turn % members.length;
     const player = members[seat];
     if (player === game.knocker) break;
-    game.player = player;
-    show();
-    const timeoutMs = view.isUntimed ? UNTIMED_MS : view.turnMs;
-    const question = { from: [player], schema: MOVE, timeoutMs, onChange: view.onMove };
-    const move = (await ask(group, `move ${number} ${game.turn}`, question)).answers.get(player);
+    const turn = await turnOf(player);
+    if (turn === undefined) continue;
+    const { move } = turn;
     if (move === 'knock') game.knocker ??= player;
     swap(hands[seat], game.middle, move ?? 'pass');
-    passes = (move ?? 'pass') === 'pass' ? passes + 1 : 0;
-    const isRenewed = passes === members.length && game.stock.length >= 3;
-    if (isRenewed) [passes, game.middle] = [0, game.stock.splice(0, 3)];
+    if ((move ?? 'pass') === 'pass') passed.add(player);
+    else passed.clear();
+    const haveAllPassed = remaining().every((member) => passed.has(member));
+    const isRenewed = haveAllPassed && game.stock.length >= 3;
+    if (isRenewed) {
+      passed.clear();
+      game.middle = game.stock.splice(0, 3);
+    }
     await turnUp(game.middle);
     game.last = { player, move, isRenewed };
+    isExhausted = haveAllPassed && !isRenewed;
   }
 
-  await turnUp(hands.flat());
-  const scores = hands.map((hand) => scoreOf(hand.flatMap((back) => game.open.get(back) ?? [])));
+  endMoves();
+  const shown = [...game.hands].filter(([member]) => remaining().includes(member));
+  await turnUp(shown.flatMap(([, hand]) => hand));
+  const valuesOf = (hand: Back[]): number[] => hand.flatMap((back) => game.open.get(back) ?? []);
   game.player = undefined;
-  game.result = {
-    scores: new Map(members.map((member, seat) => [member, scores[seat]])),
-    winners: members.filter((_, seat) => scores[seat] === Math.max(...scores)),
-  };
+  game.scores = new Map(shown.map(([member, hand]) => [member, scoreOf(valuesOf(hand))]));
   show();
   return game;
 }
@@ -145,43 +166,4 @@ export async function playHand(
 export function swap<Card>(hand: Card[], middle: Card[], move: Move): void {
   if (move === 'all') for (const at of hand.keys()) swap(hand, middle, { give: at, take: at });
   if (typeof move === 'object') [hand[move.give], middle[move.take]] = [middle[move.take], hand[move.give]];
-}
-
-/** Asks whether a majority wants another hand. Two players vote openly, since the counts would show their votes anyway. */
-export async function voteOnAnother(
-  group: JoinedGroup,
-  cards: Cards,
-  view: View,
-  number: number,
-): Promise<Decision> {
-  const topic = `again ${number}`;
-  const question = { timeoutMs: 10 * view.turnMs, onChange: view.onVote };
-  async function voteOpenly(): Promise<Omit<Decision, 'isAgreed'>> {
-    const { answers } = await ask(group, topic, { ...question, schema: v.picklist(VOTES) });
-    const votes = [...answers.values()];
-    const counts = new Map(VOTES.map((choice) => [choice, votes.filter((vote) => vote === choice).length]));
-    return {
-      voters: [...answers.keys()],
-      counts: votes.length === group.members.length ? counts : undefined,
-    };
-  }
-  const { voters, counts } = await (group.members.length > 2
-    ? cards.ballot(topic, { ...question, choices: VOTES })
-    : voteOpenly());
-  const decision = { voters, counts, isAgreed: (counts?.get('yes') ?? 0) > group.members.length / 2 };
-  view.onDecision(structuredClone(decision));
-  return decision;
-}
-
-/** Plays hands for as long as a majority wants. A hand that fails is never dealt again: a liar could choose among hands. */
-export async function playTable(
-  group: JoinedGroup,
-  cards: Cards,
-  view: View,
-  deck: readonly number[] = DECK,
-): Promise<Game[]> {
-  const games: Game[] = [];
-  do games.push(await playHand(group, cards, view, games.length + 1, deck));
-  while (games.length < HANDS_MAX && (await voteOnAnother(group, cards, view, games.length)).isAgreed);
-  return games;
 }

@@ -1,67 +1,48 @@
-// Runs the rules at one player's seat, and keeps what the page shows of them. Lobby and seat are the template's.
-import type { Question } from 'quorumcast/group';
-import { type Place, type Seat, takeSeat } from '../../template-group/seat.ts';
-import { type Decision, type Game, type Move, playTable, TERMS, type View, type Vote } from './game.ts';
-import { type Back, CheatError, LIMITS, openCards } from './lib/cards.ts';
+// Runs the rules at one player's seat, and keeps what the page shows of them. The seat is the template's.
+import type { MoveQuestion } from '../../template-group/give-up.ts';
+import { type Place, type Play, type Seat, takeSeat } from '../../template-group/seat.ts';
+import { outcomesOf } from '../../template-group/standings.ts';
+import { type Game, type Move, playHand, TERMS, type View } from './game.ts';
+import { type Back, LIMITS, openCards } from './lib/cards.ts';
 import type { CardsOptions } from './lib/protocol.ts';
 
-export interface Settings extends Place, Pick<CardsOptions, 'cache' | 'compute'> {
-  /** A vote may take ten times this long. Moves have no limit. */
-  readonly turnMs: number;
-}
+export interface Settings extends Place, Pick<CardsOptions, 'cache' | 'compute'> {}
 
 interface State {
   game: Game;
   dealt: ReadonlyMap<Back, number>;
-  /** Who shuffles the cards or the votes at present. */
+  /** Who shuffles the cards at present. */
   shuffler: string;
-  move: Question<Move>;
-  vote: Question<Vote>;
-  /** The result of the latest vote, until the next hand has its own result. */
-  decision: Decision;
-  /** Names a player once for each hand that it has won. */
-  wins: readonly string[];
-  caught: CheatError;
+  move: MoveQuestion<Move>;
 }
 
-export type Table = Seat & { readonly state: Partial<State> };
+export type Table = Seat<State>;
 
-/** `onChange` is called when `state` or the lobby changes. */
-export async function openTable(
-  { turnMs, cache, compute, ...place }: Settings,
+/** `onChange` is called when `state` or `status()` changes. */
+export function openTable(
+  { cache, compute, ...place }: Settings,
   invitation: string,
   onChange: () => void,
 ): Promise<Table> {
-  // Unanimous at every size that a lobby allows, so that no host can weaken the table by inventing guests.
-  const seat = await takeSeat<State>(
-    { ...place, unanimousUpTo: 64, group: LIMITS },
-    TERMS,
-    invitation,
-    onChange,
-  );
-  const { state, update } = seat;
-  const view: View = {
-    turnMs,
-    isUntimed: true,
-    show(game) {
-      if (game.result) update({ decision: undefined, wins: [...(state.wins ?? []), ...game.result.winners] });
-      update({ game, move: undefined, vote: undefined });
-    },
-    onDealt: (dealt) => update({ dealt }),
-    onMove: (move) => update({ move }),
-    onVote: (vote) => update({ vote }),
-    onDecision: (decision) => update({ decision }),
+  // If a cheat is caught, this throws, and the table stops. Dealing again would let a liar choose among hands.
+  const play: Play<State> = async (group, { number, players }, update) => {
+    const view: View = {
+      show: (game) => update({ game, move: undefined }),
+      onDealt: (dealt) => update({ dealt }),
+      onMove: (move) => update({ move }),
+      onGiveUp: (giveUp) => update({ giveUp }),
+    };
+    const cards = await openCards(group, { cache, compute, onShuffle: (shuffler) => update({ shuffler }) });
+    return outcomesOfHand(await playHand(group, cards, view, number, { players }));
   };
-  void seat.run(async (group) => {
-    try {
-      const cards = await openCards(group, { cache, compute, onShuffle: (shuffler) => update({ shuffler }) });
-      await playTable(group, cards, view);
-    } catch (error) {
-      if (!(error instanceof CheatError)) throw error;
-      return update({ caught: error });
-    }
-    // Once this round closes, all have stored their results, and leaving may delete the storage. The page does not wait for it.
-    group.gather('end', '').then(() => update({ isSettled: true }), seat.fail);
-  });
-  return seat;
+  // Unanimous at every size that a table allows, so that nobody can weaken it by inventing guests.
+  return takeSeat({ ...place, unanimousUpTo: 64, group: LIMITS }, TERMS, invitation, play, onChange);
+}
+
+/** They include the cards of the showdown, so that a page can draw it after a reload. */
+export function outcomesOfHand({ hands, open, scores = new Map() }: Game): ReturnType<typeof outcomesOf> {
+  const outcomes = outcomesOf([...hands.keys()], scores);
+  for (const [player, outcome] of outcomes)
+    if (scores.has(player)) outcome.shown = hands.get(player)?.flatMap((back) => open.get(back) ?? []) ?? [];
+  return outcomes;
 }

@@ -1,13 +1,15 @@
 // The frame of the page: it opens the table that the address names, and draws after every change. Nothing here depends on the game.
 import type { ComponentType, ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
-import { invite, type Place, type Seat, type Terms } from '../seat.ts';
+import { invite, objectionTo, type Place, type Seat, type Terms } from '../seat.ts';
+import { useRememberedStandings } from './carried.ts';
 import { keepFocusIn } from './focus.ts';
-import { Checking, Waiting } from './lobby.tsx';
-import { type GoTo, Notices } from './notices.tsx';
-import { Action, Problem } from './parts.tsx';
+import { Exits, Leaving } from './leaving.tsx';
+import { Checking, Knocking, Waiting } from './lobby.tsx';
+import { NewTable } from './notices.tsx';
+import { Action, Code, Problem } from './parts.tsx';
 import { home, INVITATION, placeOfPage } from './place.ts';
-import { NoRelay, Relays } from './share.tsx';
+import { Link, NoRelay, Relays } from './share.tsx';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 
 /** What a game puts into the frame. */
@@ -17,18 +19,21 @@ interface App<Table extends Seat> {
   /** The command that serves this page to the local network. */
   readonly phonesCommand: string;
   open(place: Place, invitation: string, onChange: () => void): Promise<Table>;
-  /** Whether a game has ended, and the next has not begun. `Board` then offers new tables. */
-  isOver(table: Table): boolean;
   /** Shown above the rules on the first page. */
   readonly Welcome: ComponentType;
   readonly Rules: ComponentType;
-  /** Shown once this player has accepted the list. It puts `notices` below its buttons, which a liar could otherwise shift under a finger. */
-  readonly Board: ComponentType<{ table: Table; goTo: GoTo; notices: ReactNode }>;
-  /** What a link for watching opens. */
+  /** Shown during games and between them. It includes `Break` and `Notices`. */
+  readonly Board: ComponentType<{ table: Table }>;
+  /** Shown for as long as this player has a seat. It makes links for watching. */
+  readonly Watchers?: ComponentType<{ table: Table }>;
+  /** What such a link opens. */
   readonly Screen?: ComponentType<{ code: string }>;
 }
 
-const place = placeOfPage();
+interface Props<Table extends Seat> {
+  readonly app: App<Table>;
+  readonly table: Table;
+}
 
 export async function startPage<Table extends Seat>(app: App<Table>): Promise<void> {
   const main = document.querySelector('main') as HTMLElement;
@@ -41,12 +46,16 @@ export async function startPage<Table extends Seat>(app: App<Table>): Promise<vo
   function content() {
     if (app.Screen && code !== undefined) return <app.Screen code={code} />;
     if (!INVITATION.test(location.href)) return <Start app={app} />;
-    const error = failure ?? table?.state.error;
-    // Once there is a board, no error hides it: a loser could cause one.
-    if (error !== undefined && table?.state.group === undefined) return <Failure error={error} />;
+    if (failure !== undefined) return <Failure error={failure} />;
     return table ? <AtTable app={app} table={table} /> : <p role="status">Opening the table…</p>;
   }
   function draw(): void {
+    const { state, error } = table?.status() ?? {};
+    if (state === 'ended' && error === undefined && table?.state.isLeaving) {
+      table = undefined;
+      location.replace(home());
+      return;
+    }
     root.render(
       <>
         <h1>{app.title}</h1>
@@ -61,8 +70,8 @@ export async function startPage<Table extends Seat>(app: App<Table>): Promise<vo
   draw();
   if (code !== undefined || !INVITATION.test(location.href)) return;
   try {
-    table = await app.open(place, location.href, draw);
-    history.replaceState(null, '', `#${table.lobby.invitation}`);
+    table = await app.open(placeOfPage(), location.href, draw);
+    history.replaceState(null, '', `#${table.invitation}`);
   } catch (error) {
     failure = error as Error;
   }
@@ -74,7 +83,7 @@ function Start<Table extends Seat>({ app }: { app: App<Table> }) {
     <>
       <app.Welcome />
       <app.Rules />
-      <Action look="main" run={async () => location.assign(`#${await invite(place, app.terms)}`)}>
+      <Action look="main" run={async () => location.assign(`#${await invite(placeOfPage(), app.terms)}`)}>
         Open a table
       </Action>
     </>
@@ -91,55 +100,61 @@ function Failure({ error }: { error: Error }) {
   );
 }
 
-function AtTable<Table extends Seat>({ app, table }: { app: App<Table>; table: Table }) {
-  const { group, error, isClosed, isLeaving } = table.state;
-  const { state, waitingFor, unanimous } = table.lobby.status();
-  const isOpen = !isClosed && !table.missing().isDeserted;
-  const isOver = app.isOver(table);
-  useWakeLock(needsScreen(table, isOver));
-
-  const warning = unanimous ? 'Leave, and end this game for everybody?' : 'Leave this table for good?';
-  const mayLeave = () => isOver || !isOpen || confirm(warning);
-  async function leave(): Promise<void> {
-    if (mayLeave()) await table.leave().finally(() => location.replace(home()));
-  }
-  async function goTo(invitation?: string): Promise<void> {
-    if (!mayLeave()) return;
-    const next = invitation ?? (await invite(place, app.terms));
-    await table
-      .leave(invitation === undefined ? next : undefined)
-      .finally(() => location.replace(`#${next}`));
-  }
-
-  if (isLeaving) return <p role="status">Leaving the table…</p>;
+export function AtTable<Table extends Seat>({ app, table }: Props<Table>) {
+  const { state, member, waitingFor, error } = table.status();
+  const { hasSat, isLeaving } = table.state;
+  useWakeLock(needsScreen(table));
+  useRememberedStandings(table);
+  if (state === 'ended' && (error !== undefined || !isLeaving))
+    return <Failure error={error ?? new Error('This page has closed its table.')} />;
+  if (isLeaving) return <Leaving seat={table} />;
+  const isSeated = state === 'break' || state === 'playing';
   return (
     <>
-      {waitingFor === 'relay' && <NoRelay />}
-      {group ? (
-        <app.Board
-          table={table}
-          goTo={goTo}
-          notices={
-            <>
-              <Relays seat={table} />
-              {error ? <Failure error={error} /> : <Notices seat={table} isOver={isOver} goTo={goTo} />}
-            </>
-          }
-        />
-      ) : (
-        <>
-          {state === 'started' ? (
-            <Checking seat={table} />
-          ) : (
-            <Waiting seat={table} phonesCommand={app.phonesCommand} />
-          )}
-          {waitingFor !== 'relay' && <Relays seat={table} />}
-          <app.Rules />
-        </>
+      {waitingFor === 'relay' && !isSeated && <NoRelay />}
+      {isSeated ? <app.Board table={table} /> : <Entrance app={app} table={table} />}
+      {(waitingFor !== 'relay' || isSeated) && <Relays seat={table} />}
+      {isSeated ? <About app={app} table={table} /> : <app.Rules />}
+      {app.Watchers && hasSat && member !== undefined && <app.Watchers table={table} />}
+      <Exits seat={table} />
+    </>
+  );
+}
+
+/** The screens of a player who has no seat yet, or must check the list again. */
+function Entrance<Table extends Seat>({ app, table }: Props<Table>): ReactNode {
+  const status = table.status();
+  const { check } = table.state;
+  if (status.state === 'knocking') return <Knocking seat={table} />;
+  if (status.state === 'confirming') {
+    if (check !== undefined) return <Checking key={check.roster.fingerprint} seat={table} check={check} />;
+    return status.error ? <Failure error={status.error} /> : <p role="status">One moment…</p>;
+  }
+  const objection = objectionTo(status, app.terms);
+  if (objection !== undefined) return <Failure error={new Error(objection)} />;
+  return <Waiting seat={table} phonesCommand={app.phonesCommand} />;
+}
+
+/** While somebody may be checking a new list, the others must see its code. */
+function About<Table extends Seat>({ app, table }: Props<Table>) {
+  const { fingerprint } = table.status();
+  return (
+    <>
+      {table.state.isListNew && (
+        <section id="fingerprint">
+          <small>Whoever is checking the list of players must read this code:</small>
+          <Code value={fingerprint} />
+        </section>
       )}
-      <Action look="quiet" run={leave}>
-        Leave
-      </Action>
+      <details>
+        <summary>Rules, code and link</summary>
+        <app.Rules />
+        <Code value={fingerprint} />
+        <Link seat={table} phonesCommand={app.phonesCommand} />
+        <section>
+          <NewTable seat={table} />
+        </section>
+      </details>
     </>
   );
 }

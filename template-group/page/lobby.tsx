@@ -1,62 +1,78 @@
-// The page before the game: who has come, and the check of the final list.
+// The page on the way to a seat: who has come, a latecomer's code, and the check of the list.
 import { useState } from 'react';
-import type { Seat } from '../seat.ts';
-import { Action, Avatar, Fingerprint, Problem, sentence } from './parts.tsx';
+import { objectionTo, type Seat } from '../seat.ts';
+import { useIsCarriedTruly } from './carried.ts';
+import { Action, Avatar, Code, Problem, Prose } from './parts.tsx';
 import { Link } from './share.tsx';
+import { isolated, joined, rowsAt, sentence } from './words.ts';
 
 export function Waiting({ seat, phonesCommand }: { seat: Seat; phonesCommand: string }) {
-  const { lobby } = seat;
-  const { state, seats, reason, waitingFor } = lobby.status();
+  const { state, seats, member, reason, waitingFor } = seat.status();
   const missing = seat.terms.playersMin - seats.length;
-  let progress = lobby.isHost ? 'Start when everybody is here.' : 'Waiting for the host to start.';
+  const isNamed = state !== 'unnamed';
+  let progress = seat.isHost ? 'Start when everybody is here.' : 'Waiting for the host to start.';
   if (missing > 0) progress = `Waiting for at least ${missing} more.`;
   if (state === 'joining') progress = 'Asking the host for a seat…';
-  if (state === 'unnamed') progress = '';
+  if (!isNamed) progress = '';
   return (
     <>
-      {state === 'unnamed' && <NameForm seat={seat} />}
+      {!isNamed && <NameForm seat={seat} />}
       <section className="felt" hidden={seats.length === 0 && progress === '' && waitingFor === undefined}>
         <h2>At the table</h2>
         <ul className="seats">
-          {seats.map(({ member, name, isPresent }, at) => (
-            <li key={member}>
-              <Avatar name={name} />
-              <bdi>{name}</bdi>
-              <small>
-                {[at === 0 && 'host', member === lobby.member && 'you', !isPresent && 'away']
-                  .filter(Boolean)
-                  .join(', ')}
-              </small>
-              {lobby.isHost && at > 0 && (
-                <Action look="quiet" run={() => lobby.remove(member)}>
-                  <span aria-hidden>✕</span>
-                  <span className="spoken">Remove {name}</span>
-                </Action>
-              )}
-            </li>
+          {seats.map((one, at) => (
+            <Chip
+              key={one.member}
+              name={one.name}
+              notes={[at === 0 && 'host', one.member === member && 'you', !one.isPresent && 'away']}
+            />
           ))}
         </ul>
         <p role="status">{waitingFor === undefined ? progress : sentence(reason)}</p>
         {waitingFor === 'host' && <small>Ask the host to return to this page, and to keep it open.</small>}
+        {seat.isHost && isNamed && <small>Keep this page open, or nobody can sit down.</small>}
       </section>
-      {state !== 'unnamed' && <Link lobby={lobby} phonesCommand={phonesCommand} />}
-      {lobby.isHost && state !== 'unnamed' && (
-        <Action look="main" disabled={missing > 0} run={() => lobby.start()}>
+      {seat.isHost && isNamed && (
+        <Action look="main" disabled={missing > 0} run={() => seat.start()}>
           Start
         </Action>
+      )}
+      {isNamed && <Link seat={seat} phonesCommand={phonesCommand} />}
+      {seat.isHost && seats.length > 1 && (
+        <details>
+          <summary>Remove somebody</summary>
+          <section>
+            {seats.slice(1).map((guest) => (
+              <Action key={guest.member} run={() => seat.remove(guest.member)}>
+                {`Remove ${isolated(guest.name)}`}
+              </Action>
+            ))}
+          </section>
+        </details>
       )}
     </>
   );
 }
 
-function NameForm({ seat: { lobby } }: { seat: Seat }) {
+function Chip({ name, notes }: { name: string; notes: readonly (string | false)[] }) {
+  return (
+    <li>
+      <Avatar name={name} />
+      <bdi translate="no">{name}</bdi>
+      <small>{notes.filter(Boolean).join(', ')}</small>
+    </li>
+  );
+}
+
+function NameForm({ seat }: { seat: Seat }) {
   const [name, setName] = useState('');
   const [error, setError] = useState<Error>();
+  const { seats } = seat.status();
   return (
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        lobby.setName(name).catch(setError);
+        seat.setName(name).catch(setError);
       }}
     >
       <label htmlFor="name">Your name</label>
@@ -70,47 +86,85 @@ function NameForm({ seat: { lobby } }: { seat: Seat }) {
       <button type="submit" className="main">
         Sit down
       </button>
-      <Problem error={error ?? lobby.status().error} />
+      <Problem error={error ?? seat.status().error} />
+      {!seat.isHost && seats.length === 0 && (
+        <small>Have you played here? The same name keeps your wins.</small>
+      )}
     </form>
   );
 }
 
-/** What this table withstands. A host who invents guests changes that, so everybody reads it before the game. */
-function safetyOf({ lobby }: Seat): string {
-  const { unanimous, seats } = lobby.status();
-  if (unanimous)
+export function Knocking({ seat }: { seat: Seat }) {
+  const { code, reason } = seat.status();
+  return (
+    <>
+      <section id="knocking">
+        <h2>Ask the players to let you in</h2>
+        <p>This table has started. Between two games, their pages show your name. Read this code to them:</p>
+        <Code value={code} />
+        {reason !== '' && <p role="status">{sentence(reason)}</p>}
+      </section>
+      <details>
+        <summary>Use another name</summary>
+        <NameForm seat={seat} />
+      </details>
+    </>
+  );
+}
+
+/** What a list withstands. Whoever invents guests changes that, so everybody reads it before playing. */
+function safetyOf(count: number, isUnanimous: boolean): string {
+  if (isUnanimous)
     return 'Nobody can rig this table, but any one player can stop the game: a loser can withhold the result, or never move. Turns have no time limit.';
-  const liars = Math.floor((seats.length - 1) / 3);
-  const who = liars === 1 ? '1 player who cheats or leaves' : `${liars} players who cheat or leave`;
+  const liars = Math.floor((count - 1) / 3);
+  const who = liars === 1 ? '1 player who cheats or is away' : `${liars} players who cheat or are away`;
   return `This table withstands ${who}, but ${liars + 1} together could rig or stop the game.`;
 }
 
-export function Checking({ seat }: { seat: Seat }) {
-  const { lobby } = seat;
-  const objection = seat.objection();
-  const { accept } = seat.state;
+export function Checking({ seat, check }: { seat: Seat; check: NonNullable<Seat['state']['check']> }) {
+  const { seats, unanimous = false, fingerprint } = check.roster;
+  const { member, games } = seat.status();
+  const objection = objectionTo(seat.status(), seat.terms);
+  const question =
+    seats.length === 2
+      ? 'Is the other player a person whom you know?'
+      : `Is each of the other ${seats.length - 1} a different person whom you know?`;
   return (
     <>
       <section id="check">
-        <h2>Check before you play</h2>
-        <p className="note">{safetyOf(seat)}</p>
-        <p>Is each of these {lobby.status().seats.length} a different person whom you know?</p>
+        <h2>{check.isFirst ? 'Check before you play' : 'The table has changed'}</h2>
+        <p className="note">{safetyOf(seats.length, unanimous)}</p>
+        <p>{question}</p>
         <ul className="seats">
-          {lobby.status().seats.map(({ member, name }) => (
-            <li key={member}>
-              <Avatar name={name} />
-              <bdi>{name}</bdi>
-              <small>{member === lobby.member && 'you'}</small>
-            </li>
+          {seats.map((one) => (
+            <Chip key={one.member} name={one.name} notes={[one.member === member && 'you']} />
           ))}
         </ul>
         <p>Ask them: do they all read this code?</p>
-        <Fingerprint seat={seat} />
+        <Code value={fingerprint} />
+        {games === 0 && <Carried seat={seat} />}
         {objection !== undefined && <p role="alert">{objection}</p>}
       </section>
-      <Action look="main" disabled={accept === undefined || objection !== undefined} run={() => accept?.()}>
-        Yes to both: play
+      <Action look="main" disabled={objection !== undefined} run={() => check.answer(true)}>
+        {check.isFirst ? 'Yes to both: play' : 'Yes to both: go on'}
       </Action>
+      <Action run={() => check.answer(false)}>No</Action>
     </>
+  );
+}
+
+/** The wins that a new table takes over. */
+function Carried({ seat }: { seat: Seat }) {
+  const isTrue = useIsCarriedTruly(seat);
+  const rows = rowsAt(seat).filter(({ wins }) => wins > 0);
+  if (rows.length === 0) return null;
+  let verdict = 'This device has not counted them.';
+  if (isTrue !== undefined)
+    verdict = `They ${isTrue ? 'match' : 'differ from'} the last standings on this device.`;
+  const wins = joined(rows.map(({ name, wins }) => `${isolated(name)} ${wins}`));
+  return (
+    <p id="carried" className="note" role={isTrue === false ? 'alert' : undefined}>
+      <Prose text={`Wins from an earlier table: ${wins}. ${verdict}`} />
+    </p>
   );
 }

@@ -1,16 +1,6 @@
 // Small parts that any game's page needs.
-import type { Question } from 'quorumcast/group';
 import { type ReactNode, useEffect, useState } from 'react';
-import type { Seat } from '../seat.ts';
-
-/** A longer limit stands for none. */
-const COUNTDOWN_SECONDS_MAX = 86_400;
-
-/** Isolates each name, so that one in a right-to-left script does not reorder the sentence. `viewer` is called "you". */
-export const listOf = ({ lobby }: Seat, members: readonly string[], viewer?: string): string =>
-  new Intl.ListFormat('en').format(
-    members.map((member) => (member === viewer ? 'you' : `\u2068${lobby.nameOf(member)}\u2069`)),
-  );
+import { sentence } from './words.ts';
 
 /**
  * Draws a text that can change. A browser that translates the page replaces its text nodes, and React would go on updating the old
@@ -48,24 +38,6 @@ export function Avatar({ name }: { name: string }) {
   );
 }
 
-export function secondsLeft({ dueAt }: { dueAt?: number } = {}): number | undefined {
-  return dueAt === undefined ? undefined : Math.max(0, Math.ceil((dueAt - Date.now()) / 1_000));
-}
-
-/** Says whose answers are missing, and how long they have. */
-export function progressOf(seat: Seat, question: Pick<Question, 'awaited' | 'dueAt'>): string {
-  const seconds = secondsLeft(question) ?? Infinity;
-  const time = seconds > COUNTDOWN_SECONDS_MAX ? '' : ` ${seconds} s left`;
-  return `Waiting for ${listOf(seat, question.awaited, seat.lobby.member)}.${time}`;
-}
-
-/** Says why nothing moves, if the group knows. */
-export function delayOf(seat: Seat): string | undefined {
-  const { peers = [], waitingFor = [] } = seat.state.group?.status() ?? {};
-  if (peers.every(({ state }) => state !== 'connected')) return 'No connection to the other players';
-  return waitingFor.length > 0 ? `Waiting for ${listOf(seat, waitingFor)}` : undefined;
-}
-
 /** Whether `condition` has held for `ms` without a break. */
 export function useHasLasted(condition: boolean, ms: number): boolean {
   const [hasLasted, setLasted] = useState(false);
@@ -77,13 +49,9 @@ export function useHasLasted(condition: boolean, ms: number): boolean {
   return condition && hasLasted;
 }
 
-/** Players who read the same code have the same list of players. */
-export function Fingerprint({ seat }: { seat: Seat }) {
-  return <code translate="no">{seat.lobby.status().fingerprint?.replaceAll('-', ' ')}</code>;
-}
-
-export function sentence(text: string): string {
-  return text.replace(/^./, (first) => first.toUpperCase()).replace(/[^.]$/, '$&.');
+/** Players who read the same code have the same list of players, or mean the same device. */
+export function Code({ value = '' }: { value: string | undefined }) {
+  return <code translate="no">{value.replaceAll('-', ' ')}</code>;
 }
 
 /** The errors of quorumcast have a `hint`. */
@@ -113,7 +81,7 @@ export function Action({ run, look = 'plain', disabled = false, children }: Acti
   return (
     <>
       <button type="button" className={look} aria-disabled={disabled || isBusy} onClick={onClick}>
-        {children}
+        {typeof children === 'string' ? <Prose text={children} /> : children}
       </button>
       <Problem error={error} />
     </>

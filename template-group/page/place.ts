@@ -1,7 +1,7 @@
 // The address of this page, its relays and its storage.
 import type { Place } from '../seat.ts';
 
-/** Some mail filters turn a link's # into %23. `joinLobby` refuses such a link, and says what to do. */
+/** Some mail filters turn a link's # into %23. `joinTable` refuses such a link, and says what to do. */
 export const INVITATION = /(#|%(25)*23).*/;
 export const home = (): string => location.href.replace(INVITATION, '');
 

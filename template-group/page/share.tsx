@@ -1,5 +1,4 @@
 // How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relays.
-import type { Lobby } from 'quorumcast/lobby';
 import { useEffect, useMemo, useState } from 'react';
 import { renderSVG } from 'uqr';
 import type { Seat } from '../seat.ts';
@@ -12,7 +11,7 @@ const PATIENCE_MS = 3_000;
 const isLocal = (): boolean => /^((.*\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
 
 /** A link to this page, to scan or to copy. */
-export function Address({ fragment, label }: { fragment: string; label: string }) {
+export function Address({ id, fragment, label }: { id: string; fragment: string; label: string }) {
   const [isCopied, setCopied] = useState(false);
   const link = `${location.origin}${location.pathname}#${fragment}`;
   const code = useMemo(
@@ -21,10 +20,10 @@ export function Address({ fragment, label }: { fragment: string; label: string }
   );
   return (
     <>
-      <label htmlFor="link">{isLocal() ? 'This link works only on this computer' : label}</label>
+      <label htmlFor={id}>{isLocal() ? 'This link works only on this computer' : label}</label>
       {!isLocal() && <img className="qr" src={code} alt="QR code of the link" />}
       <div className="row">
-        <input id="link" value={link} readOnly onFocus={(event) => event.target.select()} />
+        <input id={id} value={link} readOnly onFocus={(event) => event.target.select()} />
         <Action run={() => navigator.clipboard.writeText(link).then(() => setCopied(true))}>
           {isCopied ? 'Copied' : 'Copy'}
         </Action>
@@ -33,17 +32,16 @@ export function Address({ fragment, label }: { fragment: string; label: string }
   );
 }
 
-export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: string }) {
-  const { invitation, isHost } = lobby;
+export function Link({ seat, phonesCommand }: { seat: Seat; phonesCommand: string }) {
+  const { invitation } = seat;
   return (
     <section>
-      <Address fragment={invitation} label="Share this only with the players" />
+      <Address id="link" fragment={invitation} label="Share this only with the players" />
       {isLocal() && (
         <small>
-          For friends on your network, run <kbd>{phonesCommand}</kbd>
+          For friends on your network, run <kbd translate="no">{phonesCommand}</kbd>
         </small>
       )}
-      {isHost && <p className="note">Come back to this page: nobody can sit down while you are away.</p>}
       {(isLocal() || import.meta.env.DEV) && (
         <Action look="quiet" run={() => open(`?player=${Date.now()}#${invitation}`, '_blank', 'noopener')}>
           Open a tab for another player
@@ -55,7 +53,7 @@ export function Link({ lobby, phonesCommand }: { lobby: Lobby; phonesCommand: st
 
 /** One of several relays is enough, so only the loss of all is a warning. */
 export function Relays({ seat }: { seat: Seat }) {
-  const { transports = [] } = (seat.state.group ?? seat.lobby).status();
+  const { transports = [] } = seat.status();
   const down = transports.filter(({ connected }) => !connected).length;
   const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
   if (!useHasLasted(down > 0, PATIENCE_MS)) return null;
@@ -63,13 +61,13 @@ export function Relays({ seat }: { seat: Seat }) {
     return isCutOff && <p role="alert">No relay answers. This page keeps trying.</p>;
   return (
     <small id="relays">
-      {down} of {transports.length} relays {down === 1 ? 'is' : 'are'} down. One is enough to play.
+      {`${down} of ${transports.length} relays ${down === 1 ? 'is' : 'are'} down. One is enough to play.`}
     </small>
   );
 }
 
 /**
- * Shown in the lobby while no relay can be reached. iOS is reported to load a page after a warning about its certificate, and still to refuse
+ * Shown while no relay can be reached. iOS is reported to load a page after a warning about its certificate, and still to refuse
  * `wss:`. Only the server of `npm run phones` has a certificate to offer.
  */
 export function NoRelay() {
@@ -85,7 +83,7 @@ export function NoRelay() {
   }, []);
   if (help === undefined) return null;
   const addresses = relaysOfPage().map((relay) => relay.replace(/\?.*/, ''));
-  if (help === 'address') return <p role="alert">No relay answers at {addresses.join(' or ')}.</p>;
+  if (help === 'address') return <p role="alert">{`No relay answers at ${addresses.join(' or ')}.`}</p>;
   return (
     <section id="trust">
       <h2>This browser refuses to connect</h2>

@@ -1,9 +1,12 @@
 import { useEffect } from 'react';
 import type { Seat } from '../seat.ts';
+import { presenceAt } from './presence.ts';
 
-/** Farewells count only once the game `isOver`: a liar could say that it leaves, and return when this phone has locked. */
-export function needsScreen(seat: Seat, isOver: boolean): boolean {
-  return !seat.state.isClosed && !(isOver && seat.missing().isDeserted);
+/** Absences count only between games: a liar could go away during one, and return when this phone has locked. */
+export function needsScreen(seat: Seat): boolean {
+  const { state } = seat.status();
+  const { halt } = presenceAt(seat);
+  return state !== 'ended' && !(state === 'break' && halt === 'absence');
 }
 
 /** Keeps the screen on while `isWanted`. A player who waits does not touch the phone, and a locked phone counts as absent. */

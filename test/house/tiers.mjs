@@ -32,7 +32,7 @@ export const needsBuild = (file) =>
 
 /** Whether a file changes or watches its process. Reading facts such as the platform does not count. @type {Trait} */
 export const needsOwnProcess = (file) =>
-  /\b(vi|globalThis)\.\w|\bprocess\.(?!(platform|execPath|gete?uid|pid)\b|env\['\w+'\] [!=]==)\w|\.prototype\b|watchProcess|patchEngine|garbage\.ts'/.test(
+  /\b(vi|globalThis)\.\w|\bprocess\.(?!(platform|execPath|gete?uid|pid)\b|env\['\w+'\] [!=]==)\w|\.prototype\b|watchProcess|patchEngine|(garbage|screens)\.ts'/.test(
     textOf(file),
   );
 

@@ -7,6 +7,6 @@ export function translate(document): void {
   const nodes = [];
   while (walker.nextNode()) nodes.push(walker.currentNode);
   for (const node of nodes)
-    if (node.parentElement.closest('font, script, [translate=no]') === null)
+    if (node.parentElement.closest('font, script, [translate=no], .notranslate') === null)
       node.replaceWith(Object.assign(document.createElement('font'), { textContent: node.data }));
 }

@@ -1,42 +1,55 @@
-// The page from the first shuffle on.
+// The page during a hand, and between two.
 import type { ReactNode } from 'react';
-import { type GoTo, Stall } from '../../../template-group/page/notices.tsx';
-import { delayOf, Fingerprint, listOf, Prose, useHasLasted } from '../../../template-group/page/parts.tsx';
+import { Break } from '../../../template-group/page/break.tsx';
+import { Notices } from '../../../template-group/page/notices.tsx';
+import { Prose, useHasLasted } from '../../../template-group/page/parts.tsx';
+import { presenceAt } from '../../../template-group/page/presence.ts';
+import { delayOf, listOf, STOPPED } from '../../../template-group/page/words.ts';
 import { TERMS } from '../game.ts';
+import { CheatError } from '../lib/cards.ts';
 import type { Table } from '../table.ts';
 import { Fan } from './card.tsx';
-import { Showdown, tallyOf } from './showdown.tsx';
+import { FormerPlayers, Showdown } from './showdown.tsx';
 import { Turn } from './turn.tsx';
 
-export function Board({ table, goTo, notices }: { table: Table; goTo: GoTo; notices: ReactNode }): ReactNode {
-  const { game, caught, isClosed } = table.state;
-  const isOpen = !isClosed && !table.missing().isDeserted;
+/** The table usually agrees on a result in less than this. */
+const AGREEMENT_MS = 5_000;
+
+export function Board({ table }: { table: Table }): ReactNode {
+  const { state, games } = table.status();
+  const { error } = table.state;
+  const isPlaying = state === 'playing';
+  const game = table.state.game?.number === games + 1 ? table.state.game : undefined;
+  const isOverdue = useHasLasted(isPlaying && game?.scores !== undefined, AGREEMENT_MS);
+  const isCaught = isPlaying && error instanceof CheatError;
   function scene(): ReactNode {
-    if (game?.result)
-      return <Showdown table={table} game={game} result={game.result} isOpen={isOpen} goTo={goTo} />;
-    // Also if a player has left: it could return.
-    if (game?.player) return <Turn table={table} game={game} isOpen={!isClosed} />;
-    return isOpen && (game ? <Shuffling table={table} /> : <Gathering table={table} />);
+    if (isCaught) return <Cheat table={table} error={error} />;
+    if (!isPlaying || game?.scores) return <Showdown table={table} />;
+    return game?.player ? <Turn table={table} game={game} /> : <Shuffling table={table} />;
   }
   return (
     <>
-      {caught && (
-        <section id="cheat" role="alert">
-          <h2>
-            The player <Prose text={listOf(table, [caught.cheat])} /> has sent an invalid {caught.kind}
-          </h2>
-          <p>This page has refused it, and has ended the game. A correct page never sends one.</p>
-        </section>
-      )}
       {scene()}
-      {notices}
-      {isOpen && <Stall seat={table} goTo={goTo} />}
-      <details>
-        <summary>The rules, and this table's code</summary>
-        <Rules />
-        <Fingerprint seat={table} />
-      </details>
+      {isOverdue && <small className="aside">Not all pages have confirmed this hand.</small>}
+      {!isPlaying && (
+        <div className="turn" id="break">
+          <Break seat={table} />
+          <FormerPlayers table={table} />
+        </div>
+      )}
+      <Notices seat={table} hasReason={isCaught} />
     </>
+  );
+}
+
+function Cheat({ table, error: { cheat, kind } }: { table: Table; error: CheatError }): ReactNode {
+  return (
+    <section id="cheat" role="alert">
+      <h2>
+        <Prose text={`The player ${listOf(table, [cheat])} has sent an invalid ${kind}`} />
+      </h2>
+      <p>This page has refused it, and has ended the game. A correct page never sends one.</p>
+    </section>
   );
 }
 
@@ -59,51 +72,40 @@ export function Rules(): ReactNode {
         new cards. After a knock the others move once more.
       </p>
       <small>
-        For {TERMS.playersMin} to {TERMS.playersMax} players, who must all stay. The cryptography has had no
-        audit: play for no stakes.
+        For {TERMS.playersMin} to {TERMS.playersMax} players. Every seat's page must stay open. The
+        cryptography has had no audit: play for no stakes.
       </small>
     </div>
   );
 }
 
-function Gathering({ table }: { table: Table }): ReactNode {
-  const { away } = table.missing();
-  return (
-    <section>
-      <h2>
-        {away.length > 0 ? `Waiting for ${listOf(table, away)}` : (delayOf(table) ?? 'Exchanging keys…')}
-      </h2>
-      <p>The game begins when everybody has checked this code.</p>
-      <Fingerprint seat={table} />
-    </section>
-  );
-}
-
 function Shuffling({ table }: { table: Table }): ReactNode {
-  const { lobby, state } = table;
-  const { shuffler, decision, group } = state;
+  const { shuffler, game, group } = table.state;
   const members = group?.members ?? [];
-  const doneCount = shuffler === undefined ? members.length : members.indexOf(shuffler);
-  const delay = delayOf(table);
-  const isSlow = useHasLasted(delay !== undefined, 3_000);
-  let heading = shuffler === undefined ? 'Dealing' : `${listOf(table, [shuffler])} is shuffling`;
-  if (shuffler === lobby.member) heading = 'You are shuffling';
+  const isStopped = presenceAt(table).halt !== undefined;
+  let doneCount = game === undefined ? 0 : members.length;
+  let heading = game === undefined ? 'Exchanging keys…' : 'Dealing…';
+  if (shuffler !== undefined) {
+    doneCount = members.indexOf(shuffler);
+    heading = shuffler === group?.name ? 'You are shuffling…' : `${listOf(table, [shuffler])} is shuffling…`;
+  }
   return (
-    <section className="felt stage" id="shuffling">
+    <section className={isStopped ? 'felt stage stopped' : 'felt stage'} id="shuffling">
       <Fan />
       <h2 aria-live="polite">
-        <Prose text={heading} />…
+        <Prose text={isStopped ? STOPPED : heading} />
       </h2>
       <div className="chips">
         {members.map((member, at) => (
-          <span key={member} aria-current={member === shuffler}>
+          <span key={member} aria-current={member === shuffler} translate="no">
             {at < doneCount && '✓ '}
-            <bdi>{lobby.nameOf(member)}</bdi>
+            <bdi>{table.nameOf(member)}</bdi>
           </span>
         ))}
       </div>
-      <small>{isSlow ? delay : 'Each player shuffles, and proves that no card has changed.'}</small>
-      {decision && <small>{tallyOf(table, decision)}</small>}
+      <small>
+        <Prose text={delayOf(table) ?? 'Each player shuffles, and proves that no card has changed.'} />
+      </small>
     </section>
   );
 }

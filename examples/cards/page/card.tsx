@@ -23,7 +23,8 @@ export function Card({ value }: { value?: number }): ReactNode {
   if (value === undefined) return <span className="card back" />;
   const { rank, suit } = faceOf(value);
   return (
-    <svg className={`card ${suit}`} viewBox="0 0 50 70" role="img" aria-label={cardName(value)}>
+    // A translator would take the "A" of an ace for a word. SVG has no attribute that forbids it.
+    <svg className={`card notranslate ${suit}`} viewBox="0 0 50 70" role="img" aria-label={cardName(value)}>
       <text x="5" y="19">
         {rank}
       </text>

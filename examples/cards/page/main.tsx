@@ -10,12 +10,7 @@ await startPage({
   terms: TERMS,
   phonesCommand: 'npm run cards -- --phones',
   open: (place, invitation, onChange) =>
-    openTable(
-      { ...place, turnMs: 60_000, cache: localCache, compute: computeInWorker() },
-      invitation,
-      onChange,
-    ),
-  isOver: ({ state }) => state.game?.result !== undefined,
+    openTable({ ...place, cache: localCache, compute: computeInWorker() }, invitation, onChange),
   Welcome,
   Rules,
   Board,

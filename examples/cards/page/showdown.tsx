@@ -1,92 +1,67 @@
-// The end of a hand: everybody's cards, and the vote on another.
+// The end of a hand: everybody's cards, and the standings.
 import type { ReactNode } from 'react';
-import { type GoTo, NewTables } from '../../../template-group/page/notices.tsx';
-import { Action, delayOf, listOf, Prose, progressOf } from '../../../template-group/page/parts.tsx';
-import { type Decision, type Game, HANDS_MAX } from '../game.ts';
-import type { Table } from '../table.ts';
+import { Prose } from '../../../template-group/page/parts.tsx';
+import {
+  isolated,
+  joined,
+  noteOn,
+  rowsAt,
+  winnersText,
+  winsText,
+} from '../../../template-group/page/words.ts';
+import { addGame } from '../../../template-group/standings.ts';
+import { DECK } from '../game.ts';
+import { outcomesOfHand, type Table } from '../table.ts';
 import { Card, scoreText } from './card.tsx';
 
-interface Props {
-  readonly table: Table;
-  readonly game: Game;
-  readonly result: NonNullable<Game['result']>;
-  readonly isOpen: boolean;
-  readonly goTo: GoTo;
+/** While the table has not agreed on the latest hand, these rows count it all the same: a loser may never agree. */
+function rowsOf(table: Table): ReturnType<typeof rowsAt> {
+  const { state, seats } = table.status();
+  const { game } = table.state;
+  if (state !== 'playing' || game === undefined) return rowsAt(table);
+  const { rows } = addGame({ rules: table.terms.rules, rows: rowsAt(table) }, seats, outcomesOfHand(game));
+  return rows.map((row) => ({ ...row, member: seats.find(({ name }) => name === row.name)?.member }));
 }
 
-export function tallyOf(table: Table, { voters, counts }: Decision): string {
-  const idle = table.state.group?.members.filter((member) => !voters.includes(member)) ?? [];
-  if (counts === undefined)
-    return `No vote came from ${listOf(table, idle, table.lobby.member)}, so none was counted.`;
-  const [yes = 0, no = 0] = [counts.get('yes'), counts.get('no')];
-  const spoilt = voters.length - yes - no;
-  return `${yes} voted for another hand, and ${no} against.${spoilt > 0 ? ` Spoilt votes: ${spoilt}.` : ''}`;
-}
-
-export function Showdown({ table, game, result: { scores, winners }, isOpen, goTo }: Props): ReactNode {
-  const { lobby, state } = table;
-  const verb = winners.length === 1 ? 'wins' : 'win';
-  const isOwnWin = winners.every((member) => member === lobby.member);
-  const ending = state.error ? 'The table has stopped' : 'That was the last hand';
-  function notesOn(member: string): string {
-    const wins = state.wins?.filter((winner) => winner === member).length;
-    return `${member === lobby.member ? 'you, ' : ''}won ${wins} of ${game.number}`;
-  }
+export function Showdown({ table }: { table: Table }): ReactNode {
+  const { member: viewer } = table.status();
+  const rows = rowsOf(table).sort((one, other) => (other.last?.score ?? 0) - (one.last?.score ?? 0));
+  const winners = rows.filter(({ last }) => last?.hasWon);
   return (
-    <>
-      <section className="felt" id="showdown">
-        <h2>
-          <Prose text={isOwnWin ? 'You win!' : `${listOf(table, winners)} ${verb}`} />
-        </h2>
-        <ul>
-          {[...scores]
-            .sort(([, a], [, b]) => b - a)
-            .map(([member, score]) => (
-              <li key={member} className={winners.includes(member) ? 'winner' : undefined}>
-                <div>
-                  <bdi>{lobby.nameOf(member)}</bdi>
-                  <small>{notesOn(member)}</small>
-                </div>
-                {game.hands.get(member)?.map((back) => (
-                  <Card key={back} value={game.open.get(back)} />
-                ))}
-                <b>{scoreText(score)}</b>
-              </li>
-            ))}
-        </ul>
-      </section>
-      <section className="turn" id="vote">
-        {isOpen ? <Voting table={table} isSecret={scores.size > 2} /> : <h2>{ending}</h2>}
-        <p role="status">{state.decision && tallyOf(table, state.decision)}</p>
-        {game.number === HANDS_MAX && <p>A table ends after {HANDS_MAX} hands.</p>}
-        {(!isOpen || table.missing().isPaused) && <NewTables seat={table} goTo={goTo} />}
-      </section>
-    </>
+    <section className="felt" id="showdown">
+      <h2>
+        <Prose text={winnersText(winners, viewer)} />
+      </h2>
+      <ul aria-label="Standings">
+        {rows
+          .filter(({ member, last }) => member !== undefined || last !== undefined)
+          .map(({ name, member, wins, last }) => (
+            <li key={name} className={last?.hasWon ? 'winner' : undefined}>
+              <div>
+                <bdi translate="no">{name}</bdi>
+                <small>{[winsText(wins), noteOn(table, member, viewer)].filter(Boolean).join(', ')}</small>
+              </div>
+              {DECK.filter((value) => last?.shown?.includes(value)).map((value) => (
+                <Card key={value} value={value} />
+              ))}
+              {last?.score !== undefined && <b>{scoreText(last.score)}</b>}
+              {last && last.score === undefined && <small className="out">gave up</small>}
+            </li>
+          ))}
+      </ul>
+    </section>
   );
 }
 
-function Voting({ table, isSecret }: { table: Table; isSecret: boolean }): ReactNode {
-  const { vote, shuffler } = table.state;
-  let progress = delayOf(table) ?? (vote && 'Counting…');
-  if (vote?.awaited.length) progress = progressOf(table, vote);
-  if (shuffler !== undefined) progress = `${listOf(table, [shuffler])} is shuffling the votes…`;
+/** They have no row in the showdown, where they would push the buttons off the screen. */
+export function FormerPlayers({ table }: { table: Table }): ReactNode {
+  const rows = rowsAt(table).filter(({ member, last }) => member === undefined && last === undefined);
+  if (rows.length === 0) return null;
   return (
-    <>
-      <h2>Another hand?</h2>
-      <p>
-        {isSecret
-          ? 'The majority decides. Only the counts are shown.'
-          : 'It takes both of you. This vote is open.'}
-      </p>
-      <div className="row">
-        <Action look="main" disabled={!vote?.answer} run={() => vote?.answer?.('yes')}>
-          Yes
-        </Action>
-        <Action disabled={!vote?.answer} run={() => vote?.answer?.('no')}>
-          No
-        </Action>
-      </div>
-      <small>{progress}</small>
-    </>
+    <small>
+      <Prose
+        text={`Former players: ${joined(rows.map(({ name, wins }) => `${isolated(name)} with ${winsText(wins)}`))}.`}
+      />
+    </small>
   );
 }

@@ -1,6 +1,8 @@
 // The table while the players move.
 import { type ReactNode, useState } from 'react';
-import { Action, delayOf, listOf, Prose } from '../../../template-group/page/parts.tsx';
+import { Action, Prose } from '../../../template-group/page/parts.tsx';
+import { presenceAt } from '../../../template-group/page/presence.ts';
+import { delayOf, listOf, STOPPED } from '../../../template-group/page/words.ts';
 import { type Game, type Move, scoreOf, swap } from '../game.ts';
 import type { Back } from '../lib/cards.ts';
 import type { Table } from '../table.ts';
@@ -15,7 +17,7 @@ function newsOf({ table, game: { last, knocker, number, hands, middle, open } }:
   if (last === undefined) return `Hand ${number} is dealt.`;
   if (last.isRenewed) return 'All have passed, so the middle is new.';
   const { player, move = 'late' } = last;
-  const who = player === table.lobby.member ? 'You' : listOf(table, [player]);
+  const who = player === table.status().member ? 'You' : listOf(table, [player]);
   // Both sides of a swap have lain in the middle, so they are open.
   const named = (...backs: Back[]): string =>
     backs
@@ -26,20 +28,28 @@ function newsOf({ table, game: { last, knocker, number, hands, middle, open } }:
   if (typeof move === 'object')
     return `${who} swapped the ${named(middle[move.take])} for the ${named(hand[move.give])}.`;
   if (move === 'all') return `${who} swapped all three for ${named(...hand)}.`;
-  const deeds = { late: 'ran out of time', pass: 'passed', knock: player === knocker ? 'knocked' : 'passed' };
+  const deeds = {
+    'give up': 'gave up',
+    late: 'ran out of time',
+    pass: 'passed',
+    knock: player === knocker ? 'knocked' : 'passed',
+  };
   return `${who} ${deeds[move]}.`;
 }
 
-export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): ReactNode {
-  const { lobby, state } = table;
+export function Turn({ table, game }: Props): ReactNode {
+  const { state } = table;
+  const { member = '' } = table.status();
   const { turn, knocker, player = '' } = game;
-  const answer = isOpen ? state.move?.answer : undefined;
+  const answer = state.move?.answer;
+  const isStopped = presenceAt(table).halt !== undefined;
+  const isPlayer = game.hands.has(member) && !game.gaveUp.includes(member);
   const [picked, setPicked] = useState<{ turn: number; give?: number; take?: number }>({ turn });
   const { give, take } = picked.turn === turn ? picked : {};
   const chosen = give === undefined || take === undefined ? undefined : { give, take };
   const valuesOf = (backs: readonly Back[] = []): number[] =>
     backs.flatMap((back) => game.open.get(back) ?? state.dealt?.get(back) ?? []);
-  const hand = valuesOf(game.hands.get(lobby.member));
+  const hand = valuesOf(game.hands.get(member));
   const middle = valuesOf(game.middle);
 
   function scoreAfter(move: Move): string {
@@ -65,17 +75,18 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
 
   const isThinking = state.move !== undefined && state.move.awaited.length > 0;
   const delay = answer ? undefined : delayOf(table);
-  let heading = player === lobby.member ? 'Your turn' : `${listOf(table, [player])} is playing`;
+  let heading = player === member ? 'Your turn' : `${listOf(table, [player])} is playing`;
   // After a move, any member can withhold its shares.
-  if (!isThinking && delay !== undefined) heading = 'Turning cards up…';
+  if (delay !== undefined && !isThinking) heading = 'Turning cards up…';
+  else if (delay !== undefined && player === member) heading = 'One moment…';
+  if (isStopped) heading = STOPPED;
+  const lastMoves = knocker ? ' Last moves!' : '';
   return (
     <>
-      <section className={answer ? 'felt own-turn' : 'felt'}>
-        {isOpen && (
-          <h2>
-            <Prose text={heading} />
-          </h2>
-        )}
+      <section className={`felt ${isStopped ? 'stopped' : answer ? 'own-turn' : ''}`}>
+        <h2>
+          <Prose text={heading} />
+        </h2>
         <Opponents table={table} game={game} />
         <fieldset id="middle" aria-label="The middle">
           <span className="card back" role="img" aria-label={`${game.stock.length} cards in the stock`}>
@@ -86,18 +97,24 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
         <p role="status" className="news">
           <Prose text={newsOf({ table, game })} />
           <span className="spoken">
-            {isOpen &&
-              ` The middle has ${middle.map(cardName).join(', ')}. ${heading}. ${knocker ? 'Last moves!' : ''}`}
+            <Prose text={` The middle has ${middle.map(cardName).join(', ')}. ${heading}.${lastMoves}`} />
           </span>
         </p>
-        <fieldset id="hand" aria-label="Your hand">
-          {cardsTo('give', hand)}
-        </fieldset>
-        <p>
-          You have <b>{scoreAfter('pass')}</b> points{knocker && <b> · Last moves!</b>}
-        </p>
+        {isPlayer && (
+          <fieldset id="hand" aria-label="Your hand">
+            {cardsTo('give', hand)}
+          </fieldset>
+        )}
+        {isPlayer ? (
+          // With a new key, a translator gets a new sentence.
+          <p key={`${scoreAfter('pass')}${lastMoves}`}>
+            You have <b>{scoreAfter('pass')}</b> points{knocker && <b> · Last moves!</b>}
+          </p>
+        ) : (
+          <small>You are out of this hand. Keep this page open: every card needs its key.</small>
+        )}
       </section>
-      {isOpen && (
+      {isPlayer && (answer || !isStopped) && (
         <div id="moves">
           <Action look="main" disabled={!answer || !chosen} run={() => chosen && answer?.(chosen)}>
             {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Pick a card in each row to swap'}
@@ -111,8 +128,12 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
           <Action disabled={!answer || knocker !== undefined} run={() => answer?.('knock')}>
             Knock
           </Action>
-          {delay && <small>{delay}</small>}
         </div>
+      )}
+      {delay && (
+        <small className="aside">
+          <Prose text={delay} />
+        </small>
       )}
     </>
   );
@@ -121,15 +142,23 @@ export function Turn({ table, game, isOpen }: Props & { isOpen: boolean }): Reac
 /** The others, beginning with the one who moves after this player. */
 function Opponents({ table, game }: Props): ReactNode {
   const members = [...game.hands.keys()];
-  const own = members.indexOf(table.lobby.member);
-  const { away } = table.missing();
+  const own = members.indexOf(table.status().member ?? '');
+  const others = own < 0 ? members : [...members.slice(own + 1), ...members.slice(0, own)];
+  const { away } = presenceAt(table);
+  function noteOn(member: string): string {
+    if (away.includes(member)) return 'away';
+    if (game.gaveUp.includes(member)) return 'gave up';
+    return member === game.knocker ? 'knocked' : '';
+  }
   return (
     <div id="opponents">
-      {[...members.slice(own + 1), ...members.slice(0, own)].map((member) => (
+      {others.map((member) => (
         <div key={member}>
           <Fan />
-          <bdi aria-current={member === game.player}>{table.lobby.nameOf(member)}</bdi>
-          <small>{away.includes(member) ? 'away' : member === game.knocker && 'knocked'}</small>
+          <bdi aria-current={member === game.player} translate="no">
+            {table.nameOf(member)}
+          </bdi>
+          <small>{noteOn(member)}</small>
         </div>
       ))}
     </div>

@@ -1,7 +1,7 @@
 // One player in a process of its own. It plays through the relay, and tells its parent only what to print.
 import { once } from 'node:events';
 import { generateKey, type JoinedGroup, joinGroup, webSocketTransport } from 'quorumcast/group';
-import { faceOf, type Game, type Move, playHand, scoreOf, swap, type View, voteOnAnother } from '../game.ts';
+import { faceOf, type Game, type Move, playHand, scoreOf, swap, type View } from '../game.ts';
 import { type Back, CheatError, LIMITS, openCards } from '../lib/cards.ts';
 import { computeHere } from '../lib/jobs.ts';
 import { withAceUpTheSleeve } from './liar.ts';
@@ -51,14 +51,12 @@ async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
     backs.flatMap((back) => game.open.get(back) ?? dealt.get(back) ?? []);
   const answered = new Set<string>();
   const view: View = {
-    turnMs: 60_000,
-    isUntimed: true,
     show(shown) {
       game = shown;
-      if (game.result)
-        say(
-          `shows ${textOf(valuesOf(game.hands.get(me)))}: ${game.result.scores.get(me)} points${game.result.winners.includes(me) ? ', and wins' : ''}`,
-        );
+      const score = game.scores?.get(me);
+      if (score === undefined) return;
+      const hasWon = score === Math.max(...(game.scores?.values() ?? []));
+      say(`shows ${textOf(valuesOf(game.hands.get(me)))}: ${score} points${hasWon ? ', and wins' : ''}`);
     },
     onDealt(values) {
       dealt = values;
@@ -76,26 +74,28 @@ async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
       say(`sees ${textOf(middle)} in the middle, and ${deed}`);
       void answer(move);
     },
-    onVote({ topic, answer }) {
-      if (answer === undefined || answered.has(topic)) return;
-      answered.add(topic);
-      say('votes in secret on another hand');
-      void answer(Math.random() < 0.5 ? 'yes' : 'no');
-    },
-    onDecision() {},
   };
   const cards = await openCards(group, {
     compute: isLiar ? withAceUpTheSleeve : computeHere,
     onShuffle(member) {
       const deed = isLiar ? 'slips in an A♥' : 'proves that none has changed';
-      if (member === me) say(`shuffles the ${game.result ? 'votes' : 'cards'}, and ${deed}`);
+      if (member === me) say(`shuffles the ${game.scores ? 'votes' : 'cards'}, and ${deed}`);
     },
   });
-  const { hands, result } = await playHand(group, cards, view, 1);
-  const { counts = [] } = await voteOnAnother(group, cards, view, 1);
+  const { hands, scores = [] } = await playHand(group, cards, view, 1);
+  const { counts = [] } = await cards.ballot('again', {
+    choices: ['yes', 'no'],
+    timeoutMs: 600_000,
+    onChange({ topic, answer }) {
+      if (answer === undefined || answered.has(topic)) return;
+      answered.add(topic);
+      say('votes in secret on another hand');
+      void answer(Math.random() < 0.5 ? 'yes' : 'no');
+    },
+  });
   return {
     hands: byName([...hands].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
-    scores: byName(result?.scores ?? []),
+    scores: byName(scores),
     votes: Object.fromEntries(counts),
   };
 }

@@ -26,7 +26,7 @@ const ELSEWHERE = [
   [/^template-group\//, /^test\/system\/browser\/(dice|group-auction)/],
   [
     /^(examples\/cards|template-group)\/|^docs\/guides\/secrets\./,
-    /^test\/system\/(browser\/cards|examples\/(cards\/guide|sore-losers|untimed-turns))\./,
+    /^test\/system\/(browser\/cards|examples\/(cards\/(guide|rules)|dice-table|sore-losers|untimed-turns))\./,
   ],
   [/^template-group\/server\//, /^test\/system\/examples\/dice-/],
   [/^examples\/relay-worker\//, /^test\/server\/relay\/worker\./],

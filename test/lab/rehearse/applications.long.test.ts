@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import * as library from '../../../src/group.ts';
 import { rehearse } from '../../../src/rehearse.ts';
-import { playTable } from '../../../template-group/game.ts';
+import { playDice } from '../../../template-group/game.ts';
 import { FULL_SIZE, runs } from '../../kit/runs.ts';
 import { read } from '../../kit/tree.ts';
 import { namesOf, numberOf } from './rules.ts';
@@ -26,7 +26,7 @@ test.each(FIRST_SEEDS.map((seed, at) => [seed, TABLES[at % TABLES.length]]))(
     let dice = 0;
     function rules(group) {
       let turn = { lap: 0, pot: 0 };
-      return playTable(group, {
+      return playDice(group, 1, group.members, {
         turnMs: 6_000,
         show(game) {
           turn = game.turn;
@@ -34,8 +34,6 @@ test.each(FIRST_SEEDS.map((seed, at) => [seed, TABLES[at % TABLES.length]]))(
         },
         onMove: ({ answer }) =>
           answer?.(turn.lap === 1 + (numberOf(group) % 3) && turn.pot < 4 ? 'roll' : 'hold'),
-        onRollCall: ({ answer }) => answer?.(true),
-        onOffer: ({ answer }) => answer?.(false),
         onDisagreement: (error) => expect.fail(error.message),
       });
     }
@@ -45,8 +43,7 @@ test.each(FIRST_SEEDS.map((seed, at) => [seed, TABLES[at % TABLES.length]]))(
       seed,
       seeds: SEEDS_IN_A_TEST,
     });
-    // A duel does not begin if one player misses the roll call, which can happen in five runs in a row.
-    if (n > 2) expect(dice).toBeGreaterThan(0);
+    expect(dice).toBeGreaterThan(0);
   },
 );
 

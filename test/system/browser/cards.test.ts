@@ -10,6 +10,8 @@ import { temporaryFolder } from '../../kit/cli.ts';
 import { serve } from '../../kit/dice.ts';
 import { missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
+import { acceptAndAnswer, seatAll, start as startTable } from '../../kit/seats.ts';
+import { translate } from '../../kit/translator.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
@@ -18,30 +20,15 @@ const SLOW = { timeout: 900_000 };
 const TMPDIR = temporaryFolder();
 const openTab = useBrowser();
 
-/** Serves the page, and seats a player in Chromium beside players in Node, which pass whenever they may. */
-async function openWith(names: string[], { compute = computeHere, colorScheme = 'light', vote = 'no' } = {}) {
+/** Serves the page, and seats a player in Chromium, which translates the page, beside players in Node, which pass whenever they may. */
+async function openWith(names: string[], { compute = computeHere, colorScheme = 'light' } = {}) {
   const { url } = await serve(ROOT, ['node', 'examples/cards/main.mjs', '--serve'], { PORT: '0', TMPDIR });
   const settings = {
     relay: `${url.replace('http', 'ws')}relay/`,
     storage: 'memory',
-    turnMs: 600_000,
     compute,
   };
-  const invitation = await invite(settings, TERMS);
-  const others = [];
-  function act() {
-    for (const { state } of others) {
-      state.accept?.();
-      void state.move?.answer?.('pass');
-      void state.vote?.answer?.(vote);
-    }
-  }
-  for (const name of names) {
-    const table = await openTable(settings, invitation, act);
-    onTestFinished(table.lobby.close);
-    await table.lobby.setName(name);
-    others.push(table);
-  }
+  const others = await seatAll({ TERMS, invite, openTable }, settings, names, acceptAndAnswer('pass'));
   const viewport = { width: 360, height: 640 };
   const { page, complaints, strangers } = await openTab(url, {
     viewport,
@@ -50,22 +37,22 @@ async function openWith(names: string[], { compute = computeHere, colorScheme = 
     deviceScaleFactor: 2,
   });
   page.setDefaultTimeout(PATIENT.timeout);
-  // A unanimous group warns whenever another player reloads.
+  // The table logs what the rules throw.
   onTestFinished(() =>
-    expect([...complaints.filter((text) => !text.startsWith('quorum-lost:')), ...strangers]).toEqual([]),
+    expect([...complaints.filter((text) => !text.includes('invalid shuffle')), ...strangers]).toEqual([]),
   );
   await page.addInitScript(recordJobs);
+  await page.addInitScript(`setInterval(() => document.body && (${translate})(document), 100)`);
   const press = (name) => page.getByRole('button', { name, exact: true, disabled: false }).press('Enter');
   await page.getByText('Cards without a dealer').waitFor();
   await inspect(page, 'welcome');
-  const link = `${url}?player=1#${invitation}`;
+  const link = `${url}?player=1#${others[0].invitation}`;
   await page.goto(link);
   await page.fill('#name', 'Zoë');
   await press('Sit down');
 
   async function start(count = names.length + 1) {
-    await expect.poll(() => others[0].lobby.status().seats, PATIENT).toHaveLength(count);
-    await others[0].lobby.start();
+    await startTable(others[0], count);
     await press('Yes to both: play');
   }
   return { page, press, link, others, start };
@@ -95,7 +82,7 @@ async function inspect(page, scene: string) {
 }
 
 test(
-  'Chromium, Firefox and Node play a hand and vote; a reload repeats no finished proof',
+  'Chromium, Firefox and Node play a hand, and one sits out the next; a reload repeats no finished proof',
   SLOW,
   async () => {
     let release: () => void;
@@ -121,7 +108,7 @@ test(
         200,
       );
     });
-    await page.getByText(/Ben. is shuffling/).waitFor();
+    await page.locator('h2', { hasText: /Ben. is shuffling/ }).waitFor();
     await inspect(page, 'shuffling');
     release();
 
@@ -150,49 +137,50 @@ test(
     await expect.poll(() => page.evaluate(cardsIn, '#hand'), PATIENT).toEqual(hand.with(0, middle[2]));
     expect(await page.evaluate('document.activeElement.className')).toBe('main');
     await press('Knock');
-    await page.locator('#vote button[aria-disabled=false]').first().waitFor();
+    await page.locator('#break').waitFor();
     await inspect(page, 'showdown');
+    await second.see('#break');
     await second.reload();
-    await second.click('#vote button', 'No');
-    await press('Yes');
-    const tally = '1 voted for another hand, and 2 against.';
-    await page.getByText(tally).waitFor();
-    await second.see('#vote', tally);
+    await second.click('button', 'Sit out');
     expect(await second.evaluate(cardsIn, '#showdown')).toEqual(await page.evaluate(cardsIn, '#showdown'));
-    await expect.poll(() => others[0].state.isSettled, PATIENT).toBe(true);
+    await others[0].ready();
+    await press('Play again');
+    await second.see('small', 'You are out of this hand');
+    page.on('dialog', (dialog) => dialog.accept());
+    await press('Give up');
+    await page.locator('#showdown', { hasText: /Ben. wins.*gave up/ }).waitFor();
+    await page.locator('#break').waitFor();
     await inspect(page, 'end');
-    await press('Open a new table');
-    await page.locator('#name').waitFor();
   },
 );
 
 test('a cheat is named by its typed name, and nothing is dealt again', SLOW, async () => {
   const { page, start } = await openWith(['<img src=x>'], { compute: withAceUpTheSleeve });
   await start();
-  await page.getByText(/<img src=x>. has sent an invalid shuffle/).waitFor();
+  await page.locator('h2', { hasText: /<img src=x>. has sent an invalid shuffle/ }).waitFor();
   await page.getByRole('button', { name: 'Open a new table' }).waitFor();
   expect(await page.evaluate('[...jobs]')).not.toContain('giveShares');
   await inspect(page, 'cheat');
 });
 
 // CI runs the table of three in its place.
-test('six players fit the page, begin a second hand, and learn who has left', {
+test('six players fit the page, go on without a leaver, and stop without a closed tab', {
   ...SLOW,
   skip: !FULL_SIZE,
 }, async () => {
   const names = ['Maximiliane von Hohenzollern-Sig', 'Ben', 'Cleo', 'שרה', 'Dan'];
-  const { page, press, others, start } = await openWith(names, { colorScheme: 'dark', vote: 'yes' });
+  const { page, press, others, start } = await openWith(names, { colorScheme: 'dark' });
   await start();
   await page.locator('.own-turn').waitFor();
   await inspect(page, 'six');
   await press('Knock');
-  await page.locator('#vote button[aria-disabled=false]').first().waitFor();
+  await page.locator('#break').waitFor();
   await inspect(page, 'six-showdown');
-  await press('No');
-  await page.locator('#shuffling', { hasText: '5 voted for another hand, and 1 against.' }).waitFor();
   await others[1].leave();
+  await expect.poll(() => others[0].status().seats, PATIENT).toHaveLength(5);
+  await others[2].close();
   await page
-    .locator('#notices', { hasText: 'Ben' })
+    .locator('#notices', { hasText: 'Cleo' })
     .getByRole('button', { name: 'Open a new table' })
     .waitFor();
   await inspect(page, 'left');

@@ -12,8 +12,10 @@ import { chromium } from 'playwright-core';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { freePorts } from '../../../dist/cli/member/ports.js';
-import { createInvitation, joinLobby } from '../../../dist/lobby.js';
+import { createInvitation, joinTable } from '../../../dist/lobby.js';
 import { startRelay } from '../../../dist/relay.js';
+import { TERMS } from '../../../template-group/game.ts';
+import { invite } from '../../../template-group/seat.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
 import { findBrowser } from '../../kit/find-browser.mjs';
@@ -23,6 +25,7 @@ import { read } from '../../kit/tree.ts';
 
 const GUIDE = read('docs/guides/online.md');
 const ON_LOOPBACK = { HOST: '127.0.0.1', PORT: '0' };
+const IDLE = { confirm: () => false, play: async () => null };
 const HAS_NAMESPACES = canMakeNetwork();
 const project = join(temporaryFolder(), 'dice');
 
@@ -199,8 +202,9 @@ test.each([
 
 test('the screen stays on at a table, also after a refusal and a return, until the table closes', async () => {
   const { url } = await serve(project, ['node', 'server/start.js'], ON_LOOPBACK);
-  const invitation = await createInvitation({ storage: 'memory' });
-  const host = await joinLobby({
+  const invitation = await invite({ storage: 'memory' }, TERMS);
+  const host = await joinTable({
+    ...IDLE,
     invitation,
     name: 'Anna',
     relay: `${url.replace('http', 'ws')}relay/`,
@@ -349,7 +353,7 @@ test('the built page works in a folder of a static host, with the relay of .env,
   await page.goto(`http://127.0.0.1:${server.address().port}/games/dice/`);
   const invitation = await openTable(page);
   expect(invitation).toContain('/games/dice/#');
-  const guest = await joinLobby({ invitation, name: 'Ben', relay: relay.url, storage: 'memory' });
+  const guest = await joinTable({ ...IDLE, invitation, name: 'Ben', relay: relay.url, storage: 'memory' });
   onTestFinished(guest.close);
   await page.waitForSelector('li:has-text("Ben")');
   await relay.close();

@@ -10,9 +10,9 @@ export async function sit(tab, name: string): Promise<void> {
 
 /** Runs in a page. Whoever is on turn rolls once, and holds. Returns the scores once the game is over. */
 export function playOn() {
-  if (document.querySelector('#ending') !== null)
+  if (document.querySelector('#break .cup') !== null)
     return [...document.querySelectorAll('#scores b')].map((score) => score.textContent).join();
-  [...document.querySelectorAll('.turn button')]
+  [...document.querySelectorAll('.own-turn button')]
     .findLast((button) => button.ariaDisabled !== 'true')
     ?.click();
 }

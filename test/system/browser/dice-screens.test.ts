@@ -6,6 +6,7 @@ import { createCode, publish } from '../../../template-group/watch.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
 import { FULL_SIZE, variants } from '../../kit/runs.ts';
+import { accept, sitDown } from '../../kit/seats.ts';
 import { finish, PATIENT, playUntil } from './dice-players.ts';
 import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
@@ -49,10 +50,10 @@ const focusOf = (page) => page.evaluate('document.activeElement.textContent');
 const scoresOn = async (page) => (await page.locator('#scores b').allTextContents()).join();
 
 /** Waits for an enabled control, reaches it by Tab, and presses Enter. */
-async function press(page, name: string): Promise<void> {
+async function press(page, name: string, tabsMax = 30): Promise<void> {
   await page.locator('button[aria-disabled=false], summary', { hasText: name }).waitFor();
   for (let tabs = 0; (await focusOf(page)) !== name; tabs += 1) {
-    expect(tabs, `presses of Tab to reach ${name}`).toBeLessThan(30);
+    expect(tabs, `presses of Tab to reach ${name}`).toBeLessThan(tabsMax);
     await page.keyboard.press('Tab');
   }
   await page.keyboard.press('Enter');
@@ -90,28 +91,46 @@ async function seatPages(url: string, count: number) {
 async function linkForWatching(page): Promise<string> {
   await page.click('text=Let others watch');
   await page.click('text=Create a link for watching');
-  return page.inputValue('#link');
+  return page.inputValue('#watch-link');
 }
 
-test('a turn is announced, and the focus stays on Roll', SLOW, async () => {
-  const pages = await seatPages((await startSite()).url, 2);
-  const player = await Promise.any(pages.map((page) => page.waitForSelector('.own-turn').then(() => page)));
-  const other = pages.find((page) => page !== player);
-  expect(await focusOf(player)).toBe('Your turn');
-  await press(player, 'Roll');
-  const news = /rolled a (1\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
-  await other.getByRole('status').filter({ hasText: news }).waitFor();
-  await player.getByText('rolled a').waitFor();
-  expect(await focusOf(player)).toBe('Roll');
-  expect(await player.getByRole('timer').count()).toBe(0);
-  await look(player, 'roll');
+test(
+  'a turn is announced, the focus stays on Roll, and a deserted duel looks stopped and can be left',
+  SLOW,
+  async () => {
+    const pages = await seatPages((await startSite()).url, 2);
+    const player = await Promise.any(pages.map((page) => page.waitForSelector('.own-turn').then(() => page)));
+    const other = pages.find((page) => page !== player);
+    expect(await focusOf(player)).toBe('Your turn');
+    await press(player, 'Roll');
+    const news = /rolled a (1\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
+    await other.getByRole('status').filter({ hasText: news }).waitFor();
+    await player.getByText('rolled a').waitFor();
+    expect(await focusOf(player)).toBe('Roll');
+    expect(await player.getByRole('timer').count()).toBe(0);
+    await look(player, 'roll');
 
-  await finish(pages);
-  await look(player, 'ending-of-2');
-  await press(player, 'Play again');
-  await player.getByText('You want another game').waitFor();
-  expect(await player.evaluate('document.activeElement.tagName')).toBe('H2');
-});
+    await finish(pages);
+    await look(player, 'ending-of-2');
+    await press(player, 'Play again');
+    await expect.poll(() => focusOf(player), PATIENT).toBe('You are ready');
+    await press(other, 'Play again');
+    await player.waitForSelector('#stake');
+    expect(await player.evaluate('document.activeElement.tagName')).toBe('H2');
+
+    const screen = await open(await linkForWatching(player), TELEVISION);
+    await other.close();
+    await screen.getByRole('heading', { name: 'The game has stopped' }).waitFor();
+    await look(player, 'stopped');
+    await look(screen, 'watching-stopped', 'main');
+    player.on('dialog', (dialog) => dialog.accept());
+    await press(player, 'Leave');
+    await player.getByText('Too few are here').waitFor();
+    await look(player, 'leaving', 'button');
+    await press(player, 'Leave anyway');
+    await player.getByText('Open a table').waitFor();
+  },
+);
 
 test.each(variants([2, 6]))(
   '%i browsers play with reloads, and a watcher comes late and reloads',
@@ -130,20 +149,21 @@ test.each(variants([2, 6]))(
     }
     await look(guest, `turn-of-${count}`);
     const scores = await finish(pages);
-    await screen.waitForSelector('.cup');
+    await screen.waitForSelector('.wins');
     expect(await scoresOn(screen)).toBe(scores);
     await screen.reload();
     await expect.poll(() => scoresOn(screen), PATIENT).toBe(scores);
 
     await press(host, 'Let others watch');
     await press(host, 'Turn this link off');
-    await screen.getByText('Waiting for the player').waitFor();
+    await screen.getByRole('heading', { name: 'No signal' }).waitFor();
     await press(host, 'Create a link for watching');
-    expect(screen.url()).not.toContain(await host.inputValue('#link'));
+    expect(screen.url()).not.toContain(await host.inputValue('#watch-link'));
     await look(host, 'link-for-watching');
+    host.on('dialog', (dialog) => dialog.accept());
     await press(host, 'Leave');
     await host.getByText('Open a table').waitFor();
-    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([]);
+    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([expect.stringMatching(/^standings/)]);
   },
 );
 
@@ -170,24 +190,24 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
   await press(page, 'Open a table');
   await typeName(page, NAMES[0]);
   const others = [];
-  let isPlaying = false;
-  function act({ state } = { state: {} }) {
-    state.accept?.();
-    if (isPlaying) void state.move?.answer?.('hold');
+  let [isChecking, isPlaying] = [false, false];
+  function act(table) {
+    if (isChecking) accept(table);
+    if (isPlaying) table.state.move?.answer?.('hold').catch(() => {});
   }
-  for (const [at, name] of NAMES.slice(1).entries()) {
-    others[at] = await openTable({ relay, storage: 'memory', turnMs: 600_000 }, page.url(), () =>
-      act(others[at]),
-    );
-    onTestFinished(others[at].lobby.close);
-    await others[at].lobby.setName(name);
-  }
+  const settings = { relay, storage: 'memory', turnMs: 600_000 };
+  for (const name of NAMES.slice(1))
+    others.push(await sitDown({ openTable }, settings, page.url(), name, act));
   await page.waitForSelector('.seats li:nth-child(12)');
   await look(page, 'lobby-of-12');
-  await press(page, 'Start');
+  await press(page, 'Start', 1);
   await page.waitForSelector('#check');
   await look(page, 'check-of-12');
   await press(page, 'Yes to both: play');
+  await page.getByText('Waiting for 11 players to connect').waitFor();
+  await look(page, 'break-of-12');
+  isChecking = true;
+  others.forEach(act);
   await page.waitForSelector('[role=timer]');
   await look(page, 'turn-of-12');
   // Below full size, the tests above look at the ending.

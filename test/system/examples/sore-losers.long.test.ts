@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { playHand } from '../../../examples/cards/game.ts';
 import { LIMITS, openCards } from '../../../examples/cards/lib/cards.ts';
 import { rehearse } from '../../../src/rehearse.ts';
-import { playDice, playTable } from '../../../template-group/game.ts';
+import { playDice } from '../../../template-group/game.ts';
 
 const TURN_MS = 5_000;
 const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS } };
@@ -11,13 +11,7 @@ const PAGE = { turnMs: TURN_MS, isUntimed: true, show() {}, onDealt() {} };
 
 /** `before` precedes each of ben's moves, and `page` replaces his settings. */
 const TRICKS = [
-  {
-    trick: 'says that he has left, and returns',
-    async before(group, player) {
-      await group.broadcast('leave ', { waitFor: 'delivered' });
-      await player.offline(4 * TURN_MS);
-    },
-  },
+  { trick: 'goes offline, and returns', before: (_, player) => player.offline(4 * TURN_MS) },
   { trick: 'reloads', before: (_, player) => player.reloads < 2 && player.reload() },
   { trick: "says that anna's time is up", page: { isUntimed: false, turnMs: 900 } },
 ];
@@ -55,22 +49,15 @@ test.each(TRICKS)('anna loses no roll of the dice if ben $trick', async (trick) 
 });
 
 test.each(TRICKS)('anna keeps her last move at cards if ben $trick', async (trick) => {
-  const play = async (group, page) => playHand(group, await openCards(group), page, 1, [...Array(9).keys()]);
+  const play = async (group, page) =>
+    playHand(
+      group,
+      await openCards(group),
+      { ...page, turnMs: page.isUntimed ? undefined : page.turnMs },
+      1,
+      { deck: [...Array(9).keys()] },
+    );
   const moveAt = (topic) => (topic === 'move 1 0' ? 'knock' : 'all');
   const benBegins = () => 1;
   expect((await duel(play, moveAt, benBegins, trick)).last).toMatchObject({ player: 'anna', move: 'all' });
-});
-
-test('two losers cannot replace the result on her page by a game without her', async () => {
-  function rules(group, player) {
-    const awayMs = group.name === 'anna' ? 10 * TURN_MS : 0;
-    return playTable(group, {
-      ...PAGE,
-      onMove: moving(() => 'hold'),
-      onRollCall: moving(() => true),
-      onOffer: moving((topic) => topic === 'again 1' && player.after(awayMs).then(() => true)),
-    });
-  }
-  const { result } = await rehearse(rules, { ...DUEL, members: ['anna', 'ben', 'cleo'] });
-  expect(result.map((scores) => scores.has('anna'))).toEqual([true, true]);
 });

@@ -61,25 +61,22 @@ async function interruptedGame(project: string, players: number) {
   async function reopen(module: string) {
     const { openTable } = await import(module);
     const tables = await Promise.all(seats.map((seat) => openTable(seat, invitation, () => {})));
-    const close = () => Promise.all(tables.map(({ lobby }) => lobby.close()));
-    onTestFinished(close);
-    return { states: tables.map(({ state }) => state), close };
+    onTestFinished(() => Promise.all(tables.map(({ lobby }) => lobby.close())));
+    return tables.map(({ state }) => state);
   }
-  return { game: { ...game, scores: new Map(game.scores) }, reopen };
+  return { game: { ...game, scores: new Map(game.scores) }, seats, invitation, reopen };
 }
 
 test.each([2, 4])(
   'the template refuses a stored table of %i, and its own project plays it to the end',
   async (players) => {
     const project = releasedProject();
-    const { game, reopen } = await interruptedGame(project, players);
+    const { game, seats, invitation, reopen } = await interruptedGame(project, players);
 
-    const refusing = await reopen(await install(join(ROOT, 'template-group'), ROOT));
-    await until('all have refused', () => refusing.states.every(({ isClosed }) => isClosed));
-    for (const { error } of refusing.states) expect(error.message).toContain('other rules');
-    await refusing.close();
+    const { openTable } = await import(await install(join(ROOT, 'template-group'), ROOT));
+    for (const seat of seats) await expect(openTable(seat, invitation, () => {})).rejects.toThrow(/lobby/i);
 
-    const { states } = await reopen(await install(project, ROOT));
+    const states = await reopen(await install(project, ROOT));
     const asked = () => states.find(({ move }) => move?.answer);
     await expect.poll(() => states.map((state) => state.error ?? state.game)).toEqual(states.map(() => game));
     await until('the question is open again', () => asked() !== undefined);

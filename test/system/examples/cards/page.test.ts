@@ -1,86 +1,132 @@
-// What the board says when a liar or this device stops the game.
-import { createElement } from 'react';
-import { renderToStaticMarkup } from 'react-dom/server';
-import { expect, test, vi } from 'vitest';
-import { Board } from '../../../../examples/cards/page/board.tsx';
+// What the cards page says in each state of a table. Every screen is also drawn on a translated page, which must read alike.
+import { expect, test } from 'vitest';
+import { TERMS } from '../../../../examples/cards/game.ts';
+import { CheatError } from '../../../../examples/cards/lib/cards.ts';
+import { Board, Rules } from '../../../../examples/cards/page/board.tsx';
+import { AtTable } from '../../../../template-group/page/app.tsx';
+import { openPage } from '../../../kit/screens.ts';
 
-// Static markup runs no timers, so every wait counts as a long one.
-vi.mock('../../../../template-group/page/parts.tsx', async (original) => ({
-  ...(await original()),
-  useHasLasted: (condition) => condition,
-}));
-
-const members = ['anna', 'ben', 'liar'];
-const backs = ['a', 'b', 'c'];
+const NAMES = ['Anna', 'Ben', 'Liar'];
+const [ANNA, BEN, LIAR] = NAMES.map((name) => `id-${name}`);
+const PLAYING = { state: 'playing' };
+const WAITING = { ...PLAYING, waitingFor: ['Liar'] };
 const game = {
-  number: 1,
+  number: 2,
   turn: 2,
-  hands: new Map(members.map((member) => [member, backs])),
-  middle: backs,
+  hands: new Map([ANNA, BEN, LIAR].map((member) => [member, [...'def']])),
+  middle: [...'abc'],
   stock: [],
-  open: new Map(backs.map((back, value) => [back, value])),
+  gaveUp: [],
+  open: new Map([...'abcdef'].map((back, value) => [back, value])),
 };
-const result = { scores: new Map(members.map((member) => [member, 24])), winners: ['liar'] };
+const ended = { ...game, scores: new Map([ANNA, BEN, LIAR].map((member, at) => [member, 20 + at])) };
 
-function draw(state, { nameOf = String, waitingFor = ['liar'] } = {}) {
-  const group = { members, status: () => ({ peers: [{ state: 'connected' }], waitingFor, unanimous: true }) };
-  const table = {
-    lobby: { member: 'anna', nameOf, status: () => ({}) },
-    state: { group, ...state },
-    missing: () => ({ away: [] }),
-  };
-  return renderToStaticMarkup(createElement(Board, { table })).replace(/[\u2068\u2069]/g, '');
-}
+const open = () => openPage(AtTable, { terms: TERMS, Board, Rules, phonesCommand: 'phones' }, NAMES);
+const caught = () => ({ error: new CheatError(LIAR, 'key') });
 
 test.each([
-  ['a shuffle', { game, shuffler: 'liar' }],
-  ['a turn', { game: { ...game, player: 'liar', last: { player: 'liar', move: 'knock' } } }],
-  ['the showdown', { game: { ...game, result }, decision: { voters: [] } }],
-  ['the notice of a cheat', { caught: { cheat: 'liar', kind: 'key' }, isClosed: true }],
-])('a name stays text in %s', (_, state) => {
-  const html = draw(state, { nameOf: () => '"><img src=x>' });
-  expect(html).toContain('&lt;img');
-  expect(html).not.toContain('<img');
+  ['a shuffle', () => ({ game, shuffler: LIAR })],
+  ['a turn', () => ({ game: { ...game, player: LIAR, last: { player: LIAR, move: 'knock' } } })],
+  ['the showdown', () => ({ game: ended })],
+  ['the notice of a cheat', caught],
+])('a name stays text in %s, and is not translated', async (_, stateOf) => {
+  const { show, main, translatable } = open();
+  expect(await show({ ...PLAYING, seats: { Liar: { name: '"><img src=x>' } } }, stateOf())).toContain('<img');
+  expect(main.querySelector('img[src=x]')).toBeNull();
+  expect(translatable()).not.toContain('<img');
 });
 
-test.each(['anna', 'ben'])(
+test('a translated page shows each step of a hand, and keeps the ranks of cards', async () => {
+  const { show, translatable } = open();
+  const moved = (move, more = {}) => ({
+    game: { ...game, player: ANNA, last: { player: BEN, move }, ...more },
+  });
+  const betterHand = new Map(game.hands).set(ANNA, [...'abc']);
+  for (const [state, text] of [
+    [{}, 'Exchanging keys'],
+    [{ game, shuffler: ANNA }, 'You are shuffling'],
+    [{ game, shuffler: BEN }, 'Ben is shuffling'],
+    [{ game }, 'Dealing'],
+    [moved({ give: 0, take: 2 }), 'Ben swapped the 9 of clubs for the 10 of clubs.'],
+    [moved('all'), 'Ben swapped all three for 10 of clubs, jack of clubs, queen of clubs.'],
+    [moved('pass', { hands: betterHand }), 'You have 24 points'],
+    [moved('knock', { knocker: BEN }), 'You have 30 points · Last moves!'],
+    [moved('give up', { gaveUp: [BEN] }), 'Ben gave up.'],
+    [{ game: ended }, 'Liar wins'],
+  ]) {
+    expect(await show(PLAYING, state)).toContain(text);
+    expect(translatable()).not.toMatch(/\b[JQ]\b/);
+  }
+});
+
+test.each([ANNA, BEN])(
   'a liar that withholds its shares does not make it the turn of %s, who has moved',
-  (player) => {
+  async (player) => {
+    const { show, after } = open();
     const turn = /Your turn|is playing/;
-    const drawWith = (move) => draw({ game: { ...game, player }, move });
-    expect(drawWith({ awaited: [player] })).toMatch(turn);
+    const showWith = (move) => show(WAITING, { game: { ...game, player }, move });
+    expect(await showWith({ awaited: [player] })).toMatch(turn);
+    await after(5);
     // After a reload the page never hears of a closed question.
     for (const move of [{ awaited: [] }, undefined]) {
-      expect(drawWith(move)).toContain('Waiting for liar');
-      expect(drawWith(move)).not.toMatch(turn);
+      expect(await showWith(move)).toContain('Waiting for Liar');
+      expect(await showWith(move)).not.toMatch(turn);
     }
   },
 );
 
-test('a connected liar that stalls any step makes the page offer a new table', () => {
-  for (const shown of [undefined, game, { ...game, player: 'liar' }, { ...game, result }]) {
-    expect(draw({ game: shown })).toContain('Open a new table');
-    expect(draw({ game: shown }, { waitingFor: [] })).not.toContain('Open a new table');
-  }
+test('nobody reads "Your turn" together with "Waiting for"', async () => {
+  const { show, after } = open();
+  const showWith = (answer) =>
+    show(WAITING, { game: { ...game, player: ANNA }, move: { awaited: [ANNA], answer } });
+  await showWith(() => {});
+  expect(await after(5)).toContain('Your turn');
+  expect(await after(0)).not.toContain('Waiting for');
+  expect(await showWith(undefined)).toContain('Waiting for Liar');
+  expect(await after(0)).not.toContain('Your turn');
 });
 
 test.each([
-  [{ give: 0, take: 2 }, 'ben swapped the 9 of clubs for the 10 of clubs.'],
-  ['all', 'ben swapped all three for 10 of clubs, jack of clubs, queen of clubs.'],
-])('the news of the move %j names the cards', (move, news) => {
-  const hands = new Map(game.hands).set('ben', ['d', 'e', 'f']);
-  const open = new Map([...'abcdef'].map((back, value) => [back, value]));
-  const html = draw({ game: { ...game, hands, open, player: 'anna', last: { player: 'ben', move } } });
-  expect(html.replace(/<[^>]*>/g, '')).toContain(news);
+  ['the keys', undefined, 'The game has stopped'],
+  ['the shuffle', game, 'The game has stopped'],
+  ['a turn', { ...game, player: LIAR }, 'The game has stopped'],
+  ['the result', ended, 'Liar wins'],
+])('a connected liar that stalls %s makes the page offer a new table', async (_, shown, heading) => {
+  const { show, after, button, main } = open();
+  await show(PLAYING, { game: shown });
+  await after(30);
+  expect(button('Open a new table')).toBeUndefined();
+  await show(WAITING, { game: shown });
+  await after(30);
+  expect(button('Open a new table')).toBeDefined();
+  expect(main.querySelector('h2').textContent.replace(/[\u2068\u2069]/g, '')).toBe(heading);
 });
 
-test('a cheat cannot hide behind the name Nobody', () => {
-  const html = draw({ caught: { cheat: 'Nobody', kind: 'key' }, isClosed: true });
-  expect(html).toContain('The player <span><bdi class="name" translate="no">Nobody</bdi></span> has sent');
+test('a cheat cannot hide behind the name Nobody, and nothing is dealt again', async () => {
+  const { show, main, button } = open();
+  await show({ ...PLAYING, seats: { Liar: { name: 'Nobody' } } }, caught());
+  expect(main.querySelector('#cheat .name').textContent).toContain('Nobody');
+  expect([button('Try again'), button('Play again')]).toEqual([undefined, undefined]);
+  expect(button('Open a new table')).toBeDefined();
 });
 
-test('a device that fails in the vote does not declare the table finished', () => {
-  const closed = { game: { ...game, result }, isClosed: true };
-  expect(draw(closed)).toContain('the last hand');
-  expect(draw({ ...closed, error: new Error('no worker') })).not.toContain('the last hand');
+test('whoever sits out sees all players, and has no moves', async () => {
+  const { show, main, button } = open();
+  const hands = new Map([...game.hands].slice(1));
+  expect(await show(PLAYING, { game: { ...game, hands, player: BEN } })).toContain('Keep this page open');
+  expect([main.querySelectorAll('#opponents bdi').length, button('Pass')]).toEqual([2, undefined]);
+});
+
+test('after a reload, a break shows the cards of the last hand and the wins', async () => {
+  const { show, main, tap } = open();
+  const rows = [
+    { name: 'Ben', wins: 2, last: { hasWon: true, score: 30.5, shown: [0, 8, 16] } },
+    { name: 'Liar', wins: 1, last: { hasWon: false } },
+    { name: 'Zoë', wins: 1 },
+  ];
+  expect(await show({ result: { rules: TERMS.rules, rows } })).toMatch(
+    /Ben winsBen2 wins77730½Liar1 wingave up.*Former players: Zoë with 1 win/,
+  );
+  expect(main.querySelector('#showdown svg').getAttribute('aria-label')).toBe('7 of clubs');
+  expect(await tap('Play again')).toEqual([['ready']]);
 });

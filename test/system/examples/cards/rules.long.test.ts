@@ -1,6 +1,6 @@
 // The rules of Thirty-One under `rehearse`, without a cache, and with short decks.
 import { expect, test } from 'vitest';
-import { DECK, playHand, playTable, scoreOf } from '../../../../examples/cards/game.ts';
+import { DECK, playHand, scoreOf } from '../../../../examples/cards/game.ts';
 import { LIMITS, openCards } from '../../../../examples/cards/lib/cards.ts';
 import { computeHere } from '../../../../examples/cards/lib/jobs.ts';
 import { ask } from '../../../../src/group.ts';
@@ -11,23 +11,20 @@ import { runs } from '../../../kit/runs.ts';
 const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS }, random: () => [0, 1] };
 const TURN_MS = 5_000;
 
-/** A page that makes the move of each turn and the vote after each hand, and keeps all that it is shown. */
-function pageWith(moves, votes = []) {
+/** A page that makes the move of each turn, and keeps all that it is shown. */
+function pageWith(moves) {
   const page = {
     turnMs: TURN_MS,
     games: [],
-    decisions: [],
     show: (game) => page.games.push(game),
     onDealt: (dealt) => Object.assign(page, { dealt }),
     onMove: ({ answer }) => moves[page.games.at(-1).turn] && answer?.(moves[page.games.at(-1).turn]),
-    onVote: ({ answer }) => votes[page.decisions.length] && answer?.(votes[page.decisions.length]),
-    onDecision: (decision) => page.decisions.push(decision),
   };
   return page;
 }
 
 const hand = async (group, page, size = 9, options = {}) =>
-  playHand(group, await openCards(group, options), page, 1, DECK.slice(0, size));
+  playHand(group, await openCards(group, options), page, 1, { deck: DECK.slice(0, size) });
 
 test.each([
   ['A K 10 of one suit', [7, 6, 3], 31],
@@ -59,10 +56,9 @@ test('swaps open only what is given, a knock leaves one more move, and a reload 
   ]);
   expect(pages[1].dealt).toEqual(pages[0].dealt);
   for (const [back, value] of pages[0].dealt) expect(result.open.get(back)).toBe(value);
-  const { scores, winners } = result.result;
+  const { scores } = result;
   for (const [name, backs] of result.hands)
     expect(scores.get(name)).toBe(scoreOf(backs.map((back) => result.open.get(back))));
-  expect(scores.get(winners[0])).toBe(Math.max(...scores.values()));
 });
 
 test('time-outs and invalid moves are passes: they renew the middle, open no held card, and end with the stock', async () => {
@@ -107,29 +103,43 @@ test('rules that the result of show steers are found out', async () => {
   await expect(rehearse(mistaken, DUEL)).rejects.toThrow(/cards\/1 share/);
 });
 
-test('three play on while a majority wants, and a draw seats them for each hand', async () => {
-  const votes = { anna: ['yes', 'yes'], ben: ['yes', 'no'], cleo: ['no', 'no'] };
+const THREE = { ...DUEL, members: ['anna', 'ben', 'cleo'] };
+
+test('a draw seats those who play, and one who sits out gets no cards', async () => {
+  const dealt = [];
   async function rules(group) {
-    const page = pageWith(['knock', 'knock', 'pass'], votes[group.name]);
-    const games = await playTable(group, await openCards(group), page, DECK.slice(0, 12));
-    return games.map(
-      ({ knocker, hands }, at) =>
-        `${knocker} of ${[...hands.keys()]}: ${page.decisions[at].counts.get('yes')}`,
-    );
+    const page = { ...pageWith(['knock', 'pass']), onDealt: () => dealt.push(group.name) };
+    return playHand(group, await openCards(group), page, 1, {
+      players: ['ben', 'cleo'],
+      deck: DECK.slice(0, 9),
+    });
   }
-  const random = (topic) => (topic === 'order 1' ? [2, 1] : [0, 2]);
-  const { result } = await rehearse(rules, { ...DUEL, members: Object.keys(votes), random });
-  expect(result).toEqual(['cleo of cleo,ben,anna: 2', 'anna of anna,cleo,ben: 1']);
+  const { result } = await rehearse(rules, { ...THREE, random: () => [1] });
+  expect([[...result.scores.keys()], result.knocker, dealt.sort()]).toEqual([
+    ['cleo', 'ben'],
+    'cleo',
+    ['ben', 'cleo'],
+  ]);
 });
 
-test('two agree on their table through delays, reloads and missed turns', async () => {
-  const rules = async (group) =>
-    playTable(
-      group,
-      await openCards(group),
-      pageWith(['all', 'knock', 'pass'], [group.name === 'anna' ? 'yes' : 'no']),
-      DECK.slice(0, 9),
-    );
+test('one of three gives up while another thinks, keeps its cards hidden, and a reload changes nothing', async () => {
+  function rules(group, player) {
+    const page = pageWith(['pass', 'pass', undefined, 'pass', 'pass']);
+    const thinkMs = ({ topic }) => (topic === 'move 1 0' ? 60_000 : 0);
+    const reloads = () => group.name === 'ben' && player.reloads === 0 && page.games.at(-1).turn === 4;
+    const onMove = (question) =>
+      reloads() ? player.reload() : player.after(thinkMs(question)).then(() => page.onMove(question));
+    const onGiveUp = ({ answer }) => group.name === 'cleo' && player.after(30_000).then(() => answer?.(true));
+    return hand(group, { ...page, turnMs: undefined, onMove, onGiveUp }, 15);
+  }
+  const { result } = await rehearse(rules, { ...THREE, random: () => [0, 1, 2] });
+  expect(result).toMatchObject({ gaveUp: ['cleo'], turn: 5, stock: [] });
+  expect([...result.scores.keys()]).toEqual(['anna', 'ben']);
+  expect(result.hands.get('cleo').filter((back) => result.open.has(back))).toEqual([]);
+});
+
+test('two agree on a hand through delays, reloads and missed turns', async () => {
+  const rules = (group) => hand(group, pageWith(['all', 'knock', 'pass']));
   const { result } = await rehearse(rules, { ...DUEL, liars: {}, seeds: 1 + runs(8), spread: true });
-  expect(result).toHaveLength(1);
+  expect(result.scores.size).toBe(2);
 });

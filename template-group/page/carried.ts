@@ -1,0 +1,41 @@
+// Whoever opens a new table chooses the wins with which it begins. So each device compares them with those of its last table.
+import { useEffect, useState } from 'react';
+import type { Seat } from '../seat.ts';
+import { dataOf } from '../standings.ts';
+import { placeOfPage } from './place.ts';
+import { rowsAt } from './words.ts';
+
+/** The item holds a SHA-256, so that no names stay behind. */
+const itemOf = ({ terms }: Seat): string => `standings/1 ${terms.rules} ${placeOfPage().profile}`;
+
+async function hashOf(data: string): Promise<string> {
+  const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(data));
+  return btoa(String.fromCharCode(...new Uint8Array(hash)));
+}
+
+/** Notes the standings after each game. */
+export function useRememberedStandings(seat: Seat): void {
+  const { games, state } = seat.status();
+  const isCounted = games > 0 && (state === 'break' || state === 'playing');
+  const data = isCounted ? dataOf(seat.terms.rules, rowsAt(seat)) : undefined;
+  const item = itemOf(seat);
+  useEffect(() => {
+    if (data === undefined) return;
+    hashOf(data)
+      .then((hash) => localStorage.setItem(item, hash))
+      .catch(console.warn);
+  }, [item, data]);
+}
+
+/** Whether the wins with which this table begins are the last that this device has counted. Undefined if it has counted none. */
+export function useIsCarriedTruly(seat: Seat): boolean | undefined {
+  const [isEqual, setEqual] = useState<boolean>();
+  const data = dataOf(seat.terms.rules, rowsAt(seat));
+  const item = itemOf(seat);
+  useEffect(() => {
+    hashOf(data)
+      .then((hash) => setEqual(item in localStorage ? localStorage.getItem(item) === hash : undefined))
+      .catch(console.warn);
+  }, [item, data]);
+  return isEqual;
+}

@@ -1,0 +1,67 @@
+// Who is away, and whether the table has stopped. Only the page reads this, never the rules. Nothing here depends on the game.
+import type { Seat } from '../seat.ts';
+
+/** An ordinary step, or a new connection, takes less than this. */
+const MOMENT_MS = 4_000;
+/** A reload or a change of network takes less than this. */
+const PAUSE_MS = 15_000;
+/** Players connect only once they have checked a new list, which takes longer. */
+const ARRIVAL_MS = 90_000;
+/** Far longer than a page computes for one step. The time to think does not count. */
+const STALL_MS = 30_000;
+
+export interface Presence {
+  /** The members without a connection. */
+  readonly away: readonly string[];
+  /** Without how many members the table goes on. */
+  readonly spare: number;
+  /** The members for whose pages the game has waited for some seconds. */
+  readonly awaited: readonly string[];
+  /** Why the table has stopped: this page has failed, too many are `away`, or a connected page withholds its part. */
+  readonly halt?: 'error' | 'absence' | 'stall';
+}
+
+interface Memory {
+  /** Since when each condition has held. */
+  since: Map<string, number>;
+  /** The latest list of which enough members were connected. */
+  arrived?: string;
+}
+
+const memories = new WeakMap<Seat['state'], Memory>();
+
+/** It measures how long conditions last, so the page calls it whenever it draws. */
+export function presenceAt({ state, status }: Seat): Presence {
+  const { state: step, seats, unanimous, fingerprint, error } = status();
+  const memory: Memory = memories.get(state) ?? { since: new Map() };
+  memories.set(state, memory);
+  const before = memory.since;
+  memory.since = new Map();
+  function hasLasted(condition: string, ms: number): boolean {
+    const since = before.get(condition) ?? Date.now();
+    memory.since.set(condition, since);
+    return Date.now() - since >= ms;
+  }
+
+  const isPlaying = step === 'playing';
+  const absent = seats.filter(({ isPresent }) => !isPresent).map(({ member }) => member);
+  const spare = unanimous ? 0 : Math.floor((seats.length - 1) / 3);
+  const isPaused = absent.length > spare;
+  // For the first seconds of a list, all its seats count as present.
+  if (step === 'break' && !isPaused && hasLasted(`quorum ${fingerprint}`, PAUSE_MS))
+    memory.arrived = fingerprint;
+  const patienceMs = state.isListNew && memory.arrived !== fingerprint ? ARRIVAL_MS : PAUSE_MS;
+  const waitingFor = (isPlaying && state.group?.status().waitingFor) || [];
+  const isHeldUp = isPlaying && !isPaused && (state.isFinished || (unanimous && waitingFor.length > 0));
+
+  let halt: Presence['halt'];
+  if (isHeldUp && hasLasted(`stall ${waitingFor}`, STALL_MS)) halt = 'stall';
+  if (isPaused && hasLasted('pause', patienceMs)) halt = 'absence';
+  if (error !== undefined || (isPlaying && state.error !== undefined)) halt = 'error';
+  return {
+    away: absent.filter((member) => hasLasted(`away ${member}`, MOMENT_MS)),
+    spare,
+    awaited: waitingFor.filter((member) => hasLasted(`awaited ${member}`, MOMENT_MS)),
+    halt,
+  };
+}

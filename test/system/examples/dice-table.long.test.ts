@@ -1,0 +1,80 @@
+// Seats of the dice template without their page, through a real relay.
+import { expect, onTestFinished, test } from 'vitest';
+import { createInvitation, joinLobby } from '../../../dist/lobby.js';
+import { startRelay } from '../../../dist/relay.js';
+import { TERMS } from '../../../template-group/game.ts';
+import { invite, objectionTo } from '../../../template-group/seat.ts';
+import { openTable } from '../../../template-group/table.ts';
+import { accept, acceptAndAnswer, NAMES, seatAll, sitDown, start } from '../../kit/seats.ts';
+import { until } from '../../kit/until.ts';
+
+const DICE = { TERMS, invite, openTable };
+const hold = acceptAndAnswer('hold');
+const winsAt = (table) =>
+  Object.fromEntries(table.status().result.rows.map(({ name, wins }) => [name, wins]));
+
+async function newSettings() {
+  const relay = await startRelay();
+  onTestFinished(relay.close);
+  return { relay: relay.url, storage: 'memory', turnMs: 600_000 };
+}
+
+test("an older page's lobby is refused", async () => {
+  const { turnMs, ...place } = await newSettings();
+  const invitation = await createInvitation({
+    storage: 'memory',
+    profile: 'old',
+    seatsMax: 12,
+    data: 'dice 3',
+  });
+  const host = await joinLobby({ ...place, profile: 'old', invitation, name: 'Anna', unanimousUpTo: 3 });
+  onTestFinished(host.close);
+  const guest = await sitDown(DICE, { ...place, turnMs }, invitation, 'Ben', accept);
+  await start(host, 2);
+  await until(() => guest.state.check !== undefined);
+  expect(objectionTo(guest.status(), TERMS)).toContain('other rules');
+  guest.state.check.answer(true);
+  expect(guest.state.check).toBeDefined();
+});
+
+test('whoever leaves a duel gives it up, although the other never moves', async () => {
+  const tables = await seatAll(DICE, await newSettings(), NAMES.slice(0, 2), accept);
+  await start(tables[0], 2);
+  await until(() => tables.some(({ state }) => state.move?.answer));
+  const [stayer, leaver] = tables[0].state.move?.answer ? tables : tables.toReversed();
+  const name = stayer.nameOf(stayer.status().member);
+  await leaver.leave();
+  await until(() => stayer.status().seats.length === 1 && stayer.status().state === 'break');
+  expect(winsAt(stayer)[name]).toBe(1);
+});
+
+test('among four, a leaver holds at once, and the others go on only after checking the weaker list', async () => {
+  const idle = new Set(['Dan']);
+  const act = (table) => (idle.has(table.nameOf(table.status().member)) ? accept(table) : hold(table));
+  const tables = await seatAll(DICE, await newSettings(), NAMES.slice(0, 4), act);
+  const [anna, , , dan] = tables;
+  await start(anna, 4);
+  await until(() => dan.state.move?.answer !== undefined);
+  await dan.leave();
+  await until(() => anna.status().unanimous && anna.status().state === 'break');
+  expect(anna.status().games).toBe(1);
+  expect(anna.status().seats.map(({ plays }) => plays)).toEqual([undefined, undefined, undefined]);
+});
+
+test('a player sits out, and a new table goes on from the standings', async () => {
+  const settings = await newSettings();
+  const tables = await seatAll(DICE, settings, NAMES.slice(0, 3), hold);
+  const [anna] = tables;
+  await start(anna, 3);
+  await until(() => tables.every((table) => table.status().games === 1));
+  for (const table of tables) await table.ready(table !== anna);
+  await until(() => anna.status().games === 2);
+  expect(winsAt(anna)).toEqual({ Anna: 1, Ben: 2, Cleo: 2 });
+
+  const link = await invite({ ...settings, profile: 'Anna' }, TERMS, anna.status().result.rows);
+  const host = await sitDown(DICE, settings, link, 'Anna', hold);
+  await sitDown(DICE, settings, link, 'Ben', hold);
+  await start(host, 2);
+  await until(() => host.status().games === 1);
+  expect(winsAt(host)).toEqual({ Anna: 2, Ben: 3, Cleo: 2 });
+});
