@@ -258,7 +258,8 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
    * decided value, but a slower member may need both in its bin to count the AUXs of that round. This ends with the round
    * of the first decision, after which no correct member supports the other value.
    *
-   * The relay is not logged, since a logged BVAL would stand for an estimate. No BVAL contradicts another.
+   * The relay must survive a crash, because a peer may have counted it. A logged BVAL would stand for an estimate, so the
+   * member broadcasts AGAIN for this round instead, and `#remember` derives the relay from that.
    */
   #relayAfterDecision(round: Round): Outs {
     if (this.#decision === undefined || this.#halted || this.#hasEntered(round)) return NOTHING;
@@ -267,9 +268,9 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
     round.saidBvals = only(value);
     const { committee, self } = this.#options;
     const message = { kind: 'bval', round: round.number, value } as const;
-    const effects = committee.ids
-      .filter((to) => to !== self)
-      .map((to): Out => ({ kind: 'send', to, message }));
+    const effects: Out[] = [];
+    this.#say(effects, { kind: 'again', round: round.number });
+    for (const to of committee.ids) if (to !== self) effects.push({ kind: 'send', to, message });
     for (; this.#front < round.number; this.#relayed = this.#front + 1)
       this.#askMissed(this.#front + 1 + AHEAD_ROUNDS, effects);
     return effects;
@@ -392,7 +393,10 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
   /** Restores a message that this member sent before its restart. */
   #remember(message: AgreementMessage): void {
     const { self } = this.#options;
-    if (message.kind === 'again') return;
+    if (message.kind === 'again') {
+      this.#rememberRelay(message.round);
+      return;
+    }
     if (message.kind === 'decide') {
       this.#decision = { value: message.value, round: message.round };
       this.#countDecide(self, message);
@@ -415,6 +419,12 @@ export class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision
       round.released = true;
       round.castShare(self);
     }
+  }
+
+  #rememberRelay(number: number): void {
+    if (this.#decision === undefined || (this.#active && number <= this.#current)) return;
+    this.#round(number).saidBvals = only(this.#decision.value === 0 ? 1 : 0);
+    this.#relayed = Math.max(this.#relayed, number);
   }
 
   #saidIn(number: number): AgreementMessage[] {

@@ -153,11 +153,20 @@ describe('a member of seven that has adopted the decision 1', () => {
     ]);
   });
 
-  test('logs no relay, and relays nothing for the liars alone', () => {
+  test('logs a relay as AGAIN, and relays nothing for the liars alone', () => {
     const machine = makeAgreement(seven, seven.member(6), 1);
     adopt(machine);
     expect([0, 1].flatMap((from) => machine.handle(seven.member(from), bval(0, 2)))).toEqual([]);
-    expect(said(hear(machine, bval(0, 2)))).toEqual([]);
+    expect(said(hear(machine, bval(0, 2)))).toEqual([{ kind: 'again', round: 2 }]);
+  });
+
+  test('has its relays after a restart, and goes on from the last', () => {
+    const machine = makeAgreement(seven, seven.member(6), 1);
+    const log = said([...adopt(machine), ...hear(machine, bval(0, 4))]);
+    const restarted = makeAgreement(seven, seven.member(6), 1);
+    restarted.restore(log);
+    expect(restarted.owedTo(seven.member(5))).toMatchObject([bval(0, 4), { kind: 'decide' }]);
+    expect(sentTo(5, hear(restarted, bval(0, 7)))).toEqual([bval(0, 7)]);
   });
 
   test('gets the votes of a peer again, which it needs for relaying after a restart', () => {
