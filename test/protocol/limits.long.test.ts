@@ -225,10 +225,10 @@ describe('the worked examples of docs/reference/limits.md', () => {
   const MIB = 1_048_576;
 
   test.each([
-    [4, 294],
-    [10, 854],
-    [31, 2_460],
-    [100, 11_610],
+    [4, 296],
+    [10, 867],
+    [31, 2_467],
+    [100, 11_641],
   ])('%d members with all defaults: %d MiB', (n, mebibytes) => {
     expect(Math.round(memoryBoundBytes(committeeOf(n), LIMITS_DEFAULT, NODE_LIMITS_DEFAULT) / MIB)).toBe(
       mebibytes,
@@ -238,6 +238,6 @@ describe('the worked examples of docs/reference/limits.md', () => {
   test('100 members with lower limits', () => {
     const limits = { ...LIMITS_DEFAULT, window: 64, payloadBytes: 65_536, bytesPerSender: 2 * MIB };
     const node = { ...NODE_LIMITS_DEFAULT, bufferedBytesPerPeer: 4 * MIB, pendingBytes: 4 * MIB };
-    expect(Math.ceil(memoryBoundBytes(committeeOf(100), limits, node) / MIB)).toBe(5_003);
+    expect(Math.ceil(memoryBoundBytes(committeeOf(100), limits, node) / MIB)).toBe(5_035);
   });
 });

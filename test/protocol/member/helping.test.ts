@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Committee } from '../../../src/base/committee/committee.ts';
-import { Agreements, HELPED_TOPICS_MAX } from '../../../src/protocol/member/agreements/agreements.ts';
+import { Agreements } from '../../../src/protocol/member/agreements/agreements.ts';
 import { SURROUNDINGS } from './agreements-cluster.ts';
 
 // Member 6 of seven hears of a decision before it has proposed. The agreement does not end: only four have decided.
@@ -63,15 +63,18 @@ test('a member whose application has no room left still helps', () => {
   expect(statements(pass(member, 20))).toContainEqual(OWN_INITIAL_ONE);
 });
 
-test('it helps in a bounded number of topics, and in the next when one ends', () => {
-  const member = make({ peerMax: 100 });
-  const helped = (effects) =>
-    new Set(effects.filter(({ kind }) => kind === 'stated').map(({ topic }) => topic));
-  for (let at = 0; at <= HELPED_TOPICS_MAX; at += 1) tell(member, `t${at}`);
-  expect(helped(pass(member, 100)).size).toBe(HELPED_TOPICS_MAX);
-  tell(member, 't0', [3]);
-  expect([...helped(pass(member, 20))]).toEqual([`t${HELPED_TOPICS_MAX}`]);
-});
+test.each([32, 50])(
+  'it helps in as many topics as it may propose in, %d, and in the next when one ends',
+  (ownMax) => {
+    const member = make({ peerMax: 100, ownMax });
+    const helped = (effects) =>
+      new Set(effects.filter(({ kind }) => kind === 'stated').map(({ topic }) => topic));
+    for (let at = 0; at <= ownMax; at += 1) tell(member, `t${at}`);
+    expect(helped(pass(member, 100)).size).toBe(ownMax);
+    tell(member, 't0', [3]);
+    expect([...helped(pass(member, 20))]).toEqual([`t${ownMax}`]);
+  },
+);
 
 test('a liar cannot keep a stalled member from requesting lost messages', () => {
   const member = make();
