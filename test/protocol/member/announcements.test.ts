@@ -36,6 +36,14 @@ describe.each(AGREEMENT_FORMS)('a member without room for any topic of its peers
     expect(member.size).toBe(6);
   });
 
+  test('needs no room for a decision that it ends itself', () => {
+    const member = full();
+    tell(member, 'a', [2, 3, 4]);
+    tell(member, 'b', [2, 3, 4, 5]);
+    expect(member.decision({ topic: 'b', form })?.value).toEqual(asValue(1));
+    expect(member.size).toBe(7);
+  });
+
   test('opens nothing for repeated or different announcements', () => {
     const member = full();
     tell(member, 'a', [0, 1, 0, 1], 0);
