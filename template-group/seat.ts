@@ -90,7 +90,7 @@ export async function takeSeat<Own>(
 
   function confirm(roster: Roster): Promise<boolean> {
     return new Promise((resolve) => {
-      const isFirst = !state.hasSat;
+      const isFirst = !state.hasSat && !state.isLeaving;
       function answer(isAccepted: boolean): void {
         if (isAccepted && objectionTo(table.status(), terms) !== undefined) return;
         if (state.check?.roster !== roster) return;
@@ -145,6 +145,7 @@ export async function takeSeat<Own>(
 
   function leave(options?: { readonly force?: boolean }): Promise<void> {
     state.isLeaving = true;
+    state.check = undefined;
     return table.leave(options);
   }
 

@@ -102,12 +102,19 @@ function Failure({ error }: { error: Error }) {
 
 export function AtTable<Table extends Seat>({ app, table }: Props<Table>) {
   const { state, member, waitingFor, error } = table.status();
-  const { hasSat, isLeaving } = table.state;
+  const { hasSat, isLeaving, check } = table.state;
   useWakeLock(needsScreen(table));
   useRememberedStandings(table);
   if (state === 'ended' && (error !== undefined || !isLeaving))
     return <Failure error={error ?? new Error('This page has closed its table.')} />;
-  if (isLeaving) return <Leaving seat={table} />;
+  if (isLeaving)
+    return (
+      <>
+        {/* A game that has begun meanwhile may need the leaver, who helps only after a check of its list. */}
+        {check && <Checking key={check.roster.fingerprint} seat={table} check={check} />}
+        <Leaving seat={table} />
+      </>
+    );
   const isSeated = state === 'break' || state === 'playing';
   return (
     <>

@@ -265,6 +265,12 @@ test('a leaver who waits learns why, can free an absent seat, and can leave anyw
   expect(await tap('Leave anyway')).toEqual([['leave', { force: true }]]);
 });
 
+test('a leaver whom a game needs can check its list, or leave anyway', async () => {
+  const { show, after, table } = open(FOUR);
+  await show({ state: 'leaving' }, { isLeaving: true, check: { roster: table.status() } });
+  expect(await after(4)).toMatch(/Yes to both: go on.*Leave anyway/);
+});
+
 test('the lobby of an older page is refused before a name is typed', async () => {
   const text = await open().show({ state: 'unnamed', data: 'dice 3' }, { hasSat: false });
   expect(text).toContain('other rules');
