@@ -158,7 +158,7 @@ const PARTS = {
         { table: run('nextGame', n) },
       ]),
       ...[2, 4].map((n) => [`click to die, ${n} players, ms`, { table: run('die', n), lobby: inLobby(n) }]),
-      ['a reload of one of 4 players', { table: run('history', 4) }],
+      ['a reload in a duel', { table: run('history', 2) }],
     ];
   },
   die() {
