@@ -155,6 +155,7 @@ interface JoinedGroup extends Group {
     }): Promise<Uint8Array>;
     close(options?: {
         readonly timeoutMs?: number;
+        readonly waitForAbsent?: boolean;
     }): Promise<GroupCloseReport>;
     readonly closed: Promise<GroupCloseReport>;
 }

@@ -9,9 +9,15 @@ const OFFER_MS = 150;
 
 /**
  * Lets a closing member run on until every connected peer has its deliveries, its order and its decisions, but for `timeoutMs` at
- * most. Resolves to the names of the members that are not known to have them, except those that have closed themselves.
+ * most. With `waitForAbsent` it also waits for the other peers. Resolves to the names of the members that are not known to have
+ * them, except those that have closed themselves.
  */
-export async function servePeers(node: Node, decisions: Decisions, timeoutMs: number): Promise<string[]> {
+export async function servePeers(
+  node: Node,
+  decisions: Decisions,
+  timeoutMs: number,
+  waitForAbsent: boolean,
+): Promise<string[]> {
   const { clock } = node.ports;
   const { member, orderer, store } = node.current;
   const startMs = clock.nowMs();
@@ -23,9 +29,10 @@ export async function servePeers(node: Node, decisions: Decisions, timeoutMs: nu
     if (orderer?.isDelivered !== false) bases ??= member.streams().map(({ base }) => base);
     const behind = node.peers().filter(({ id }) => lacksDeliveries(id) || decisions.mayLack(id));
     const waiting = behind.filter(({ connected }) => connected);
+    const leftBehind = behind.flatMap(({ name, reasonCode }) => (reasonCode === 'shutting-down' ? [] : name));
+    const isDone = waiting.length === 0 && (!waitForAbsent || leftBehind.length === 0);
     const spentMs = clock.nowMs() - startMs;
-    if (waiting.length === 0 || spentMs >= timeoutMs || store.failed !== undefined)
-      return behind.flatMap(({ name, reasonCode }) => (reasonCode === 'shutting-down' ? [] : name));
+    if (isDone || spentMs >= timeoutMs || store.failed !== undefined) return leftBehind;
     for (const { id } of waiting) if (spentMs >= OFFER_MS && decisions.mayLack(id)) decisions.offerTo(id);
     await pause(clock, Math.min(POLL_MS, Math.ceil(timeoutMs - spentMs)));
   }

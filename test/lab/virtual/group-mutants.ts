@@ -13,8 +13,8 @@ export const GROUP_MUTANTS = [
   {
     name: 'a closing member serves nobody',
     file: 'group/policy/serve-peers.js',
-    find: 'waiting.length === 0 ||',
-    replace: 'true ||',
+    find: 'if (isDone ||',
+    replace: 'if (true ||',
     scenario: { liar: 'none', storage: 'memory', hasQuota: false },
     checker: /^progress: .* does not finish/,
   },
