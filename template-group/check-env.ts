@@ -13,6 +13,8 @@ const STATEMENT =
   /^[ \t]*(?:export[ \t]+)?(?<name>[\w.-]+)[ \t]*=[ \t]*(?:(?<quote>["'`])(?<quoted>(?:(?!\k<quote>)[\s\S])*)\k<quote>|(?<bare>.*?))[ \t]*(?:(?<=[\s"'`])#.*)?$|^.+$/gm;
 /** Vite replaces `$NAME` and `${NAME}` by that variable, or by nothing. */
 const REFERENCE = /(?<!\\)\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
+const LOOPBACK = /^((.+\.)?localhost|127(\.\d+){3}|\[::1\])$/;
+const LOCAL_NETWORK = /^((10\.\d+|192\.168|172\.(1[6-9]|2\d|3[01]))(\.\d+){2}|.+\.local)$/;
 
 interface Statement {
   readonly line: number;
@@ -31,7 +33,7 @@ interface Variables {
 export function checkEnv(): Plugin {
   return {
     name: 'check-env',
-    configResolved({ envDir, mode, env, command }) {
+    configResolved({ envDir, mode, env, command, logger }) {
       const names = ['.env', '.env.local', `.env.${mode}`, `.env.${mode}.local`];
       const files = names
         .map((name) => join(envDir || '.', name))
@@ -42,6 +44,10 @@ export function checkEnv(): Plugin {
       };
       for (const { path, text } of files) checkFile(path, text, variables);
       checkRelays(env.VITE_RELAY, env.VITE_RELAYS, command === 'build');
+      for (const host of localHostsIn(`${env.VITE_RELAY ?? ''},${env.VITE_RELAYS ?? ''}`))
+        logger.warn(
+          `ws://${host} works only for a page on localhost. With HTTPS, as in \`npm run phones\`, use wss://.`,
+        );
     },
   };
 }
@@ -105,7 +111,9 @@ function flawOfOtherLine({ name, text, value }: Statement, { used }: Variables):
   const advice = 'Write VITE_RELAY=URL or VITE_RELAYS=URL,URL, each on one line.';
   if (name === undefined)
     return /VITE_RELAY|:\/\//i.test(text) ? `this line sets no relay. ${advice}` : undefined;
-  const isMisspelt = /^(VITE.?)?RELAYS?.?\d*$/i.test(name) || (/RELAY/i.test(name) && /^wss?:/i.test(value));
+  if (/VITE_RELAYS?\s*=/.test(value)) return `this line sets no relay, but only ${name}. ${advice}`;
+  const isSimilar = /RELAY|^VITE_RE[AEILSY]{2,5}$/i.test(name) && /^wss?:/i.test(value);
+  const isMisspelt = isSimilar || /^(VITE.?)?RELAYS?.?\d*$/i.test(name);
   return isMisspelt && !used.has(name) ? `the page does not read ${name}. ${advice}` : undefined;
 }
 
@@ -133,10 +141,19 @@ function flawOfUrl(text: string, isBuild: boolean): string | undefined {
     return 'must be one URL. Further relays go into VITE_RELAYS, with commas between them.';
   if (text.includes('#')) return 'must have no #. Write one in a token as %23.';
   if (!URL.canParse(text) || /["'`<>;…“”‘’]/.test(text.split('?')[0])) return 'is not a valid URL.';
+  if (/["'`;”’\p{Cf}]$/u.test(text))
+    return 'must not end with a quote, a semicolon or an invisible character. Percent-encode one in a token.';
   const { protocol, hostname } = new URL(text);
-  if (isBuild && protocol === 'ws:' && !/^((.+\.)?localhost|127(\.\d+){3}|\[::1\])$/.test(hostname))
+  if (isBuild && protocol === 'ws:' && !LOOPBACK.test(hostname) && !LOCAL_NETWORK.test(hostname))
     return 'must begin with wss://, since browsers forbid ws:// on a page with HTTPS.';
   return undefined;
+}
+
+/** Returns the hosts that are reached by ws:// in a local network. The list must have valid URLs. */
+function localHostsIn(list: string): string[] {
+  return Array.from(list.matchAll(/[^\s,]+/g), ([text]) => new URL(text))
+    .filter(({ protocol, hostname }) => protocol === 'ws:' && LOCAL_NETWORK.test(hostname))
+    .map(({ host }) => host);
 }
 
 /** A lobby tells relays apart by host, port and path. */
@@ -149,5 +166,10 @@ function flawOfRepetition(url: string, earlier: readonly string[]): string | und
 /** Returns the scheme and host in brackets, or nothing if the text has none. */
 function hostOf(text: string): string {
   const [, scheme = '', host] = /^(\w+:\/\/)?(?:[^/?#]*@)?([\w.-]+(?::\d+)?)(?=[/?#,;\s]|$)/.exec(text) ?? [];
-  return host === undefined ? '' : ` (${scheme}${host})`;
+  // A word without a scheme may be a token, and so may whatever precedes an @.
+  const isHost =
+    host !== undefined &&
+    (scheme !== '' || /^[^/]*\.[^/]*\/?\?/.test(text)) &&
+    !text.split(host)[1].includes('@');
+  return isHost ? ` (${scheme}${host})` : '';
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { resolveConfig } from 'vite';
+import { createLogger, resolveConfig } from 'vite';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { checkEnv } from '../../../template-group/check-env.ts';
 
@@ -10,11 +10,11 @@ const [A, B, C] = ['a', 'b', 'c'].map((name) => `wss://${name}.example/?token=SE
 const FIRST = `VITE_RELAY=${A}\n`;
 
 /** Resolves to the relays that the page gets, or to the message of the refusal. */
-async function outcomeOf(text, { file = '.env', command = 'build' } = {}) {
+async function outcomeOf(text, { file = '.env', command = 'build', customLogger = undefined } = {}) {
   const root = mkdtempSync(join(tmpdir(), 'dice-env-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   writeFileSync(join(root, file), text);
-  const config = { root, configFile: false, logLevel: 'silent', plugins: [checkEnv()] };
+  const config = { root, configFile: false, logLevel: 'silent', customLogger, plugins: [checkEnv()] };
   return resolveConfig(config, command, 'production').then(
     ({ env }) => [env.VITE_RELAY, ...(env.VITE_RELAYS?.match(/[^\s,]+/g) ?? [])],
     ({ message }) => message,
@@ -40,6 +40,18 @@ test('the settings may be empty, and ws: serves on this computer and in developm
   expect(await outcomeOf('VITE_RELAY=ws://a.example/', { command: 'serve' })).toEqual(['ws://a.example/']);
 });
 
+test.each(['192.168.1.5:7480', '10.0.0.5', '172.20.0.5', 'den.local'])(
+  'the build only warns of ws://%s, which a page on localhost can reach',
+  async (host) => {
+    const warn = vi.fn();
+    const customLogger = { ...createLogger('silent'), warn };
+    const url = `ws://${host}/?token=SECRET`;
+    expect(await outcomeOf(`VITE_RELAY=${url}`, { customLogger })).toEqual([url]);
+    expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining(`ws://${host} works only`));
+    expect(warn.mock.lastCall[0]).not.toContain('SECRET');
+  },
+);
+
 const eight = Array.from({ length: 8 }, (_, at) => `wss://r${at}.example/`);
 
 test.each([
@@ -62,6 +74,9 @@ test.each([
   ['a placeholder', 'VITE_RELAY=wss://…', 'VITE_RELAY is not a valid URL'],
   ['a port that is none', 'VITE_RELAY=wss://a.example:port/', 'VITE_RELAY is not a valid URL'],
   ['a comma in a token', `VITE_RELAYS=${B},SECRET`, 'Entry 2 of VITE_RELAYS must begin'],
+  ['a token alone', 'VITE_RELAY=SECRET.1', 'VITE_RELAY must begin'],
+  ['a token beside its URL', 'VITE_RELAYS=wss://b.example/ SECRET/1', 'Entry 2 of VITE_RELAYS must begin'],
+  ['a slash in a password', 'VITE_RELAY=https://SECRET/1@a.example/', 'VITE_RELAY must begin'],
   ['a # in a token', `VITE_RELAYS=${B}#1,${C}`, 'line 1: Vite would read only a part of VITE_RELAYS'],
   ['a # in quotes', `VITE_RELAY="${A}#1"`, 'VITE_RELAY (wss://a.example) must have no #'],
   ['a $ in a token', `VITE_RELAY=${A}$SECRET`, 'line 1: VITE_RELAY has a $'],
@@ -81,6 +96,11 @@ test.each([
   ["PowerShell's syntax", `$env:VITE_RELAY="${A}"`, 'line 1: this line sets no relay'],
   ['a number in the name', `${FIRST}VITE_RELAY_2=${B}`, 'line 2: the page does not read VITE_RELAY_2'],
   ['a longer name', `VITE_RELAY_URL=${A}`, 'the page does not read VITE_RELAY_URL'],
+  ['a typing error', `VITE_REALYS=${B}`, 'the page does not read VITE_REALYS'],
+  ['a setting appended to an unfinished line', `PORT=3000VITE_RELAY=${A}`, 'line 1: this line sets no relay'],
+  ['a semicolon after a token', `VITE_RELAY=${A};`, 'must not end with'],
+  ['a stray quote after a token', `VITE_RELAY=${A}"`, 'must not end with'],
+  ['an invisible character after a token', `VITE_RELAY=${A}\u200b`, 'must not end with'],
   ['no prefix', `RELAYS=${B}`, 'the page does not read RELAYS'],
   ['lower case', `vite_relays=${B}`, 'the page does not read vite_relays'],
   ['CR alone', `VITE_RELAY=${A}\rVITE_RELAYS=${B}\r`, 'ends lines with CR alone'],
