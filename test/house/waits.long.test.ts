@@ -6,7 +6,8 @@ import { expect, test } from 'vitest';
 import { temporaryFolder } from '../kit/folder.ts';
 import { ROOT } from '../kit/tree.ts';
 
-const TESTS = `import { expect, test, vi } from 'vitest';
+const TESTS = `import { spawn } from 'node:child_process';
+import { expect, test, vi } from 'vitest';
 const never = (_: string) => new Promise(() => {});
 test('promise', async () => {
   await Promise.resolve('🌿');
@@ -25,6 +26,10 @@ test('computing', async () => {
 test('text', async () => {
   expect(String(async () => await 1)).toBe('async () => await 1');
 });
+test('suspended', async () => {
+  spawn('sh', ['-c', 'sleep 0.02; kill -STOP $PPID; sleep 4; kill -CONT $PPID']);
+  for (let step = 0; step < 6; step += 1) await new Promise((resolve) => setTimeout(resolve, 15));
+});
 test('fake timers', async () => {
   vi.useFakeTimers();
   await never('fake');
@@ -34,7 +39,7 @@ const CONFIG = `import configOf from ${JSON.stringify(join(ROOT, 'vitest.config.
 const { plugins, test } = configOf({ mode: 'short' }).test.projects[0];
 export default { plugins, test: { runner: test.runner, testTimeout: 600_000 } };`;
 
-test('a short test that waits in vain fails with its condition, and one that computes goes on', () => {
+test('a short test that waits in vain fails with its condition, and one that computes or is suspended goes on', () => {
   const folder = temporaryFolder();
   mkdirSync(join(folder, 'test'));
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
@@ -45,12 +50,13 @@ test('a short test that waits in vain fails with its condition, and one that com
   const { stdout } = spawnSync(process.execPath, vitest, { cwd: folder, env, encoding: 'utf8' });
   const [{ assertionResults }] = JSON.parse(stdout).testResults;
   expect(assertionResults.map(({ failureMessages }) => failureMessages[0]?.split('\n')[0])).toEqual([
-    "Error: waited in vain at line 5 for never(await 'closed')",
-    "Error: waited in vain at line 8 for expect.poll(() => 'open', { timeout: 600_000 }).toBe('closed')",
-    "Error: waited in vain at line 11 for [never('')]",
+    "Error: waited in vain at line 6 for never(await 'closed')",
+    "Error: waited in vain at line 9 for expect.poll(() => 'open', { timeout: 600_000 }).toBe('closed')",
+    "Error: waited in vain at line 12 for [never('')]",
     'Error: waited in vain for the promise that the test returns',
     undefined,
     undefined,
-    "Error: waited in vain at line 22 for never('fake')",
+    undefined,
+    "Error: waited in vain at line 27 for never('fake')",
   ]);
 });

@@ -42,7 +42,10 @@ export default class extends TestRunner {
       let waitedMs = 0;
       timer = setInterval(() => {
         const { idleTime } = performance.nodeTiming;
-        waitedMs += (idleTime - idleMs) / Math.max(1, loadavg()[0] / availableParallelism());
+        // A longer gap means that the process was suspended, and with it whatever the test waits for.
+        waitedMs +=
+          Math.min(idleTime - idleMs, 2 * CHECK_EVERY_MS) /
+          Math.max(1, loadavg()[0] / availableParallelism());
         idleMs = idleTime;
         if (waitedMs > PATIENCE_MS) reject(failureIn(test.file.filepath));
       }, CHECK_EVERY_MS).unref();
