@@ -46,7 +46,7 @@ function whyIncomplete(group: Group, missing: readonly string[]): string {
   const away = peers.filter((peer) => peer.state !== 'connected').map(({ name }) => name);
   // Without a relay every member looks absent. The first reason is then the transport's, such as a refusal of the room.
   if (state !== 'closed' && away.length === peers.length && reasons.length > 0)
-    return `has reached nobody: ${reasons[0]}`;
+    return `has no connection to any other member: ${reasons[0]}`;
   const links = away.length > 0 ? `Not connected: ${away.join(', ')}` : 'All members are connected';
   return (
     `lacks the messages of ${missing.join(', ')}, which does not show who is at fault. ` +
@@ -57,7 +57,7 @@ function whyIncomplete(group: Group, missing: readonly string[]): string {
 /**
  * Sends this member's messages of one round, and resolves to everybody's. Each round needs its own topic. Only a sender's first
  * message counts, and a repeated call gets the same result, also after a restart. After its last round a member may
- * close, with a `timeoutMs` that is long enough for the slowest connection.
+ * close, with `waitForAbsent` and a `timeoutMs` that is long enough for the slowest connection and the longest outage.
  * @throws IncompleteError
  * @throws QuorumcastError as `broadcast`. Other bytes than in an earlier call fail with ERR_IDEMPOTENCY_CONFLICT, and are not sent.
  */

@@ -46,7 +46,7 @@ export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
       // This precedes the deletion, or a restart would begin a second key.
       if (isFinished) {
         await writeShareFile(file, { share, terms, isFinished });
-        await group.close({ timeoutMs: HELP_MS });
+        await group.close({ timeoutMs: HELP_MS, waitForAbsent: true });
       }
       return { share, terms, isFinished };
     } finally {

@@ -58,7 +58,7 @@ export async function sign(options: SignOptions): Promise<Uint8Array> {
     const { all } = await exchange(group, 'part', { toAll: part, signal });
     const parts = Object.fromEntries(Array.from(all, ([name, bytes]) => [idOf(name), bytes]));
     const signature = frost.aggregate(frostKey.public, list, message, parts);
-    await group.close({ timeoutMs: HELP_MS });
+    await group.close({ timeoutMs: HELP_MS, waitForAbsent: true });
     return signature;
   } finally {
     await group.close();

@@ -56,6 +56,30 @@ test.each([
   expect(await world.wait(Promise.all(parties.map(takePart)), 120_000)).toEqual([2, 2, 2]);
 });
 
+// From some moment of the round on, ben is cut off. Between two of these moments the others have their result, and ben has not.
+test.each([
+  ['toAll', { toAll }],
+  ['toEach', { toEach: bytes }],
+])('an outage of 25 s at any moment of a last round with %s strands nobody', async (_, round) => {
+  for (let afterMs = DELAY_MS / 2; afterMs < 4 * DELAY_MS; afterMs += DELAY_MS) {
+    const { world, parties } = await virtualParties();
+    await world.pass(2_000);
+    const cutMs = world.nowMs + afterMs;
+    const isCut = (atMs) => atMs >= cutMs && atMs < cutMs + 25_000;
+    world.relay = ({ from, to, packet }) =>
+      (from === 'ben' && isCut(world.nowMs)) ||
+      (to === 'ben' && isCut(world.nowMs + DELAY_MS)) ||
+      world.deliver(to, packet, DELAY_MS);
+    const timeout = new AbortController();
+    world.after(60_000, () => timeout.abort());
+    async function takePart({ group }) {
+      await exchange(group, 'last', { ...round, signal: timeout.signal });
+      await group.close({ timeoutMs: 60_000, waitForAbsent: true });
+    }
+    await world.wait(Promise.all(parties.map(takePart)), 180_000);
+  }
+});
+
 test.each([
   ['without', {}],
   ['with', { toAll }],
@@ -134,6 +158,15 @@ test('a member that never comes holds up all messages, and the error says that i
     missing: ['ben', 'cleo'],
     message: expect.stringMatching(/Not connected: cleo$/),
   });
+});
+
+test('after all others have left, the error says that the connections are gone', async () => {
+  const { world, parties, each } = await virtualParties();
+  await world.pass(1_000);
+  for (const { kill } of parties.slice(1)) world.after(1_000, kill);
+  const [error] = await each(greet, parties.slice(0, 1));
+  expect(error.missing).toEqual(['ben', 'cleo']);
+  expect(error.message).toContain('has no connection to any other member: too few members');
 });
 
 test('closing the group ends a round', async () => {

@@ -77,3 +77,18 @@ test('holders confirm a saved key in a new group, unless one has another', async
   expect([anna, ben]).toEqual(new Array(2).fill('cleo has not confirmed this key'));
   expect(await confirmAll('confirm 2', () => bytes('key'))).toEqual(new Array(3).fill('confirmed'));
 });
+
+test('all parties of a run get one session id, which is new although the name is repeated', async () => {
+  copy('exchange.ts');
+  writeFileSync(join(project, 'runs.mjs'), sampleOf('signing', 'function confirm'));
+  const { run } = await import(join(project, 'runs.mjs'));
+  const { keys, members } = identities();
+  const idsOf = (transport) =>
+    Promise.all(
+      NAMES.map((name) => run('signing 1', { members, key: keys[name], transport }, (_, __, id) => id)),
+    );
+  const [first, second] = [await idsOf(createMemoryRelay()), await idsOf(createMemoryRelay())];
+  expect(first[0]).toHaveLength(32);
+  expect(first).toEqual(new Array(3).fill(first[0]));
+  expect(second[0]).not.toEqual(first[0]);
+});
