@@ -10,7 +10,10 @@ const BENCHMARKS = {
     'bench/group/timing-rules.mjs',
     'what each rule against slow liars gains, in virtual time',
   ],
-  relay: ['bench/relay/main.mjs', 'the messages that a table sends, the tables that a relay carries, and its memory'],
+  relay: [
+    'bench/relay/main.mjs',
+    'the messages that a table sends, the tables that a relay carries, and its memory',
+  ],
   order: ['bench/order/main.mjs', 'the cost of the total order and of its record'],
   state: ['bench/state/main.mjs', 'transactions by state size, and beside etcd and CometBFT'],
   submit: ['bench/state/submit.mjs', 'commands of a plain-object machine'],
