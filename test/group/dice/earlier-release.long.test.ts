@@ -1,6 +1,7 @@
 // Release 0.9.0 takes the draw of a question for a plain one.
 import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
+import { toHex } from '../../../src/base/bytes.ts';
 import { ask } from '../../../src/group.ts';
 import { fillLogs, withHardship } from '../../../src/lab/campaigns/groups/hardships.ts';
 import { buildOf } from '../../released/checkout.mjs';
@@ -45,7 +46,7 @@ test('it gets the same answers and plain draws as three members that pass the op
   );
 });
 
-test.each([2, 4])('among %i, questions without the option have its packets and results', async (n) => {
+test.each([2, 4])('among %i, questions without the option have its messages and results', async (n) => {
   async function play(options) {
     const { world, members } = await seated(n, { ...options, quotaBytes: 2 ** 20, disk: 'memory' });
     const results = [];
@@ -56,7 +57,10 @@ test.each([2, 4])('among %i, questions without the option have its packets and r
       results.push(await world.wait(Promise.all(calls)));
     }
     await world.pass(1_000);
-    return [results, world.checksums()];
+    // Packets are not compared, since acknowledgements leave at other moments.
+    const stored = await members[0].parts.node.store.deliveries(1, 1_000, 2 ** 20);
+    expect(stored.length).toBeGreaterThan(n);
+    return [results, stored.map(({ sender, payload }) => `${sender} ${toHex(payload)}`).sort()];
   }
   expect(await play({})).toStrictEqual(await play({ code }));
 });
