@@ -84,7 +84,7 @@ export class CatchUp {
     const { node, plan } = this.#options;
     const known = node
       .peers()
-      .filter(({ id, name, connected }) => connected && name !== except && node.member.isSynced(id));
+      .filter(({ id, name, connected }) => connected && name !== except && node.driver.isSynced(id));
     return 1 + known.length >= thresholdsOf(plan.cluster.committee).present;
   }
 
