@@ -101,6 +101,19 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     expect([ben.packets.length, cleo.packets.length]).toEqual([60, 60]);
   });
 
+  test('connections that share a name each get at most the rate of one sender', async () => {
+    const { join } = await start({ limits: { bytesPerSecond: 10_000 } });
+    const readers = [await join('ben'), await join('ben')];
+    const senders = await Promise.all(Array.from({ length: 20 }, () => join('anna')));
+    for (const sender of senders) sender.socket.send(envelope('ben', 20_000));
+    for (const sender of senders) await sender.probe();
+    for (const reader of readers) {
+      expect(await reader.probe()).toBe('bytesPerSecond');
+      expect(reader.packets.length).toBeGreaterThan(0);
+      expect(reader.packets.length).toBeLessThan(20);
+    }
+  });
+
   test('strangers who read nothing cost other readers no packets', async () => {
     const limits = { bytesPerSecond: UNLIMITED, backlogBytes: UNLIMITED, allBacklogBytes: 1_000_000 };
     const { join, joinWithBundles } = await start({ limits });
