@@ -5,6 +5,7 @@
  * - Such a person has no list against which to check a sitting, and old keys can sign anything. So it takes one only from `confirm`.
  * - While the host is heard in the lobby, nobody else can offer a list to a seated guest. The host's list replaces a stranger's.
  * - A person is offered only a change of seats, whose fingerprint covers all of it, and only with the terms of its own page.
+ * - A person is never offered a sitting which claims that it has taken part.
  */
 
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -20,6 +21,7 @@ import { type Certificate, follows } from './certificate.ts';
 import type { Confirmation } from './confirmation.ts';
 import { type TableContext, usage } from './context.ts';
 import { decodeResult, RESULT_BYTES_MAX } from './result.ts';
+import { couldAdmit } from './seating.ts';
 import {
   firstSitting,
   hasTerms,
@@ -152,7 +154,8 @@ export class Joining {
     if (name === undefined || sitting.number <= (store.latest?.number ?? 0)) return;
     if (this.#declined.has(listIdOf(invitation, sitting)) || !mayCheck()) return;
     const hasAsked = store.seat.record.names.some((typed) => typed !== '' && readsAlike(typed, name));
-    if (hasAsked && isPlausible(invitation, sitting)) this.#offer(certificate);
+    if (hasAsked && couldAdmit(sitting, store.publicKey) && isPlausible(invitation, sitting))
+      this.#offer(certificate);
   }
 
   #offer(certificate: Certificate): void {

@@ -8,8 +8,19 @@
  * - Nothing here differs between engines. So the test for names that read alike is left to the voters.
  */
 
+import { bytesEqual } from '../../../base/bytes.ts';
 import type { Invitation } from '../invitation.ts';
-import { type Holder, keyAt, listIdOf, NOBODY, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
+import {
+  encodeSitting,
+  firstSitting,
+  type Holder,
+  keyAt,
+  listIdOf,
+  NOBODY,
+  type Sitting,
+  seatOf,
+  thresholdsAt,
+} from './sitting.ts';
 
 /** What the seats of a sitting have said, by their names. */
 export interface Said {
@@ -46,8 +57,25 @@ function remainingSeats(last: Sitting, { winners, leavers, answered }: Said): re
 }
 
 function canDoWithoutNewcomers(last: Sitting, said: Said, seats: readonly Holder[]): boolean {
-  const proven = seats.filter((seat) => hasTakenPart(last, said, seat)).length;
-  return proven >= Math.min(seats.length - 1, thresholdsAt(last, seats.length).quorum);
+  return seats.filter((seat) => hasTakenPart(last, said, seat)).length >= provenMin(last, seats.length);
+}
+
+/** How many of `n` keys have taken part before, at least, in any list but the first. */
+function provenMin(sitting: Sitting, n: number): number {
+  return Math.min(n - 1, thresholdsAt(sitting, n).quorum);
+}
+
+/**
+ * Whether a true change of seats can bring in this key like that. A list with a past needs seats that have taken part, and their
+ * people know whether they have. So a liar cannot get everybody to accept one invented result, with equal fingerprints.
+ */
+export function couldAdmit(sitting: Sitting, publicKey: string): boolean {
+  const { seats, seatsMax, number } = sitting;
+  if (number === 1)
+    return bytesEqual(encodeSitting(sitting), encodeSitting(firstSitting(sitting, seatsMax, sitting)));
+  const own = seatOf(sitting, publicKey);
+  const proven = seats.filter(({ isAwaited }) => !isAwaited).length;
+  return own?.isAwaited === true && !own.isLeaving && proven >= provenMin(sitting, seats.length);
 }
 
 function hasTakenPart(last: Sitting, { speakers }: Said, { publicKey }: Holder): boolean {

@@ -1,12 +1,12 @@
 // Members that lie, keys that were retired, and relays that cheat.
 import { expect, test } from 'vitest';
-import { NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
+import { firstSitting, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
 import { generateKey } from '../../../../src/group.ts';
 import { variants } from '../../../kit/runs.ts';
 import { heldGames, hesitate, Scene } from './scene.ts';
 
 const puppet = (name) => ({ name, publicKey: generateKey().publicKey, isAwaited: false, isLeaving: false });
-const seatFor = ({ name, record }) => ({ ...puppet(name), publicKey: record.key.publicKey });
+const seatFor = ({ name, record }) => ({ ...puppet(name), publicKey: record.key.publicKey, isAwaited: true });
 
 /** Lets a person read for a moment, and accept only the list that `other` shows then. */
 const comparingWith = (scene, other) => (device) => {
@@ -36,6 +36,30 @@ test('a lying host has one vote, and changes no seat and no score', async () => 
   for (const { names, confirms, status } of people)
     expect([names, confirms.length, status.games]).toEqual([['Anna', 'Ben', 'Cleo', 'Dan'], 1, 2]);
   scene.expectOneHistory();
+});
+
+test.each([
+  ['a result', () => ({ number: 2, games: 1, result: '{"games":1,"scores":{"x":9}}' })],
+  ['a result, in its first sitting', () => ({ result: '{"games":1,"scores":{"x":9}}' })],
+  [
+    'a past of all guests',
+    ({ seats }) => ({ number: 2, seats: seats.map((one) => ({ ...one, isAwaited: false })) }),
+  ],
+  ["a guest's farewell", ({ seats }) => ({ seats: seats.with(1, { ...seats[1], isLeaving: true }) })],
+  ['a number that soon overflows', () => ({ number: 2 ** 32 - 1 })],
+])('a lying host cannot begin a table with %s', async (_, lieAbout) => {
+  const scene = new Scene({ isIdle: true });
+  const [host, ...guests] = await scene.meet(4);
+  await scene.until(() => guests.every(({ status }) => status.state === 'seated'));
+  const terms = { unanimousUpTo: 3, payloadBytes: 3_000 };
+  const first = firstSitting({ seats: host.status.seats, data: '' }, 32, terms);
+  host.kill();
+  await scene.until(() => guests.every(({ status }) => status.waitingFor === 'host'));
+  await scene.forge({ ...first, ...lieAbout(first) });
+  await scene.pass(2_000);
+  expect(guests.flatMap(({ confirms }) => confirms)).toEqual([]);
+  await scene.forge(first);
+  await scene.until(() => guests.every(({ status }) => status.state === 'break'));
 });
 
 test('a newcomer declines a false list, and still gets the true one', async () => {
@@ -153,9 +177,10 @@ test('retired keys fork the table for nobody but a member that has slept since t
   }
   const fork = scene.falseSuccessorOf(old);
   const zoe = await scene.knock('Zoe', people, comparingWith(scene, dan));
+  const seats = [...fork.seats.map((seat) => ({ ...seat, isAwaited: false })), seatFor(zoe)];
   for (const number of [old.number + 1, dan.storedSitting.number + 1, 5_000]) {
     await scene.forge({ ...fork, number }, old, keys);
-    await scene.forge({ ...fork, number, isChange: true, seats: [...fork.seats, seatFor(zoe)] }, old, keys);
+    await scene.forge({ ...fork, number, isChange: true, seats }, old, keys);
     await scene.pass(500);
   }
   expect(people.map(({ status }) => status.games)).toEqual([0, 0, 0, 0]);
