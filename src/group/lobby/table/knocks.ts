@@ -38,8 +38,9 @@ export class Knocks {
     if (hasPlace === undefined) {
       const isWanted = this.#isWanted(code, { name, publicKey });
       hasPlace = [...this.all.values()].filter((knock) => knock.hasPlace).length < PLACES;
-      if (!(hasPlace || isWanted) || !isPortableName(name)) return undefined;
-      if (!(await isAuthentic(isWanted ? 'known' : 'stranger'))) return undefined;
+      if (!(hasPlace || isWanted)) return undefined;
+      // A name is costly to check too, so that comes after the bound on signatures.
+      if (!(await isAuthentic(isWanted ? 'known' : 'stranger')) || !isPortableName(name)) return undefined;
       // A key has one knock, and a liar that changes its votes gets no more listed than it votes for.
       for (const [other, knock] of this.all)
         if (knock.publicKey === publicKey || !(knock.hasPlace || this.#isWanted(other, knock)))

@@ -9,7 +9,7 @@
  */
 
 import { LobbyError } from '../error.ts';
-import { readsAlike } from '../names.ts';
+import { lookalikeOf, readsAlike } from '../names.ts';
 import { type TableContext, usage } from './context.ts';
 import type { HelloCheck } from './hello.ts';
 import { Knocks } from './knocks.ts';
@@ -23,6 +23,11 @@ import type { StoredVote } from './table-store.ts';
 const GRACE_MS = 20_000;
 /** For how long after the sitting in which it was cast a vote is taken along to further ones. */
 const VOTE_MS = 600_000;
+/** More than the knocks that can be listed at once. */
+const SEAT_NAMES_MAX = 256;
+
+/** By typed name. Each status asks for each knock, and a stranger can choose a name whose comparison takes milliseconds. */
+const seatNames = new WeakMap<Sitting, Map<string, string>>();
 
 /** What this member has sent since it has opened a group. */
 interface Sent {
@@ -52,9 +57,17 @@ export function votesAfter(
 }
 
 /** The seat for which somebody with this name asks: the one whose name reads like it, or else a new one. */
-export function seatNameFor({ seats }: Sitting, typed: string): string {
-  const seat = seats.find(({ name }) => name === typed) ?? seats.find(({ name }) => readsAlike(name, typed));
-  return seat?.name ?? typed;
+export function seatNameFor(sitting: Sitting, typed: string): string {
+  const known = seatNames.get(sitting) ?? new Map<string, string>();
+  seatNames.set(sitting, known);
+  if (known.size >= SEAT_NAMES_MAX) known.clear();
+  const name = known.get(typed) ?? findSeatName(sitting, typed);
+  known.set(typed, name);
+  return name;
+}
+
+function findSeatName(sitting: Sitting, typed: string): string {
+  return keyAt(sitting, typed) === NOBODY ? (lookalikeOf(typed, NOBODY, sitting.seats) ?? typed) : typed;
 }
 
 export class Voting {

@@ -6,10 +6,10 @@ import { Door } from '../../../../src/group/lobby/table/door.ts';
 import { Knocks } from '../../../../src/group/lobby/table/knocks.ts';
 import { Leaving } from '../../../../src/group/lobby/table/leaving.ts';
 import { encodeResult } from '../../../../src/group/lobby/table/result.ts';
-import { successorOf } from '../../../../src/group/lobby/table/seating.ts';
+import { couldAdmit, successorOf } from '../../../../src/group/lobby/table/seating.ts';
 import { firstSitting, isWeaker, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
 import { Tally } from '../../../../src/group/lobby/table/tally.ts';
-import { votesAfter } from '../../../../src/group/lobby/table/voting.ts';
+import { seatNameFor, votesAfter } from '../../../../src/group/lobby/table/voting.ts';
 import { PLATFORM } from '../../../../src/group/platforms/node.ts';
 import { generateKey } from '../../../../src/group.ts';
 
@@ -110,6 +110,19 @@ describe('seats', () => {
     const votes = [holder('ZOE'), holder('Zoe', 'other'), holder('Max')];
     expect(votesAfter(votes, last, next, 0).map(({ name }) => name)).toEqual(['Max']);
   });
+
+  test.each([2, 3, 4, 5, 6, 7, 10])(
+    'a list of %i with a past can be offered to at most f seats, or one',
+    (n) => {
+      const first = sittingOf('abcdefghij'.slice(0, n));
+      const offeredTo = (awaited) => {
+        const seats = first.seats.map((seat, at) => ({ ...seat, isAwaited: at < awaited }));
+        return seats.filter(({ publicKey }) => couldAdmit({ ...first, number: 2, seats }, publicKey)).length;
+      };
+      const counts = first.seats.map((_, at) => offeredTo(at + 1));
+      expect(Math.max(...counts)).toBe(Math.max(1, Math.floor((n - 1) / 3)));
+    },
+  );
 
   test('people confirm again if the mode changes or f falls', () => {
     const letters = 'abcdefghijkl';
@@ -287,6 +300,16 @@ describe('a flood at the door', () => {
     expect(checks).toBe(48);
     await flood(1, 1);
     expect(checks).toBe(49);
+  });
+
+  test('has each name compared with the seats once, and not for each status', () => {
+    let reads = 0;
+    const { seats } = sittingOf('abcd');
+    const sitting = Object.defineProperty({}, 'seats', { get: () => ++reads && seats });
+    const statusOf = () => ['B', 'Zoe'].map((typed) => seatNameFor(sitting, typed));
+    expect(statusOf()).toEqual(['b', 'Zoe']);
+    reads = 0;
+    expect([statusOf(), reads]).toEqual([['b', 'Zoe'], 0]);
   });
 
   test('lists 16 knocks of strangers, and no more for a liar than it votes for', async () => {
