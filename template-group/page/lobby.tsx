@@ -143,6 +143,7 @@ export function Checking({ seat, check }: { seat: Seat; check: NonNullable<Seat[
         <p>Ask them: do they all read this code?</p>
         <Code value={fingerprint} />
         {games === 0 && <Carried seat={seat} />}
+        {games > 0 && check.isFirst && <Past seat={seat} />}
         {objection !== undefined && <p role="alert">{objection}</p>}
       </section>
       <Action look="main" disabled={objection !== undefined} run={() => check.answer(true)}>
@@ -153,15 +154,31 @@ export function Checking({ seat, check }: { seat: Seat; check: NonNullable<Seat[
   );
 }
 
+function winsAt(seat: Seat): string {
+  const rows = rowsAt(seat).filter(({ wins }) => wins > 0);
+  return joined(rows.map(({ name, wins }) => `${isolated(name)} ${wins}`));
+}
+
+/** A latecomer cannot check this. So the host of a duel could treat its guest as one, and invent the wins. */
+function Past({ seat }: { seat: Seat }) {
+  const { games } = seat.status();
+  const count = `${games} ${games === 1 ? 'game' : 'games'}`;
+  const wins = winsAt(seat) || 'none';
+  return (
+    <p id="past" className="note">
+      <Prose text={`This table has counted ${count}. Wins: ${wins}. If it has only just begun, say no.`} />
+    </p>
+  );
+}
+
 /** The wins that a new table takes over. */
 function Carried({ seat }: { seat: Seat }) {
   const isTrue = useIsCarriedTruly(seat);
-  const rows = rowsAt(seat).filter(({ wins }) => wins > 0);
-  if (rows.length === 0) return null;
+  const wins = winsAt(seat);
+  if (wins === '') return null;
   let verdict = 'This device has not counted them.';
   if (isTrue !== undefined)
     verdict = `They ${isTrue ? 'match' : 'differ from'} the last standings on this device.`;
-  const wins = joined(rows.map(({ name, wins }) => `${isolated(name)} ${wins}`));
   return (
     <p id="carried" className="note" role={isTrue === false ? 'alert' : undefined}>
       <Prose text={`Wins from an earlier table: ${wins}. ${verdict}`} />

@@ -290,3 +290,12 @@ test('the wins that a new table takes over are compared with the last on this de
   await expectVerdict([{ name: 'Ben', wins: 5 }], 'differ from');
   await expectVerdict(RESULT.rows, 'match');
 });
+
+test('a first list that claims earlier games shows them, since a lying host can invent them', async () => {
+  const { show, table } = open();
+  const check = { isFirst: true, roster: table.status() };
+  const status = { state: 'confirming', games: 5 };
+  expect(await show({ ...status, result: RESULT }, { check })).toMatch(/5 games.*Zoë 3 and Ben 2.*say no/);
+  expect(await show(status, { check })).toContain('5 games');
+  expect(await show(status, { check: { ...check, isFirst: false } })).not.toContain('5 games');
+});
