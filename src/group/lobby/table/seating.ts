@@ -34,12 +34,18 @@ export interface Said {
 }
 
 /** Returns the seats with which the break ends; undefined if they are still the same. */
-export function changedSeats(last: Sitting, said: Said): readonly Holder[] | undefined {
+export function changedSeats(
+  last: Sitting,
+  said: Said,
+  memberOf: (name: string) => string,
+): readonly Holder[] | undefined {
   let seats = remainingSeats(last, said);
   for (const [name, publicKey] of [...said.winners].sort(([one], [other]) => (one < other ? -1 : 1))) {
     const hasSeat = [...last.seats, ...seats].some((seat) => seat.publicKey === publicKey);
     if (publicKey === NOBODY || hasSeat) continue;
     const at = seats.findIndex((seat) => seat.name === name);
+    // Two liars can search for names with one hash, and such a list would define no group.
+    if (at < 0 && seats.some((seat) => memberOf(seat.name) === memberOf(name))) continue;
     const more = at < 0 ? [...seats, { name, publicKey }] : seats.with(at, { name, publicKey });
     if (more.length <= last.seatsMax && canDoWithoutNewcomers(last, said, more)) seats = more;
   }

@@ -38,6 +38,7 @@ export class Tally implements Said {
   /** The hash of the game's result, once it is final. */
   resultHash: string | undefined;
   readonly #sitting: Sitting;
+  readonly #memberOf: (name: string) => string;
   readonly #quorum: number;
   readonly #beginners = new Set<string>();
   /** The seats that have had n−f votes against them. */
@@ -45,8 +46,10 @@ export class Tally implements Said {
   /** The seats that have asked for another roll call. */
   readonly #callers = new Set<string>();
 
-  constructor(sitting: Sitting) {
+  /** `memberOf` gives a seat's name in the groups. */
+  constructor(sitting: Sitting, memberOf: (name: string) => string) {
     this.#sitting = sitting;
+    this.#memberOf = memberOf;
     this.#quorum = thresholdsAt(sitting).quorum;
     for (const { name, isLeaving } of sitting.seats) if (isLeaving) this.#takeFarewell(name);
   }
@@ -96,7 +99,7 @@ export class Tally implements Said {
     else if (message.kind === 'begin') this.#beginners.add(name);
     else if (message.kind === 'choice' && this.choices.get(name) !== true)
       this.choices.set(name, message.plays);
-    this.nextSeats = changedSeats(this.#sitting, this);
+    this.nextSeats = changedSeats(this.#sitting, this, this.#memberOf);
     if (this.nextSeats === undefined && this.#beginners.size >= this.#quorum)
       this.players = this.#sitting.seats.flatMap((seat) => (this.choices.get(seat.name) ? [seat.name] : []));
   }

@@ -22,9 +22,9 @@ const against = (...names) => ({ kind: 'votes', votes: names.map((name) => ({ na
 const sittingOf = (letters, seatsMax = 32) =>
   firstSitting({ seats: [...letters].map((name) => holder(name)), data: '' }, seatsMax, TERMS);
 
-function breakOf(letters, seatsMax) {
+function breakOf(letters, seatsMax, memberOf = (name) => name) {
   const sitting = sittingOf(letters, seatsMax);
-  const tally = new Tally(sitting);
+  const tally = new Tally(sitting, memberOf);
   const say = (senders, message) => {
     for (const sender of senders) tally.take(letters.indexOf(sender), message);
   };
@@ -123,6 +123,13 @@ describe('seats', () => {
       expect(Math.max(...counts)).toBe(Math.max(1, Math.floor((n - 1) / 3)));
     },
   );
+
+  test('no list gets two names with the same member, which would define no group', () => {
+    const { say, next } = breakOf('abcdefg', 32, (name) => name.replace(/[yz]/, 'g'));
+    say('abcdefg', against());
+    say('abcde', { kind: 'votes', votes: [holder('x'), holder('y'), holder('z')] });
+    expect(next()).toBe('abcdefgx');
+  });
 
   test('people confirm again if the mode changes or f falls', () => {
     const letters = 'abcdefghijkl';
