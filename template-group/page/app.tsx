@@ -4,7 +4,7 @@ import { createRoot } from 'react-dom/client';
 import { invite, objectionTo, type Place, type Seat, type Terms } from '../seat.ts';
 import { useRememberedStandings } from './carried.ts';
 import { keepFocusIn } from './focus.ts';
-import { Exits, Leaving } from './leaving.tsx';
+import { Exits, Leaving, VoteOut } from './leaving.tsx';
 import { Checking, Knocking, Waiting } from './lobby.tsx';
 import { NewTable } from './notices.tsx';
 import { Action, Code, Problem } from './parts.tsx';
@@ -123,6 +123,7 @@ export function AtTable<Table extends Seat>({ app, table }: Props<Table>) {
       {(waitingFor !== 'relay' || isSeated) && <Relays seat={table} />}
       {isSeated ? <About app={app} table={table} /> : <app.Rules />}
       {app.Watchers && hasSat && member !== undefined && <app.Watchers table={table} />}
+      <VoteOut seat={table} />
       <Exits seat={table} />
     </>
   );

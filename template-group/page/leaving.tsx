@@ -2,6 +2,7 @@
 import type { Seat } from '../seat.ts';
 import { removableAt } from './break.tsx';
 import { Action, useHasLasted } from './parts.tsx';
+import { presenceAt } from './presence.ts';
 import { listOf, sentence } from './words.ts';
 
 /** An ordinary farewell takes less than this. */
@@ -39,6 +40,31 @@ export function Exits({ seat }: { seat: Seat }) {
   );
 }
 
+/** A player who is connected can hold up every game and every farewell too. Enough votes of the others free that seat. */
+export function VoteOut({ seat }: { seat: Seat }) {
+  const { state, seats, member = '' } = seat.status();
+  const { away, spare } = presenceAt(seat);
+  const connected = seats.filter((one) => one.member !== member && !away.includes(one.member));
+  if ((state !== 'break' && state !== 'leaving') || spare === 0 || away.length > spare) return null;
+  return (
+    <details>
+      <summary>Vote somebody out</summary>
+      <section>
+        <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
+        {connected.map((one) => (
+          <Action
+            key={one.member}
+            disabled={one.against.includes(member)}
+            run={() => seat.remove(one.member)}
+          >
+            {`Vote out ${listOf(seat, [one.member])}`}
+          </Action>
+        ))}
+      </section>
+    </details>
+  );
+}
+
 /** A seat becomes free only in a break in which enough others answer. */
 export function Leaving({ seat }: { seat: Seat }) {
   const { reason, unanimous } = seat.status();
@@ -63,6 +89,7 @@ export function Leaving({ seat }: { seat: Seat }) {
           )}
           <Action run={() => seat.leave({ force: true })}>Leave anyway</Action>
           <small>{`Leaving anyway deletes your key at once, which ${unanimous ? 'ends' : 'can stop'} this table for the others.`}</small>
+          <VoteOut seat={seat} />
         </>
       )}
     </section>

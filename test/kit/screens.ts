@@ -92,7 +92,7 @@ export function openPage(AtTable, app, names?: string[]) {
   const draw = () => screen.draw(createElement(AtTable, { app, table }));
   const button = (text: string) =>
     [...screen.main.querySelectorAll('button')].find(
-      (one) => textOf(one) === text && !one.closest('details'),
+      (one) => textOf(one) === text && !one.closest('details:not([open])'),
     );
   return {
     ...screen,

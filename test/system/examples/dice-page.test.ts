@@ -207,12 +207,34 @@ test('one tap plays again without an absent player, but not after a short absenc
   expect(button('Go on without Dan')).toBeUndefined();
 });
 
+test('players and leavers can vote out a connected player, but not in a game', async () => {
+  const { show, after, tap, button, main } = open(FOUR);
+  const unfold = () =>
+    [...main.querySelectorAll('summary')].find((one) => /Vote/.test(one.textContent)).click();
+  await show({});
+  expect(button('Vote out Dan')).toBeUndefined();
+  unfold();
+  expect(button('Vote out Anna')).toBeUndefined();
+  expect(await tap('Vote out Dan')).toEqual([['remove', 'id-Dan']]);
+  expect(await show(PLAYING)).not.toContain('Vote');
+  await show({ state: 'leaving' }, { isLeaving: true });
+  await after(4);
+  unfold();
+  expect(await tap('Vote out Ben')).toEqual([['remove', 'id-Ben']]);
+});
+
+test('a unanimous list offers no vote', async () => {
+  expect(await open(['Anna', 'Ben', 'Cleo']).show({})).not.toContain('Vote');
+});
+
 test('a table without a quorum offers a new one, and no vote', async () => {
   const page = open(['Anna', 'Ben', 'Cleo']);
   await page.show({ result: RESULT, seats: { Cleo: AWAY } });
   expect(await page.after(5)).not.toContain('without Cleo');
   expect(needsScreen(page.table)).toBe(true);
   expect(await page.after(15)).toMatch(/Ben wins.*The table has stopped.*No connection to Cleo/);
+  // A device that has missed too many changes of seats looks the same to itself.
+  expect(await page.after(0)).toContain('If the others are playing on without you, leave');
   expect([page.button('Play again'), needsScreen(page.table)]).toEqual([undefined, false]);
   expect(page.button('Open a new table')).toBeDefined();
   // A liar could return once this phone has locked.
