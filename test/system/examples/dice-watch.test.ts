@@ -3,7 +3,9 @@ import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { webSocketTransport } from '../../../src/group.ts';
 import { startRelay } from '../../../src/relay.ts';
+import { TERMS } from '../../../template-group/game.ts';
 import { SCENE } from '../../../template-group/page/scene.ts';
+import { ROWS_MAX } from '../../../template-group/standings.ts';
 import { publish, watch } from '../../../template-group/watch.ts';
 
 const CODE = '1000102030405060708090a0b0c0d0e0f5e79';
@@ -60,7 +62,7 @@ test('a screen drops garbage, other versions, malformed scenes and replays', asy
   }
   await show(5, 'first');
   const bad = { stamp: 6, view: sceneWith('bad') };
-  const crowd = Array(13).fill({ name: '', note: '', isMarked: false });
+  const crowd = Array(TERMS.playersMax + ROWS_MAX + 1).fill({ name: '', note: '', isMarked: false });
   const flaws = [
     { die: 7 },
     { news: {} },
