@@ -1,4 +1,5 @@
 // Draws React elements in jsdom twice: as they are, and on a page that the browser translates.
+import { createHash } from 'node:crypto';
 import { JSDOM } from 'jsdom';
 import { act, createElement } from 'react';
 import { createRoot } from 'react-dom/client';
@@ -15,10 +16,15 @@ export function openScreen() {
   for (const name of ['window', 'document', 'location', 'localStorage', 'AbortController'])
     vi.stubGlobal(name, plain[name]);
   vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', true);
+  // Node's digest ends on another thread, so one page could have its result before the other.
+  const digest = vi
+    .spyOn(crypto.subtle, 'digest')
+    .mockImplementation(async (name, data) => new Uint8Array(createHash(name).update(data).digest()).buffer);
   const mains = [plain, translated].map(({ document }) => document.querySelector('main'));
   const roots = mains.map((main) => createRoot(main));
   onTestFinished(async () => {
     for (const root of roots) await act(async () => root.unmount());
+    digest.mockRestore();
     vi.unstubAllGlobals();
   });
   const [main] = mains;

@@ -300,15 +300,15 @@ test('the lobby of an older page is refused before a name is typed', async () =>
 });
 
 test('the wins that a new table takes over are compared with the last on this device', async () => {
-  const { show, after, table } = open();
+  const { show, table } = open();
   const check = { isFirst: true, roster: table.status() };
   async function expectVerdict(rows, verdict: string) {
-    await show({ state: 'confirming', games: 0, data: dataOf(TERMS.rules, rows) }, { check });
-    await expect.poll(() => after(0)).toContain(verdict);
+    const data = dataOf(TERMS.rules, rows);
+    expect(await show({ state: 'confirming', games: 0, data }, { check })).toContain(verdict);
   }
   await expectVerdict(RESULT.rows, 'has not counted');
   await show({ result: RESULT });
-  await expect.poll(() => localStorage.length).toBe(1);
+  expect(localStorage.length).toBe(1);
   await expectVerdict([{ name: 'Ben', wins: 5 }], 'differ from');
   await expectVerdict(RESULT.rows, 'match');
 });
