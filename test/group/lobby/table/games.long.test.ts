@@ -118,6 +118,26 @@ test.each([
   scene.expectNothingLogged();
 });
 
+test('rules that use up the quota learn what the table keeps, and their member counts as exhausted', async () => {
+  async function rules(group) {
+    let refusal: Error | undefined;
+    for (const bytes of [60_000, 3_000, 1])
+      for (refusal = undefined; refusal === undefined; )
+        await group
+          .broadcast(new Uint8Array(bytes), { waitFor: 'ordered' })
+          .catch((error) => (refusal = error));
+    return { message: refusal.message, exhausted: group.status().quota.exhausted };
+  }
+  const options = { group: { payloadBytes: 60_000, quotaBytes: 2 ** 20 } };
+  const scene = new Scene({ rules, options });
+  const [anna] = await scene.begin(1);
+  await scene.until(() => anna.status.games === 1);
+  expect(anna.status.result).toEqual({
+    message: expect.stringMatching(/of storage, the table keeps \d+ to end the game, and \d+ are left/),
+    exhausted: [anna.status.member],
+  });
+});
+
 test('a member that confirms late still plays the game that needs it', async () => {
   const scene = new Scene({ isIdle: true });
   const people = await scene.begin(4);
