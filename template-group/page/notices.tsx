@@ -51,7 +51,7 @@ const STALL =
 function absenceOf(seat: Seat): string {
   const { away } = presenceAt(seat);
   const who = away.length > 0 ? listOf(seat, away) : 'the others';
-  return `No connection to ${who}. Too few players remain. Whoever has only closed the page can return by the link. If the others are playing on without you, leave, and ask to join again.`;
+  return `No connection to ${who}. Either too few players are here, or the seats have changed too often while you were away. Whoever has only closed the page can return by the link. If the others are playing on without you, leave, and ask to join again.`;
 }
 
 /** This player keeps its seat at the old table, which may yet go on. */

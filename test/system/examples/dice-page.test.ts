@@ -234,7 +234,7 @@ test('a table without a quorum offers a new one, and no vote', async () => {
   expect(needsScreen(page.table)).toBe(true);
   expect(await page.after(15)).toMatch(/Ben wins.*The table has stopped.*No connection to Cleo/);
   // A device that has missed too many changes of seats looks the same to itself.
-  expect(await page.after(0)).toContain('If the others are playing on without you, leave');
+  expect(await page.after(0)).toMatch(/Either too few .* or the seats have changed .* without you, leave/);
   expect([page.button('Play again'), needsScreen(page.table)]).toEqual([undefined, false]);
   expect(page.button('Open a new table')).toBeDefined();
   // A liar could return once this phone has locked.
