@@ -59,6 +59,28 @@ describe('a sender is charged', () => {
     expect(met()).toEqual(expected);
   });
 
+  test.each([
+    ['alone', (envelopes) => envelopes],
+    ['in a bundle', (envelopes) => [bundle(...envelopes)]],
+  ])('and gets only one envelope past its rate, if many arrive at once %s', async (_, messagesOf) => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { join, joinWithBundles, met } = await start({ limits: { bytesPerSecond: 10_000 } });
+    const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+    vi.advanceTimersByTime(1_000);
+    const envelopes = Array.from({ length: 60 }, (_, at) =>
+      Buffer.concat([envelope('ben', 38), Buffer.of(at)]),
+    );
+    for (const message of messagesOf(envelopes)) anna.socket.send(message);
+    // `until` would advance the clock.
+    while (met().length === 0) await new Promise(setImmediate);
+    await ben.probe();
+    // Each costs 300 bytes.
+    expect(ben.packets).toHaveLength(34);
+    vi.advanceTimersByTime(1_000);
+    await until(() => ben.packets).toEqual(envelopes);
+  });
+
   test('and saves up no more than one second of its rate', async () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());
@@ -83,6 +105,53 @@ describe('a sender is charged', () => {
     expect(performance.now() - startMs).toBeGreaterThan(150);
     expect([response, ben.packets.length]).toEqual(['bytesPerSecond', 1]);
   });
+});
+
+test('a burst leaves other connections their turns, and arrives although its sender has closed', async () => {
+  // The second that a closed connection may wait does not pass.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { relay, join, joinWithBundles } = await start();
+  await Promise.all([join('ben'), join('ben'), join('ben'), join('ben')]);
+  const anna = await joinWithBundles('anna');
+  const counts = [relay.stats().forwarded];
+  for (let sent = 0; sent < 16; sent += 1) anna.socket.send(bundle(...Array(64).fill(envelope('ben'))));
+  anna.socket.close();
+  while (counts.at(-1) < counts[0] + 4 * 16 * 64) {
+    await new Promise(setImmediate);
+    counts.push(relay.stats().forwarded);
+  }
+  expect(Math.max(...counts.slice(1).map((count, at) => count - counts[at]))).toBeLessThan(2_100);
+});
+
+test('a ping gets a pong, which counts towards the backlog', async () => {
+  const { join, met } = await start({ limits: { backlogBytes: 1_000 } });
+  const { socket, probe } = await join('anna');
+  socket.ping('hello');
+  expect(String((await once(socket, 'pong'))[0])).toBe('hello');
+  await probe();
+  let pongs = 0;
+  socket.on('pong', () => {
+    pongs += 1;
+  });
+  // The relay shares this thread, so it reads them together, before any pong counts as written.
+  for (let count = 0; count < 100; count += 1) socket.ping();
+  await until(met).toEqual(['backlogBytes']);
+  socket.close();
+  await once(socket, 'close');
+  expect(pongs).toBeLessThan(100);
+});
+
+test('the metrics count no packet for a connection that is closing', async () => {
+  const { relay, join, met } = await start();
+  const [anna, ben] = [await join('anna'), await join('ben')];
+  ben.socket.pause();
+  ben.socket.send('no envelope');
+  await until(met).toEqual(['envelope']);
+  const before = relay.stats().forwarded;
+  anna.socket.send(envelope('ben', 1));
+  await anna.probe();
+  expect(relay.stats().forwarded - before).toBe(1);
 });
 
 test.each(['backlogBytes', 'allBacklogBytes'])(

@@ -90,6 +90,18 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     expect(ben.packets.length).toBeLessThan(60);
   });
 
+  test('a bundle of probes ends at the one that closes its connection', async () => {
+    const { worker, join, joinWithBundles } = await start({ limits: { bytesPerSecond: 10_000 } });
+    const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+    let responses = 0;
+    anna.socket.on('message', () => {
+      responses += 1;
+    });
+    anna.socket.send(bundle(...Array(64).fill(envelope(''))));
+    expect([await anna.closed, await ben.probe(), worker.output()]).toEqual([1008, 'open', '']);
+    expect(responses).toBeLessThan(64);
+  });
+
   test('strangers who claim a name cost a sender no packets, to that name or another', async () => {
     const { join } = await start();
     const [anna, cleo] = [await join('anna'), await join('cleo')];
