@@ -20,6 +20,8 @@ test('its pages link only to each other, name all other files, and keep their ex
     expect(examplesIn(textOf(page)), page).toEqual(examplesIn(textOf(page, ROOT)));
   }
   expect(textOf('docs/guides/ask.md')).toContain('](groups.md)');
+  for (const guide of textOf('template-group/README.md', ROOT).match(/(?<=`)[\w-]+\.md(?=`)/g))
+    expect(readdirSync(join(folder, 'docs/guides'))).toContain(guide);
   expect(textOf('docs/guides/lobby.md')).toContain('](../design/guarantees.md#lobbies)');
   expect(textOf('docs/guides/ask.md')).toContain('(`docs/design/ask.md` in the repository)');
 });
