@@ -9,10 +9,8 @@ export interface RelaySocket {
   readonly readyState: number;
   readonly bufferedAmount: number;
   on(event: 'message', listener: (message: Buffer, isBinary: boolean) => void): void;
-  on(event: 'ping', listener: (data: Buffer) => void): void;
-  on(event: 'error' | 'close' | 'pong', listener: () => void): void;
+  on(event: 'error' | 'close' | 'ping' | 'pong', listener: () => void): void;
   send(message: Uint8Array, onWritten: () => void): void;
-  pong(data: Uint8Array, isMasked: false, onWritten: () => void): void;
   pause(): void;
   resume(): void;
   close(code?: number, reason?: string): void;
@@ -38,7 +36,5 @@ export function createUpgrader(messageBytesMax: number): Upgrader {
     maxPayload: messageBytesMax,
     maxFragments: FRAGMENTS_MAX,
     closeTimeout: 1_000,
-    // ws would queue pongs without bound for a client that reads nothing.
-    autoPong: false,
   });
 }

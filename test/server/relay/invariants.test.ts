@@ -124,24 +124,6 @@ test('a burst leaves other connections their turns, and arrives although its sen
   expect(Math.max(...counts.slice(1).map((count, at) => count - counts[at]))).toBeLessThan(2_100);
 });
 
-test('a ping gets a pong, which counts towards the backlog', async () => {
-  const { join, met } = await start({ limits: { backlogBytes: 1_000 } });
-  const { socket, probe } = await join('anna');
-  socket.ping('hello');
-  expect(String((await once(socket, 'pong'))[0])).toBe('hello');
-  await probe();
-  let pongs = 0;
-  socket.on('pong', () => {
-    pongs += 1;
-  });
-  // The relay shares this thread, so it reads them together, before any pong counts as written.
-  for (let count = 0; count < 100; count += 1) socket.ping();
-  await until(met).toEqual(['backlogBytes']);
-  socket.close();
-  await once(socket, 'close');
-  expect(pongs).toBeLessThan(100);
-});
-
 test('the metrics count no packet for a connection that is closing', async () => {
   const { relay, join, met } = await start();
   const [anna, ben] = [await join('anna'), await join('ben')];
