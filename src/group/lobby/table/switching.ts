@@ -8,10 +8,11 @@
  * - Nobody plays under a weaker list before its person has confirmed it.
  */
 
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type Certificate, follows } from './certificate.ts';
 import type { Confirmation } from './confirmation.ts';
-import type { TableContext } from './context.ts';
+import { errorOf, type TableContext } from './context.ts';
 import { isWeaker, listIdOf, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
 import { SittingGroup, storageIdOf } from './sitting-group.ts';
 import type { TableChange } from './table-store.ts';
@@ -29,8 +30,10 @@ export interface SwitchingParts {
 }
 
 export class Switching {
-  /** The group of the current sitting, unless this person must confirm first. */
+  /** The group of the current sitting, unless this person must confirm first, or its storage is damaged. */
   group: SittingGroup | undefined;
+  /** Set if the storage of the current sitting's group is damaged. */
+  damage: QuorumcastError | undefined;
   /** Whether this person has declined the current list. A reload or other seats bring the question back. */
   hasDeclined = false;
   /** Whether the door has shown a later sitting of a list that this member does not know. Anybody with the link can. */
@@ -91,6 +94,7 @@ export class Switching {
     const name = seatOf(sitting, store.publicKey)?.name;
     await store.save(change, { names: name === undefined ? [] : [name] });
     this.hasSeenOtherList = false;
+    this.damage = undefined;
     this.#retire();
     if (sitting.isChange) {
       this.hasDeclined = false;
@@ -109,12 +113,21 @@ export class Switching {
     const { isConfirmed, isLeaving } = store.record;
     // Helping with a break risks nothing in a unanimous list, and a leaver has nothing at stake.
     const mayHelp = isConfirmed || isLeaving || thresholdsAt(current.sitting).isUnanimous;
-    if (mayHelp && this.group === undefined) {
-      this.group = await SittingGroup.start(this.#context, current.sitting);
-      this.#parts.onGroup(this.group);
-      this.group.run((next) => this.#move(next));
-    }
+    if (mayHelp && this.group === undefined && this.damage === undefined) await this.#start(current.sitting);
     this.group?.notify();
+  }
+
+  /** If damage ended the table, each reload would meet it again. The next sitting comes by the door, and has storage of its own. */
+  async #start(sitting: Sitting): Promise<void> {
+    try {
+      this.group = await SittingGroup.start(this.#context, sitting);
+    } catch (error) {
+      if (!(error instanceof QuorumcastError && error.code === 'ERR_STORAGE_CORRUPT')) throw error;
+      this.damage = errorOf(error);
+      return this.#context.log('this member of the table is out until the next break', error);
+    }
+    this.#parts.onGroup(this.group);
+    this.group.run((next) => this.#move(next));
   }
 
   /** Opens or withdraws the question about a weaker list. A leaver is asked only if a game has begun, which may need it. */

@@ -87,6 +87,41 @@ test('a mistake in the rules of one page costs that member one game', async () =
   scene.expectOneHistory();
 });
 
+/** Cuts the power, spoils a file of the current group, and opens the link again. */
+async function reloadDamaged(device, ending) {
+  device.kill();
+  const [, file] = [...device.disk.names].find(([path]) => path.endsWith(ending));
+  file.write({ position: 0, bytes: new Uint8Array(32).fill(1), zeros: 0 });
+  file.flush();
+  await device.open();
+  expect(device.status.error).toMatchObject({
+    code: 'ERR_STORAGE_CORRUPT',
+    hint: expect.stringContaining('returns by itself'),
+  });
+}
+
+test('damage in the storage of a group costs that member one game', async () => {
+  const scene = new Scene({ isIdle: true, rules: async (_group, last = 0) => last + 1 });
+  const people = await scene.begin(4);
+  const [dan, ...rest] = people.toReversed();
+  await reloadDamaged(dan, '/message-keys');
+  await scene.ready(rest);
+  await scene.until(() => dan.status.games === 1 && dan.folders.size === 2);
+  expect([dan.status.result, dan.status.error, dan.played]).toEqual([1, undefined, []]);
+  await scene.ready(people);
+  await scene.until(() => dan.game === 2);
+});
+
+test('a member of a duel whose log is damaged can still leave by force', async () => {
+  const scene = new Scene({ isIdle: true });
+  const [anna] = await scene.begin(2);
+  await reloadDamaged(anna, '.qcl');
+  const leaving = anna.table.leave();
+  await scene.until(() => anna.status.state === 'leaving');
+  await scene.wait(Promise.all([leaving, anna.table.leave({ force: true })]));
+  expect(anna.disk.names.size).toBe(0);
+});
+
 test('two against two, the table waits and says why, until a third page has the same rules', async () => {
   const scene = new Scene({ isIdle: true });
   const people = await scene.begin(4);

@@ -1,5 +1,5 @@
 // `joinTable` through the public calls, with real directories and a real relay.
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { createMemoryRelay } from '../../../../src/group.ts';
@@ -88,6 +88,20 @@ test('a seat of the other kind is refused, and stays as it was', async () => {
   const again = await joinTable({ ...ofTable, confirm, play });
   expect(again.status().result).toEqual({ Anna: 1 });
   await again.close();
+});
+
+test('a damaged seat is refused and kept, and the hint names a way back', async () => {
+  const storage = temporaryFolder();
+  const invitation = await createInvitation({ storage });
+  const file = join(storage, readdirSync(storage)[0], 'seat');
+  truncateSync(file, 50);
+  const options = { invitation, storage, transport: createMemoryRelay, confirm, play };
+  await expect(joinTable(options)).rejects.toMatchObject({
+    code: 'ERR_STORAGE_CORRUPT',
+    hint: expect.stringContaining('another `profile`'),
+  });
+  await (await joinTable({ ...options, profile: 'new' })).close();
+  expect(statSync(file).size).toBe(50);
 });
 
 test.each([
