@@ -1,13 +1,16 @@
 // The parts of a table that need no group: the tally, the seats that follow from it, certificates, results and the door's bounds.
 import { describe, expect, test } from 'vitest';
 import { invitationOf } from '../../../../src/group/lobby/invitation.ts';
+import { CatchUp } from '../../../../src/group/lobby/table/catch-up.ts';
 import { follows, statementOf } from '../../../../src/group/lobby/table/certificate.ts';
+import { Confirmation } from '../../../../src/group/lobby/table/confirmation.ts';
 import { Door } from '../../../../src/group/lobby/table/door.ts';
 import { Knocks } from '../../../../src/group/lobby/table/knocks.ts';
 import { Leaving } from '../../../../src/group/lobby/table/leaving.ts';
 import { encodeResult } from '../../../../src/group/lobby/table/result.ts';
 import { couldAdmit, successorOf } from '../../../../src/group/lobby/table/seating.ts';
 import { firstSitting, isWeaker, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
+import { TableStore } from '../../../../src/group/lobby/table/table-store.ts';
 import { Tally } from '../../../../src/group/lobby/table/tally.ts';
 import { seatNameFor, votesAfter } from '../../../../src/group/lobby/table/voting.ts';
 import { PLATFORM } from '../../../../src/group/platforms/node.ts';
@@ -171,6 +174,20 @@ describe('the outcome', () => {
     expect(new Tally(successor)).toMatchObject({ rollCall: 1, answered: new Set() });
   });
 
+  test("a new phone does not inherit the farewell of its seat's old phone", () => {
+    const { sitting, tally, say } = breakOf('abcd');
+    say('d', { kind: 'farewell' });
+    say('abc', { kind: 'votes', votes: [holder('d', 'new')] });
+    const { seats } = successorOf(INVITATION, sitting, tally, { seats: tally.nextSeats });
+    expect(seats[3]).toEqual({ ...holder('d', 'new'), isAwaited: true, isLeaving: false });
+  });
+
+  test('only the first signature of a seat is kept, so that no liar counts twice', () => {
+    const { tally, say } = breakOf('abcd');
+    say('aaba', { kind: 'signed', signature: new Uint8Array(64) });
+    expect(tally.signatures.map(({ at }) => at)).toEqual([0, 1]);
+  });
+
   test('it is a function of the order alone, and never changes', () => {
     const { sitting, tally, say } = breakOf('abcd');
     say('abc', { kind: 'returned', hash: 'too early' });
@@ -230,6 +247,39 @@ test.each([
     expect(leaving.isDone).toBe(true);
   },
 );
+
+test('a later sitting that nobody has signed does not send a leaver away', async () => {
+  const latest = sittingOf('abcd');
+  const leaving = new Leaving({ invitation: INVITATION, store: { latest, record: { isLeaving: true } } });
+  const sitting = successorOf(INVITATION, latest, new Tally(latest), { result: '1' });
+  await leaving.consider({ sitting, signatures: [] }, () => true);
+  expect(leaving.isDone).toBe(false);
+});
+
+test('an answer counts only for the very list about which the person was asked', async () => {
+  const [questions, answers] = [[], []];
+  const confirmation = new Confirmation({
+    invitation: INVITATION,
+    options: { confirm: () => new Promise((resolve) => questions.push(resolve)) },
+    clock: { soon: (run) => run() },
+    enqueue: (task) => task(),
+  });
+  for (const letters of ['abcd', 'abc'])
+    confirmation.ask({ sitting: sittingOf(letters) }, (isAccepted) => answers.push([letters, isAccepted]));
+  questions[0](true);
+  questions[1](false);
+  await new Promise(setImmediate);
+  expect(answers).toEqual([['abc', false]]);
+});
+
+test('memory changes only after a write has succeeded, and a failed write is reported', async () => {
+  const [failure, reported] = [new Error('no space'), []];
+  const store = new TableStore({ record: {}, save: () => Promise.reject(failure) }, (error) =>
+    reported.push(error),
+  );
+  await expect(store.save({ kept: [{ sitting: sittingOf('abcd'), signatures: [] }] })).rejects.toBe(failure);
+  expect([store.latest, reported]).toEqual([undefined, [failure]]);
+});
 
 describe('results', () => {
   const cycle = { list: [] };
@@ -307,6 +357,20 @@ describe('a flood at the door', () => {
     expect(checks).toBe(48);
     await flood(1, 1);
     expect(checks).toBe(49);
+  });
+
+  test('gets paced responses, and keeps no other request from its turn', () => {
+    const kept = [2, 3].map((number) => ({ sitting: { ...sittingOf('ab'), number } }));
+    const [time, shown] = [{ nowMs: 0 }, []];
+    const catchUp = new CatchUp(
+      { store: { kept, latest: kept[1].sitting }, platform: PLATFORM, clock: { nowMs: () => time.nowMs } },
+      { show: ({ sitting }) => shown.push(sitting.number) && 1_200 },
+    );
+    for (const number of [1, 2, 1, 1, 1]) catchUp.hear({ ...holder('x'), number });
+    expect(shown).toEqual([2]);
+    time.nowMs += 1_000;
+    catchUp.hear({ ...holder('x'), number: 1 });
+    expect(shown).toEqual([2, 3]);
   });
 
   test('has each name compared with the seats once, and not for each status', () => {

@@ -1,5 +1,6 @@
 // Members that lie, keys that were retired, and relays that cheat.
 import { expect, test } from 'vitest';
+import { decodeCertificate, follows } from '../../../../src/group/lobby/table/certificate.ts';
 import { firstSitting, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
 import { generateKey } from '../../../../src/group.ts';
 import { variants } from '../../../kit/runs.ts';
@@ -141,6 +142,24 @@ test('neither replayed packets nor lapsed votes seat anybody', async () => {
   await scene.approve([cleo], max);
   await scene.play(people, 2);
   expect(anna.names).toHaveLength(4);
+
+  // Whoever knocks again is not offered its old sitting, whose storage it has deleted.
+  await scene.wait(zoe.table.setName('Zoe'));
+  await scene.forge(zoe.sittings[0]);
+  await scene.pass(500);
+  expect([zoe.status.state, zoe.confirms.length]).toEqual(['knocking', 1]);
+});
+
+test("a liar's false signature gets into no certificate, although it comes first", async () => {
+  const scene = new Scene({ isIdle: true, rules: async () => null });
+  const [liar, ...people] = await scene.begin(4);
+  const { say, sitting } = await scene.takeOver(liar);
+  await say({ kind: 'signed', signature: new Uint8Array(64) });
+  await say({ kind: 'choice', plays: false });
+  await scene.ready(people);
+  await scene.until(() => people[0].status.games === 1);
+  const certificate = decodeCertificate(Buffer.from(people[0].record.table.kept.at(-1), 'hex'));
+  expect(await follows(scene.parsed, sitting, certificate, () => true)).toBe(true);
 });
 
 test.each(['Zoe', 'ZOE'])(
