@@ -93,9 +93,15 @@ function progressOf(seat: Seat): string {
   return `Waiting for ${names}.${offline}${stay}`;
 }
 
-function Settled({ run, children }: { run: () => unknown; children: string }) {
+interface SettledProps {
+  readonly run: () => unknown;
+  readonly disabled?: boolean;
+  readonly children: string;
+}
+
+export function Settled({ run, disabled = false, children }: SettledProps) {
   return (
-    <Action disabled={!useHasLasted(true, SETTLE_MS)} run={run}>
+    <Action disabled={!useHasLasted(true, SETTLE_MS) || disabled} run={run}>
       {children}
     </Action>
   );

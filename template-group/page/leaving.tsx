@@ -1,6 +1,6 @@
 // The ways out of a game and of a table.
 import type { Seat } from '../seat.ts';
-import { removableAt } from './break.tsx';
+import { removableAt, Settled } from './break.tsx';
 import { Action, useHasLasted } from './parts.tsx';
 import { presenceAt } from './presence.ts';
 import { listOf, sentence } from './words.ts';
@@ -52,13 +52,13 @@ export function VoteOut({ seat }: { seat: Seat }) {
       <section>
         <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
         {connected.map((one) => (
-          <Action
-            key={one.member}
+          <Settled
+            key={`${one.member} of ${connected.length}`}
             disabled={one.against.includes(member)}
             run={() => seat.remove(one.member)}
           >
             {`Vote out ${listOf(seat, [one.member])}`}
-          </Action>
+          </Settled>
         ))}
       </section>
     </details>

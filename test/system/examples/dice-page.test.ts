@@ -215,12 +215,26 @@ test('players and leavers can vote out a connected player, but not in a game', a
   expect(button('Vote out Dan')).toBeUndefined();
   unfold();
   expect(button('Vote out Anna')).toBeUndefined();
+  await after(1);
   expect(await tap('Vote out Dan')).toEqual([['remove', 'id-Dan']]);
   expect(await show(PLAYING)).not.toContain('Vote');
   await show({ state: 'leaving' }, { isLeaving: true });
   await after(4);
   unfold();
+  await after(1);
   expect(await tap('Vote out Ben')).toEqual([['remove', 'id-Ben']]);
+});
+
+test('a tap casts no vote if a seat has just gone, and the buttons have moved', async () => {
+  const page = open(['Anna', 'Ben', 'Cleo', 'Dan', 'Eve']);
+  await page.show({});
+  [...page.main.querySelectorAll('summary')].find((one) => /Vote/.test(one.textContent)).click();
+  await page.after(1);
+  page.table.status().seats.splice(3, 1);
+  await page.after(0);
+  expect(await page.tap('Vote out Cleo')).toEqual([]);
+  await page.after(1);
+  expect(await page.tap('Vote out Cleo')).toEqual([['remove', 'id-Cleo']]);
 });
 
 test('a unanimous list offers no vote', async () => {
