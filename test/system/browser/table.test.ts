@@ -16,7 +16,10 @@ const [RULES, CODE] = Array.from(
 );
 const PAGE = `<!doctype html><meta charset="utf-8"><div id="output"></div><div id="actions"></div><pre id="log"></pre>
   <script>prompt = (question) => (question.includes('name') ? 'Anna' : '6'); alert = (error) => log.append(error);
-   for (const kind of ['error', 'unhandledrejection']) addEventListener(kind, ({ error, reason }) => alert(error ?? reason))</script>
+   for (const kind of ['error', 'unhandledrejection']) addEventListener(kind, ({ error, reason }) => alert(error ?? reason));
+   // A quick person: the button must work from the moment at which it appears.
+   new MutationObserver(() => [...actions.children].find(({ textContent }) => textContent === 'All have this code')?.click())
+     .observe(actions, { childList: true })</script>
   <script type="module" src="/page.js"></script>`;
 
 /** Serves the page, and returns the relay and the rules. */
@@ -78,7 +81,6 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     const [ben, cleo, dan] = await Promise.all(['Ben', 'Cleo', 'Dan'].map(sit));
     for (const name of ['Ben', 'Cleo', 'Dan']) await tab.see('#output', name);
     await tap('Start');
-    await tap('All have this code');
     await playGame([ben, cleo, dan], 1);
 
     await ben.close();
@@ -89,7 +91,6 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     await until(phone, ({ state }) => state === 'break');
     await tab.reload();
     await dan.leave();
-    await tap('All have this code');
     await tab.see('#output', 'Everybody is needed');
     await playGame([phone, cleo], 2);
 
