@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { copyMutant, type SimulatorModule } from '../../../src/cli/sim/mutant.ts';
 import { type OrderOptions, TotalOrder } from '../../../src/protocol/order/total-order.ts';
 import { findSeed } from '../../kit/search.mjs';
-import { loadMutant } from '../../proofs/code.ts';
+import { loadCode } from '../../proofs/code.ts';
 import { playOrder } from './ideal-streams.ts';
 import { ORDER_MUTANTS } from './mutants.ts';
 import { PLOTS } from './plots.ts';
@@ -17,7 +17,7 @@ test.each(ORDER_MUTANTS.filter(({ killedBy }) => !('equivalent' in killedBy)))(
   '$name is found: $wrong',
   async (mutant) => {
     const kill = mutant.killedBy;
-    const built = await loadMutant(mutant);
+    const built = await loadCode(mutant);
     const withBug: Make = (options) => new built.TotalOrder(options);
     if ('seed' in kill) {
       const seed = await findSeed({ hint: kill.seed, budget: BUDGET }, (seed) => fails(seed, withBug));
