@@ -10,6 +10,8 @@ export default defineConfig({
     fileParallelism: false,
     // A failure then quotes enough of a page's text to show the cause.
     chaiConfig: { truncateThreshold: 300 },
+    // The default is a second. A group that closes may serve its peers for longer.
+    expect: { poll: { timeout: 60_000 } },
     testTimeout: 180_000,
     hookTimeout: 60_000,
   },
