@@ -141,9 +141,9 @@ export const RELEASES = [
     commit: '90fbfebda3a36a9630f30b3afd49524973d57ddc',
     lanes: [
       ['data', 'relays', 'signing', 'commit', 'rehearse', 'types'],
-      ['mixed', 'project', 'cli'],
+      ['mixed', 'project', 'resumed', 'cli'],
     ],
-    stored: ['ordinary', 'unanimous', 'signing', 'commit', 'project'],
+    stored: ['ordinary', 'unanimous', 'signing', 'commit', 'project', 'games'],
     library: {
       entry: `export * from './dist/bundled/group.mjs';
         export * from './dist/bundled/lobby.mjs';`,
