@@ -152,6 +152,22 @@ export const RELEASES = [
       usedBy: ['mixed'],
     },
   },
+  {
+    version: '0.11.0',
+    commit: 'a506175951fc7b12c2c7da139f118580cdf0bd44',
+    lanes: [
+      ['data', 'table', 'calls', 'relay', 'signing', 'types'],
+      ['mixed', 'project'],
+    ],
+    stored: ['playing', 'pausing', 'late', 'receipts', 'project', 'game'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
