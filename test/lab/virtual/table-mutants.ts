@@ -25,4 +25,12 @@ export const TABLE_MUTANTS = [
     firstSeed: 2,
     checker: /^(fork|progress): /,
   },
+  {
+    name: 'the last member goes without a hello to the leaver before it',
+    file: 'group/lobby/table/running-table.js',
+    find: '.then(() => this.#greet())',
+    replace: '',
+    firstSeed: 3,
+    checker: /^progress: /,
+  },
 ];

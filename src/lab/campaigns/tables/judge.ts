@@ -14,6 +14,8 @@ import {
 import type { Device } from './device.ts';
 
 export const SEATS_MIN = 2;
+/** How long somebody who returns may need to connect, and to catch up. */
+const RETURN_MS = 4_000;
 
 /** What the rules of the campaign return: one entry for each game. */
 export type Trail = readonly string[];
@@ -31,6 +33,8 @@ export interface Person {
   goingSinceMs?: number;
   /** Since when its page is closed or offline. */
   awaySinceMs?: number | undefined;
+  /** When its page has last loaded again, or gone online again. */
+  returnedAtMs?: number;
   readonly votes: Holder[];
 }
 
@@ -38,12 +42,16 @@ export class Judge {
   /** By number: every sitting that anybody has stored. */
   readonly history: Map<number, Sitting> = new Map();
   readonly #people: readonly Person[];
+  readonly #nowMs: () => number;
   readonly #violations = new Set<string>();
   /** By key and the number of a sitting: the signature of its successor. */
   readonly #signatures = new Map<string, string>();
+  /** When somebody has first stored a sitting without seats. */
+  #endedAtMs: number | undefined;
 
-  constructor(people: readonly Person[]) {
+  constructor(people: readonly Person[], nowMs: () => number) {
     this.#people = people;
+    this.#nowMs = nowMs;
   }
 
   /** The latest sitting that anybody has stored. */
@@ -56,8 +64,15 @@ export class Judge {
     return seats.flatMap((seat) => this.#people.find(({ publicKey }) => publicKey === seat.publicKey) ?? []);
   }
 
+  /** Whether the last members have left before this person was back. They have deleted their data, so nobody can answer it. */
+  hasMissedEnd({ returnedAtMs }: Person): boolean {
+    if (this.#endedAtMs === undefined || returnedAtMs === undefined) return false;
+    return returnedAtMs + RETURN_MS > this.#endedAtMs;
+  }
+
   noteSitting(sitting: Sitting | undefined): void {
     if (sitting === undefined) return;
+    if (sitting.seats.length === 0) this.#endedAtMs ??= this.#nowMs();
     const last = this.history.get(sitting.number - 1);
     if (last !== undefined && !this.history.has(sitting.number)) this.#checkRest(last, sitting);
     const known = this.history.get(sitting.number) ?? sitting;

@@ -4,7 +4,7 @@ import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { ask } from '../../../group/ask/ask.ts';
 import { NOBODY, thresholdsAt } from '../../../group/lobby/table/sitting.ts';
 import type { SittingGroup } from '../../../group/lobby/table/sitting-group.ts';
-import type { TableStatus } from '../../../group/lobby/table/types.ts';
+import type { Table, TableStatus } from '../../../group/lobby/table/types.ts';
 import { badRelayOf, drawLie } from './cheats.ts';
 import type { Device, Rules } from './device.ts';
 import { Evening } from './evening.ts';
@@ -27,7 +27,7 @@ const rules: Rules = async (group, last, { number, players }, think): Promise<Tr
 export class Party {
   readonly evening: Evening;
   readonly people: Person[] = [];
-  readonly judge: Judge = new Judge(this.people);
+  readonly judge: Judge = new Judge(this.people, () => this.evening.world.nowMs);
   /** Once this is set, liars say no more lies, and a single relay is honest. */
   isCalm = false;
   readonly #plan: EveningPlan;
@@ -116,16 +116,17 @@ export class Party {
     await this.#call(...voters.map(({ device }) => device.table.remove(member)));
   }
 
-  leave(person: Person): void {
+  leave(person: Person, options: Parameters<Table['leave']>[0] = {}): void {
     person.hasCalledLeave = true;
     person.goingSinceMs ??= this.evening.world.nowMs;
-    person.device.table.leave().catch(() => undefined);
+    person.device.table.leave(options).catch(() => undefined);
   }
 
   async reopen(person: Person, given: Parameters<Device['open']>[0] = {}): Promise<void> {
     person.device.kill();
     if (person.device.record === undefined) return;
     await person.device.open(given);
+    person.returnedAtMs = this.evening.world.nowMs;
     this.#noteAway(person);
     if (person.hasCalledLeave) this.leave(person);
   }
@@ -135,6 +136,7 @@ export class Party {
   }
 
   setOffline(person: Person, isOffline: boolean): void {
+    if (person.device.isOffline && !isOffline) person.returnedAtMs = this.evening.world.nowMs;
     person.device.isOffline = isOffline;
     this.#noteAway(person);
   }
@@ -171,6 +173,10 @@ export class Party {
       votes: [],
     };
     this.people.push(person);
+    // The last sitting has no group, and its holders delete it at once.
+    device.beforeWrite = (path) => {
+      if (path.startsWith('/lobby-')) this.judge.noteSitting(device.storedSitting);
+    };
     device.onGroup = (group) => {
       const say = group.say.bind(group);
       this.judge.noteSitting(group.sitting);

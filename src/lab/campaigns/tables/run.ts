@@ -53,19 +53,20 @@ export async function runEvening(scenario: EveningScenario): Promise<EveningRepo
 
 const isGood = ({ device, isMute }: Person): boolean => device.isOpen && !device.isOffline && !isMute;
 
+const isLeaving = (person: Person): boolean => person.hasCalledLeave && isGood(person);
+
 /** Just enough correct people for a quorum come back. They must get on alone, by voting out the rest. If there are too few, all come back. */
 async function goOn(party: Party): Promise<boolean> {
   const { evening, judge, people } = party;
   const good = (): Person[] => judge.ownersOf(judge.latest()).filter(isGood);
-  const hasQuorum = (): boolean => good().length >= Math.max(1, thresholdsAt(judge.latest()).quorum);
-  const isLeaving = (person: Person): boolean => person.hasCalledLeave && isGood(person);
+  const hasQuorum = (): boolean => good().length >= thresholdsAt(judge.latest()).quorum;
+  const isWaiting = (person: Person): boolean => isLeaving(person) && !judge.hasMissedEnd(person);
   party.isCalm = true;
   for (const person of people) person.isMute = person.isLiar;
   await evening.world.pass(2 * ROUND_MS);
   const { games } = judge.latest();
   let hadQuorum = true;
   for (let round = 0; round < ROUNDS_MAX; round += 1) {
-    if (judge.latest().seats.length === 0) return hadQuorum;
     // A newcomer that is away, or a liar that has answered a farewell, can cost the table its quorum in any round.
     for (const person of judge.ownersOf(judge.latest()))
       if (!hasQuorum() && !isGood(person) && !person.isLiar) await wake(party, person);
@@ -74,11 +75,11 @@ async function goOn(party: Party): Promise<boolean> {
       await bringBack(party, party.away);
     }
     const canPlay = good().filter(({ hasCalledLeave }) => !hasCalledLeave).length >= SEATS_MIN;
-    if (!people.some(isLeaving) && (judge.latest().games > games || !canPlay)) return hadQuorum;
+    if (!people.some(isWaiting) && (judge.latest().games > games || !canPlay)) return hadQuorum;
     await voteOutAndPlay(party);
     await evening.world.pass(ROUND_MS);
   }
-  throw new Error(people.some(isLeaving) ? 'a farewell never ends' : 'no game follows');
+  throw new Error(people.some(isWaiting) ? 'a farewell never ends' : 'no game follows');
 }
 
 async function voteOutAndPlay(party: Party): Promise<void> {
@@ -103,7 +104,7 @@ async function bringBack(party: Party, away: readonly Person[]): Promise<void> {
   await party.evening.world.pass(2 * ROUND_MS);
 }
 
-/** Whoever has a seat comes back for the end. */
+/** Whoever has a seat comes back for the end. Only somebody who has missed the end may need `force`. */
 async function end(party: Party): Promise<void> {
   const { evening, judge } = party;
   const owners = judge.ownersOf(judge.latest());
@@ -116,7 +117,13 @@ async function end(party: Party): Promise<void> {
     party.leave(person);
     await evening.world.pass(evening.world.prng.pick(GAPS_MS));
   }
-  if (!(await evening.world.until(() => last.every(({ device }) => !device.isOpen), END_MS)))
+  const leavers = party.people.filter((person) => last.includes(person) || isLeaving(person));
+  const hasGone = ({ device }: Person): boolean => !device.isOpen;
+  const isSettled = (person: Person): boolean => hasGone(person) || judge.hasMissedEnd(person);
+  if (!(await evening.world.until(() => leavers.every(isSettled), END_MS)))
     throw new Error('not every `leave` ends the evening');
-  if (last.some(({ device }) => device.disk.names.size > 0)) throw new Error('a leaver has kept data');
+  for (const person of leavers) if (!hasGone(person)) party.leave(person, { force: true });
+  if (!(await evening.world.until(() => leavers.every(hasGone), END_MS)))
+    throw new Error('`force` does not end a farewell');
+  if (leavers.some(({ device }) => device.disk.names.size > 0)) throw new Error('a leaver has kept data');
 }
