@@ -223,6 +223,24 @@ test('if the other side of a duel has closed its tab, the leaver is told so, and
   expect([anna.status.state, anna.disk.names.size]).toEqual(['ended', 0]);
 });
 
+test('a leaver that returns after all others have left keeps its data, until `force` ends the wait', async () => {
+  const scene = new Scene({ isIdle: true });
+  const [anna, ...others] = await scene.begin(4);
+  anna.kill();
+  await scene.remove(others, 'Anna');
+  await scene.leave(...others);
+  await anna.open();
+  const leaving = anna.table.leave();
+  await scene.pass(60_000);
+  expect(anna.status).toMatchObject({
+    state: 'leaving',
+    reason: 'too few are here, and the table waits for: Ben, Cleo, Dan',
+  });
+  expect(anna.storedSitting.number).toBe(1);
+  await scene.wait(Promise.all([leaving, anna.table.leave({ force: true })]));
+  expect([anna.status.state, anna.disk.names.size]).toEqual(['ended', 0]);
+});
+
 test('a table without a quorum stops, and a new one carries its scores in `data`', async () => {
   const rules = async (_group, last, { seats, data }) => {
     const scores = new Map(last ?? JSON.parse(data));
