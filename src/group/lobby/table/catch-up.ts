@@ -5,6 +5,7 @@
  */
 
 import { pauseMsAfter } from '../role.ts';
+import type { Certificate } from './certificate.ts';
 import type { TableContext } from './context.ts';
 import type { Door } from './door.ts';
 import type { Hello } from './hello.ts';
@@ -33,11 +34,17 @@ export class CatchUp {
       number === 0
         ? kept.findLast(({ sitting }) => sitting.isChange)
         : kept.find(({ sitting }) => sitting.number > number);
-    if (wanted !== undefined) this.offer(wanted.sitting);
+    if (wanted !== undefined) this.#offer(wanted.sitting);
+  }
+
+  /** Shows a change of seats that this member has just stored. The last one skips the queue, since its holders are about to go. */
+  announce(change: Certificate): void {
+    if (change.sitting.seats.length === 0) this.#show(change);
+    else this.#offer(change.sitting);
   }
 
   /** Shows a stored sitting in its turn, if the lot falls on this member. */
-  offer({ number }: Sitting): void {
+  #offer({ number }: Sitting): void {
     const { platform, store } = this.#context;
     const [draw = 0] = platform.random(1);
     if (draw % Math.max(1, store.latest?.seats.length ?? 1) < RESPONDERS) this.#wanted.add(number);
@@ -50,6 +57,10 @@ export class CatchUp {
     if (number === undefined || clock.nowMs() < this.#freeAtMs) return;
     this.#wanted.delete(number);
     const certificate = store.kept.find(({ sitting }) => sitting.number >= number);
-    if (certificate) this.#freeAtMs = clock.nowMs() + pauseMsAfter(this.#door.show(certificate));
+    if (certificate) this.#show(certificate);
+  }
+
+  #show(certificate: Certificate): void {
+    this.#freeAtMs = this.#context.clock.nowMs() + pauseMsAfter(this.#door.show(certificate));
   }
 }

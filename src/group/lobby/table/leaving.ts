@@ -1,19 +1,34 @@
 /**
  * Decides when a leaver may delete its data.
  *
- * Invariant: a leaver may hold the only copy of the sitting without it. So it stays until it sees a later sitting, or until f+1 seats
- * of the new list have said that they have it. In a unanimous list one is enough, since a liar could stop that list anyway.
+ * Invariants:
+ * - A leaver may hold the only copy of the sitting without it. So it stays until it sees a later sitting, or until f+1 seats of the new
+ *   list have said that they have it. In a unanimous list one is enough, since a liar could stop that list anyway.
+ * - After the last sitting, which has no seats, nobody is left to answer. So its holders stay until everybody who has just lost a seat
+ *   has said that it knows. That wait is bounded, since such a person may be gone or lying.
  */
 
 import { type Certificate, follows } from './certificate.ts';
 import type { TableContext } from './context.ts';
 import type { Hello, HelloCheck } from './hello.ts';
-import { seatOf, thresholdsAt } from './sitting.ts';
+import { type Sitting, seatOf, thresholdsAt } from './sitting.ts';
+
+/** For how long after a seat has gone the last members wait for its person. */
+const STRAGGLER_MS = 10_000;
+
+/** Somebody who has lost its seat, and may not know yet. */
+interface Straggler {
+  readonly publicKey: string;
+  /** The first sitting without its seat. */
+  readonly number: number;
+  readonly untilMs: number;
+}
 
 export class Leaving {
   readonly #context: TableContext;
-  /** By key: the number of the latest sitting that a seat has stored. */
+  /** By key: the number of the latest sitting that a seat or a straggler has stored. */
   readonly #reached = new Map<string, number>();
+  #stragglers: readonly Straggler[] = [];
   #hasSeenLater = false;
 
   constructor(context: TableContext) {
@@ -24,22 +39,41 @@ export class Leaving {
   get isDone(): boolean {
     const { record, ownSeat, latest } = this.#context.store;
     if (!record.isLeaving || ownSeat !== undefined) return false;
-    if (latest === undefined || latest.seats.length === 0 || this.#hasSeenLater) return true;
+    if (latest === undefined || this.#hasSeenLater) return true;
+    if (latest.seats.length === 0) return !this.#stragglers.some((one) => this.#isBehind(one));
     // A newcomer cannot check the signatures, so its copy may be of no use to the others.
     const former = latest.seats.filter(({ isAwaited }) => !isAwaited);
-    const witnesses = (former.length > 0 ? former : latest.seats).filter(
-      ({ publicKey }) => (this.#reached.get(publicKey) ?? 0) >= latest.number,
+    const witnesses = (former.length > 0 ? former : latest.seats).filter(({ publicKey }) =>
+      this.#hasReached(publicKey, latest.number),
     );
     const { isUnanimous, liars } = thresholdsAt(latest);
     return witnesses.length > (isUnanimous ? 0 : liars);
   }
 
-  /** A faster member may greet from the next sitting, and be gone before this one has stored it. So a seated leaver listens too. */
+  /** Continues from what is stored. A leaver that reloads with the last sitting cannot know who else has it. */
+  open(): void {
+    const { kept, latest } = this.#context.store;
+    const last = kept.at(-2)?.sitting;
+    if (last !== undefined && latest?.seats.length === 0) this.noteMove(last);
+  }
+
+  /** Called when this member has stored a later sitting in place of `last`. */
+  noteMove(last: Sitting): void {
+    const { store, clock } = this.#context;
+    const next = store.latest as Sitting;
+    const untilMs = clock.nowMs() + STRAGGLER_MS;
+    const unseated = last.seats
+      .filter(({ publicKey }) => publicKey !== store.publicKey && seatOf(next, publicKey) === undefined)
+      .map(({ publicKey }) => ({ publicKey, number: next.number, untilMs }));
+    this.#stragglers = [...this.#stragglers, ...unseated].filter((one) => this.#isBehind(one));
+    for (const publicKey of this.#reached.keys())
+      if (!this.#isKnown(publicKey)) this.#reached.delete(publicKey);
+  }
+
+  /** Others may greet and be gone before this person stores their sitting, or calls `leave`. So everybody listens. */
   async hear({ number, publicKey }: Hello, isAuthentic: HelloCheck): Promise<void> {
-    const { record, latest, ownSeat } = this.#context.store;
-    if ((ownSeat !== undefined && !record.isLeaving) || seatOf(latest, publicKey) === undefined) return;
-    const isNews = number > (this.#reached.get(publicKey) ?? 0);
-    if (isNews && (await isAuthentic('known'))) this.#reached.set(publicKey, number);
+    if (!this.#isKnown(publicKey) || this.#hasReached(publicKey, number)) return;
+    if (await isAuthentic('known')) this.#reached.set(publicKey, number);
   }
 
   /** Weighs a sitting from the door, for a leaver that has no seat any more. */
@@ -47,5 +81,18 @@ export class Leaving {
     const { invitation, store } = this.#context;
     const { latest } = store;
     if (latest && (await follows(invitation, latest, certificate, mayCheck))) this.#hasSeenLater = true;
+  }
+
+  #isKnown(publicKey: string): boolean {
+    const hasSeat = seatOf(this.#context.store.latest, publicKey) !== undefined;
+    return hasSeat || this.#stragglers.some((one) => one.publicKey === publicKey);
+  }
+
+  #hasReached(publicKey: string, number: number): boolean {
+    return (this.#reached.get(publicKey) ?? 0) >= number;
+  }
+
+  #isBehind({ publicKey, number, untilMs }: Straggler): boolean {
+    return this.#context.clock.nowMs() < untilMs && !this.#hasReached(publicKey, number);
   }
 }

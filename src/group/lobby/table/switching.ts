@@ -24,8 +24,8 @@ const CHANGES_MAX = 8;
 export interface SwitchingParts {
   readonly confirmation: Confirmation;
   readonly catchUp: CatchUp;
-  /** Called when a sitting is stored, before its group starts. */
-  onMoved(): Promise<void>;
+  /** Called when a sitting is stored, before its group starts. `last` is the one in which this member had a seat until then. */
+  onMoved(last: Sitting | undefined): Promise<void>;
   onGroup(group: SittingGroup): void;
 }
 
@@ -92,6 +92,7 @@ export class Switching {
     const { confirmation, catchUp, onMoved } = this.#parts;
     // Whoever has lost its seat does not knock by itself.
     const name = seatOf(sitting, store.publicKey)?.name;
+    const last = store.seatedAt;
     await store.save(change, { names: name === undefined ? [] : [name] });
     this.hasSeenOtherList = false;
     this.damage = undefined;
@@ -99,9 +100,9 @@ export class Switching {
     if (sitting.isChange) {
       this.hasDeclined = false;
       confirmation.withdraw();
-      catchUp.offer(sitting);
+      catchUp.announce(store.kept.at(-1) as Certificate);
     }
-    await onMoved();
+    await onMoved(last);
     await this.sit();
   }
 

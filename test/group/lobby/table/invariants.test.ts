@@ -373,6 +373,19 @@ describe('a flood at the door', () => {
     expect(shown).toEqual([2, 3]);
   });
 
+  test('does not hold back the last sitting, whose holders are about to go', () => {
+    const kept = ['ab', ''].map((letters, at) => ({ sitting: { ...sittingOf(letters), number: at + 2 } }));
+    const shown = [];
+    const catchUp = new CatchUp(
+      { store: { kept, latest: kept[1].sitting }, platform: PLATFORM, clock: { nowMs: () => 0 } },
+      { show: ({ sitting }) => shown.push(sitting.number) && 1_200 },
+    );
+    for (const number of [1, 1]) catchUp.hear({ ...holder('x'), number });
+    catchUp.announce(kept[1]);
+    for (const number of [2, 2]) catchUp.hear({ ...holder('x'), number });
+    expect(shown).toEqual([2, 3]);
+  });
+
   test('has each name compared with the seats once, and not for each status', () => {
     let reads = 0;
     const { seats } = sittingOf('abcd');
