@@ -26,11 +26,11 @@ export const TABLE_MUTANTS = [
     checker: /^(fork|progress): /,
   },
   {
-    name: 'the last member goes without a hello to the leaver before it',
-    file: 'group/lobby/table/running-table.js',
-    find: '.then(() => this.#greet())',
-    replace: '',
-    firstSeed: 3,
+    name: 'the last members wait for ever',
+    file: 'group/lobby/table/leaving.js',
+    find: 'return !this.#stragglers.some((one) => this.#isBehind(one))',
+    replace: 'return false',
+    firstSeed: 1,
     checker: /^progress: /,
   },
 ];

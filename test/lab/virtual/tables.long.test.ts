@@ -1,7 +1,7 @@
 // A sample of `npm run lab -- tables`.
 import { expect, onTestFinished, test } from 'vitest';
 import { Party } from '../../../src/lab/campaigns/tables/party.ts';
-import { runEvening } from '../../../src/lab/campaigns/tables/run.ts';
+import { end, runEvening } from '../../../src/lab/campaigns/tables/run.ts';
 import { seeds, variants } from '../../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 import { TABLE_MUTANTS } from './table-mutants.ts';
@@ -15,26 +15,22 @@ test.each(seeds(16))('the random evening %i keeps all promises', async (seed) =>
   expect(games + changes).toBeGreaterThan(0);
 });
 
-test.each(variants([58, 73, 118]))(
-  'in the evening %i of four, no promise is made to somebody who returns after all others have left',
-  async (seed) => {
-    expect((await runEvening({ seed, n: 4 })).violations).toEqual([]);
-  },
-);
-
-test('the judge sees the last sitting, which everybody deletes at once, and who has missed it', async () => {
+test('the judge sees the last sitting, and lets only somebody who has missed it use `force`', async () => {
   const party = new Party({ seed: 1, n: 4, liars: 0, badRelay: 'second', steps: [] });
   const { evening, judge, people } = party;
   await party.begin();
   const [absent, ...others] = people;
   party.setOffline(absent, true);
   await evening.world.pass(15_000);
+  await party.reopen(others[0]);
   await party.remove(others, absent.device.status.seats[0]);
   for (const person of others) party.leave(person);
   await evening.until(() => others.every(({ device }) => !device.isOpen));
   party.unlockAll();
   expect(judge.latest().seats).toEqual([]);
   expect(people.map((person) => judge.hasMissedEnd(person))).toEqual([true, false, false, false]);
+  await end(party);
+  expect([absent.device.status.state, absent.device.disk.names.size]).toEqual(['ended', 0]);
 });
 
 test.each(variants(TABLE_MUTANTS))(

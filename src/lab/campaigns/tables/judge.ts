@@ -14,7 +14,7 @@ import {
 import type { Device } from './device.ts';
 
 export const SEATS_MIN = 2;
-/** How long somebody who returns may need to connect, and to catch up. */
+/** How long a former member may need to catch up, after its return. */
 const RETURN_MS = 4_000;
 
 /** What the rules of the campaign return: one entry for each game. */
@@ -64,10 +64,11 @@ export class Judge {
     return seats.flatMap((seat) => this.#people.find(({ publicKey }) => publicKey === seat.publicKey) ?? []);
   }
 
-  /** Whether the last members have left before this person was back. They have deleted their data, so nobody can answer it. */
-  hasMissedEnd({ returnedAtMs }: Person): boolean {
+  /** Whether this person has returned too late to count on the last members. They do not wait for somebody whose seat went long ago. */
+  hasMissedEnd({ publicKey, returnedAtMs }: Person): boolean {
     if (this.#endedAtMs === undefined || returnedAtMs === undefined) return false;
-    return returnedAtMs + RETURN_MS > this.#endedAtMs;
+    const hadSeat = seatOf(this.history.get(this.latest().number - 1), publicKey) !== undefined;
+    return returnedAtMs + (hadSeat ? 0 : RETURN_MS) > this.#endedAtMs;
   }
 
   noteSitting(sitting: Sitting | undefined): void {

@@ -70,6 +70,9 @@ async function goOn(party: Party): Promise<boolean> {
     // A newcomer that is away, or a liar that has answered a farewell, can cost the table its quorum in any round.
     for (const person of judge.ownersOf(judge.latest()))
       if (!hasQuorum() && !isGood(person) && !person.isLiar) await wake(party, person);
+    // One of them may have the only copy of the last sitting.
+    for (const person of party.away)
+      if (person.device.storedSitting?.seats.length === 0) await wake(party, person);
     if (hadQuorum && !hasQuorum()) {
       hadQuorum = false;
       await bringBack(party, party.away);
@@ -104,26 +107,38 @@ async function bringBack(party: Party, away: readonly Person[]): Promise<void> {
   await party.evening.world.pass(2 * ROUND_MS);
 }
 
-/** Whoever has a seat comes back for the end. Only somebody who has missed the end may need `force`. */
-async function end(party: Party): Promise<void> {
+/** Whoever has a seat comes back for the end. Half of the time, they leave in a game. */
+export async function end(party: Party): Promise<void> {
   const { evening, judge } = party;
-  const owners = judge.ownersOf(judge.latest());
-  await bringBack(
-    party,
-    party.away.filter((person) => owners.includes(person)),
-  );
-  const last = party.seated.filter((person) => judge.ownersOf(judge.latest()).includes(person));
-  for (const person of last) {
-    party.leave(person);
-    await evening.world.pass(evening.world.prng.pick(GAPS_MS));
+  const { world } = evening;
+  const isOwner = (person: Person): boolean => judge.ownersOf(judge.latest()).includes(person);
+  const remaining = (): Person[] => party.seated.filter((one) => isOwner(one) || judge.hasMissedEnd(one));
+  await bringBack(party, party.away.filter(isOwner));
+  if (world.prng.chance(1, 2)) {
+    const players = remaining();
+    await party.ready(players, true);
+    await world.until(() => players.some(({ device }) => device.status.state === 'playing'), ROUND_MS);
   }
-  const leavers = party.people.filter((person) => last.includes(person) || isLeaving(person));
-  const hasGone = ({ device }: Person): boolean => !device.isOpen;
-  const isSettled = (person: Person): boolean => hasGone(person) || judge.hasMissedEnd(person);
-  if (!(await evening.world.until(() => leavers.every(isSettled), END_MS)))
+  // A farewell can make room for a newcomer, who must then leave too.
+  do {
+    const last = remaining();
+    for (const person of last) {
+      party.leave(person);
+      await world.pass(world.prng.pick(GAPS_MS));
+    }
+    await awaitLeavers(party, [...last, ...party.people.filter(isLeaving)]);
+  } while (remaining().length > 0);
+}
+
+/** Only somebody who has missed the end may need `force`. */
+async function awaitLeavers(party: Party, leavers: readonly Person[]): Promise<void> {
+  const { evening, judge, people } = party;
+  const haveGone = (): Promise<boolean> => evening.world.until(() => !people.some(isLeaving), END_MS);
+  await haveGone();
+  const stranded = people.filter(isLeaving);
+  if (!stranded.every((person) => judge.hasMissedEnd(person)))
     throw new Error('not every `leave` ends the evening');
-  for (const person of leavers) if (!hasGone(person)) party.leave(person, { force: true });
-  if (!(await evening.world.until(() => leavers.every(hasGone), END_MS)))
-    throw new Error('`force` does not end a farewell');
+  for (const person of stranded) party.leave(person, { force: true });
+  if (!(await haveGone())) throw new Error('`force` does not end a farewell');
   if (leavers.some(({ device }) => device.disk.names.size > 0)) throw new Error('a leaver has kept data');
 }
