@@ -28,7 +28,7 @@ export const TABLE_MUTANTS = [
   {
     name: 'the last members wait for ever',
     file: 'group/lobby/table/leaving.js',
-    find: 'return !this.#stragglers.some((one) => this.#isBehind(one))',
+    find: 'return this.awaited.length === 0',
     replace: 'return false',
     firstSeed: 1,
     checker: /^progress: /,

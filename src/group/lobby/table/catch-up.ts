@@ -37,10 +37,12 @@ export class CatchUp {
     if (wanted !== undefined) this.#offer(wanted.sitting);
   }
 
-  /** Shows a change of seats that this member has just stored. The last one skips the queue, since its holders are about to go. */
+  /** Shows a change of seats that this member has just stored. The last one replaces the queue, since its holders are about to go. */
   announce(change: Certificate): void {
-    if (change.sitting.seats.length === 0) this.#show(change);
-    else this.#offer(change.sitting);
+    if (change.sitting.seats.length === 0) {
+      this.#wanted.clear();
+      this.#show(change);
+    } else this.#offer(change.sitting);
   }
 
   /** Shows a stored sitting in its turn, if the lot falls on this member. */

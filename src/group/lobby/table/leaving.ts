@@ -5,29 +5,36 @@
  * - A leaver may hold the only copy of the sitting without it. So it stays until it sees a later sitting, or until f+1 seats of the new
  *   list have said that they have it. In a unanimous list one is enough, since a liar could stop that list anyway.
  * - After the last sitting, which has no seats, nobody is left to answer. So its holders stay until everybody who has just lost a seat
- *   has said that it knows. That wait is bounded, since such a person may be gone or lying.
+ *   has that sitting too, or has said that it needs nothing more. That wait is bounded, since such a person may be gone or lying.
  */
 
 import { type Certificate, follows } from './certificate.ts';
 import type { TableContext } from './context.ts';
 import type { Hello, HelloCheck } from './hello.ts';
-import { type Sitting, seatOf, thresholdsAt } from './sitting.ts';
+import { type Holder, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
 
 /** For how long after a seat has gone the last members wait for its person. */
-const STRAGGLER_MS = 10_000;
+export const STRAGGLER_MS = 10_000;
 
 /** Somebody who has lost its seat, and may not know yet. */
-interface Straggler {
-  readonly publicKey: string;
+interface Straggler extends Holder {
   /** The first sitting without its seat. */
   readonly number: number;
   readonly untilMs: number;
 }
 
+/** What the hellos of a seat or a straggler have said. */
+interface Heard {
+  /** The latest sitting that it has stored. */
+  readonly number: number;
+  /** Whether it has greeted without a seat since then. Such a hello alone could be the replay of an old one. */
+  readonly hasFinished: boolean;
+}
+
 export class Leaving {
   readonly #context: TableContext;
-  /** By key: the number of the latest sitting that a seat or a straggler has stored. */
-  readonly #reached = new Map<string, number>();
+  /** By key. */
+  readonly #heard = new Map<string, Heard>();
   #stragglers: readonly Straggler[] = [];
   #hasSeenLater = false;
 
@@ -40,7 +47,7 @@ export class Leaving {
     const { record, ownSeat, latest } = this.#context.store;
     if (!record.isLeaving || ownSeat !== undefined) return false;
     if (latest === undefined || this.#hasSeenLater) return true;
-    if (latest.seats.length === 0) return !this.#stragglers.some((one) => this.#isBehind(one));
+    if (latest.seats.length === 0) return this.awaited.length === 0;
     // A newcomer cannot check the signatures, so its copy may be of no use to the others.
     const former = latest.seats.filter(({ isAwaited }) => !isAwaited);
     const witnesses = (former.length > 0 ? former : latest.seats).filter(({ publicKey }) =>
@@ -48,6 +55,12 @@ export class Leaving {
     );
     const { isUnanimous, liars } = thresholdsAt(latest);
     return witnesses.length > (isUnanimous ? 0 : liars);
+  }
+
+  /** Those for whom a holder of the last sitting still waits. */
+  get awaited(): readonly Holder[] {
+    const hasEnded = this.#context.store.latest?.seats.length === 0;
+    return hasEnded ? this.#stragglers.filter((one) => this.#isBehind(one)) : [];
   }
 
   /** Continues from what is stored. A leaver that reloads with the last sitting cannot know who else has it. */
@@ -64,16 +77,25 @@ export class Leaving {
     const untilMs = clock.nowMs() + STRAGGLER_MS;
     const unseated = last.seats
       .filter(({ publicKey }) => publicKey !== store.publicKey && seatOf(next, publicKey) === undefined)
-      .map(({ publicKey }) => ({ publicKey, number: next.number, untilMs }));
+      .map(({ name, publicKey }) => ({ name, publicKey, number: next.number, untilMs }));
     this.#stragglers = [...this.#stragglers, ...unseated].filter((one) => this.#isBehind(one));
-    for (const publicKey of this.#reached.keys())
-      if (!this.#isKnown(publicKey)) this.#reached.delete(publicKey);
+    for (const publicKey of this.#heard.keys()) if (!this.#isKnown(publicKey)) this.#heard.delete(publicKey);
   }
 
   /** Others may greet and be gone before this person stores their sitting, or calls `leave`. So everybody listens. */
-  async hear({ number, publicKey }: Hello, isAuthentic: HelloCheck): Promise<void> {
-    if (!this.#isKnown(publicKey) || this.#hasReached(publicKey, number)) return;
-    if (await isAuthentic('known')) this.#reached.set(publicKey, number);
+  async hear({ number, name, publicKey }: Hello, isAuthentic: HelloCheck): Promise<void> {
+    const heard = this.#heard.get(publicKey);
+    const isLater = number > (heard?.number ?? 0);
+    const hasFinished = number === 0 && name === '' && heard?.hasFinished === false;
+    if (!(isLater || hasFinished) || !this.#isKnown(publicKey) || !(await isAuthentic('known'))) return;
+    this.#heard.set(publicKey, { number: Math.max(number, heard?.number ?? 0), hasFinished });
+  }
+
+  /** Whether a hello deserves a certificate. The last members have time for only a few, so they keep those for stragglers. */
+  async mayAnswer({ number, publicKey }: Hello, isAuthentic: HelloCheck): Promise<boolean> {
+    if (this.#context.store.latest?.seats.length !== 0) return true;
+    const isAwaited = this.awaited.some((one) => one.publicKey === publicKey);
+    return isAwaited && number === this.#heard.get(publicKey)?.number && isAuthentic('known');
   }
 
   /** Weighs a sitting from the door, for a leaver that has no seat any more. */
@@ -89,10 +111,14 @@ export class Leaving {
   }
 
   #hasReached(publicKey: string, number: number): boolean {
-    return (this.#reached.get(publicKey) ?? 0) >= number;
+    return (this.#heard.get(publicKey)?.number ?? 0) >= number;
   }
 
   #isBehind({ publicKey, number, untilMs }: Straggler): boolean {
-    return this.#context.clock.nowMs() < untilMs && !this.#hasReached(publicKey, number);
+    const { clock, store } = this.#context;
+    if (store.latest?.seats.length === 0 && this.#hasReached(publicKey, store.latest.number)) return false;
+    const hasFinished =
+      this.#heard.get(publicKey)?.hasFinished === true && this.#hasReached(publicKey, number);
+    return !hasFinished && clock.nowMs() < untilMs;
   }
 }

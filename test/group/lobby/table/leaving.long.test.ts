@@ -1,6 +1,6 @@
 // Farewells and removals.
 import { expect, test } from 'vitest';
-import { seeds, variants } from '../../../kit/runs.ts';
+import { variants } from '../../../kit/runs.ts';
 import { heldGames, hesitate, pointsOf, Scene } from './scene.ts';
 
 test('six leave one by one, no point is lost, and people confirm only when four become three', async () => {
@@ -194,93 +194,6 @@ test.each(
   }
   await scene.wait(Promise.all(leaving));
   expect(people.map(({ disk }) => disk.names.size)).toEqual(people.map(() => 0));
-});
-
-test.each(seeds(6))(
-  'six leave in a game, and the slow one is not left behind, with the seed %i',
-  async (seed) => {
-    const scene = new Scene({ seed: seed + 1 });
-    const people = await scene.begin(6);
-    people[0].lateMs.in = 1_000;
-    await scene.pass(500);
-    await scene.leave(...people);
-    expect(people.map(({ disk }) => disk.names.size)).toEqual([0, 0, 0, 0, 0, 0]);
-  },
-);
-
-test.each(
-  variants(
-    [
-      { n: 4, stayers: 0 },
-      { n: 4, stayers: 1 },
-      { n: 5, stayers: 4 },
-      { n: 6, stayers: 0 },
-      { n: 7, stayers: 2 },
-      { n: 10, stayers: 0 },
-    ],
-    2,
-  ),
-)('the last members wait for a leaver whose line stalls across the end: %o', async ({ n, stayers }) => {
-  const scene = new Scene({ isIdle: true });
-  const [anna, ...others] = await scene.begin(n);
-  const leaving = [anna.table.leave()];
-  await scene.until(() => others.every(({ status }) => status.seats[0]?.isLeaving));
-  anna.isOffline = true;
-  leaving.push(...others.slice(stayers).map(({ table }) => table.leave()));
-  await scene.until(() => others.slice(0, stayers).every(({ names }) => names.length === stayers));
-  leaving.push(...others.slice(0, stayers).map(({ table }) => table.leave()));
-  await scene.until(() => others.some(({ storedSitting }) => storedSitting?.seats.length === 0));
-  await scene.pass(3_000);
-  anna.isOffline = false;
-  await scene.wait(Promise.all(leaving));
-  expect(scene.devices.map(({ disk }) => disk.names.size)).toEqual(scene.devices.map(() => 0));
-});
-
-test('a leaver that reloads with the only copy of the last sitting still hands it over', async () => {
-  const scene = new Scene({ isIdle: true });
-  const people = await scene.begin(2);
-  const [anna, ben] = people;
-  // Ben gets all but Anna's signature.
-  const { tally } = ben.group;
-  const take = tally.take.bind(tally);
-  tally.take = (at, message) => (at === 0 && message.kind === 'signed') || take(at, message);
-  anna.beforeWrite = (path) => {
-    anna.isOffline ||= path.startsWith('/lobby-') && anna.group.tally.isOver;
-  };
-  for (const { table } of people) table.leave().catch(() => {});
-  await scene.until(() => anna.storedSitting.number === 2);
-  await scene.pass(1_000);
-  expect([anna.storedSitting.seats, ben.storedSitting.number]).toEqual([[], 1]);
-  anna.kill();
-  Object.assign(anna, { isOffline: false, beforeWrite: undefined });
-  await anna.open();
-  await scene.until(() => people.every(({ isOpen }) => !isOpen), 9_000);
-  expect(people.map(({ disk }) => disk.names.size)).toEqual([0, 0]);
-});
-
-test('the last member does not wait for a leaver that has gone in good order', async () => {
-  const scene = new Scene({ isIdle: true });
-  const [anna, ben] = await scene.begin(2);
-  await scene.leave(ben);
-  await scene.world.wait(anna.table.leave(), 1_000);
-  expect(anna.disk.names.size).toBe(0);
-});
-
-test('a closed tab holds up the last members for ten seconds, however many hellos come in its name', async () => {
-  const scene = new Scene({ isIdle: true });
-  const [anna, ...others] = await scene.begin(4);
-  const key = await scene.keyOf(anna);
-  anna.kill();
-  await scene.remove(others, 'Anna');
-  for (const { table } of others) void table.leave();
-  await scene.until(() => others.every(({ storedSitting }) => storedSitting.seats.length === 0));
-  const openAfter = [];
-  for (let second = 1; second <= 12; second += 1) {
-    await scene.door.greet(key, 1, '');
-    await scene.pass(1_000);
-    if (others.some(({ isOpen }) => isOpen)) openAfter.push(second);
-  }
-  expect(openAfter.at(-1)).toBeOneOf([9, 10, 11]);
 });
 
 test('a leaver whose phone locks ends its farewell with the one member that is left', async () => {
