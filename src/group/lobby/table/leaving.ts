@@ -93,7 +93,8 @@ export class Leaving {
 
   /** Whether a hello deserves a certificate. The last members have time for only a few, so they keep those for stragglers. */
   async mayAnswer({ number, publicKey }: Hello, isAuthentic: HelloCheck): Promise<boolean> {
-    if (this.#context.store.latest?.seats.length !== 0) return true;
+    const { latest, record } = this.#context.store;
+    if (!record.isLeaving || latest?.seats.length !== 0) return true;
     const isAwaited = this.awaited.some((one) => one.publicKey === publicKey);
     return isAwaited && number === this.#heard.get(publicKey)?.number && isAuthentic('known');
   }

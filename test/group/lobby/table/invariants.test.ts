@@ -248,6 +248,16 @@ test.each([
   },
 );
 
+test.each([true, false])(
+  'a holder of the last sitting turns latecomers away only if it is leaving: %s',
+  async (isLeaving) => {
+    const leaving = new Leaving({
+      store: { latest: { ...sittingOf(''), number: 5 }, record: { isLeaving } },
+    });
+    expect(await leaving.mayAnswer({ ...holder('a'), number: 4 }, async () => true)).toBe(!isLeaving);
+  },
+);
+
 test('a later sitting that nobody has signed does not send a leaver away', async () => {
   const latest = sittingOf('abcd');
   const leaving = new Leaving({ invitation: INVITATION, store: { latest, record: { isLeaving: true } } });
