@@ -43,13 +43,17 @@ test('`always` and the turns are `all`, each check once', () => {
   expect(names.sort()).toEqual(namesOf(checks).sort());
 });
 
-test("`always` has the README's commands, groups, the data and types of each release, and the previous one whole", () => {
+test("`always` has the README's commands, groups, tables, the data and types of each release, and the previous one whole", () => {
   const always = planned('always');
   const groups = namesOf(checks).filter((name) => name.startsWith('test/group/'));
   expect(namesOf(always.checks)).toEqual(
     expect.arrayContaining(['short', 'demo', 'test/lab/virtual/groups.long.test.ts', ...groups]),
   );
-  expect(always.checks.filter(({ kind }) => kind === 'browser')).toHaveLength(1);
+  expect(namesOf(always.checks)).toContain('test/lab/virtual/tables.long.test.ts');
+  expect(namesOf(always.checks.filter(({ kind }) => kind === 'browser'))).toEqual([
+    'test/system/browser/dice.test.ts',
+    'test/system/browser/table.test.ts',
+  ]);
   expect(always.released).toEqual(
     expect.arrayContaining([
       ...RELEASES.flatMap(({ version }) => [`${version}:data`, `${version}:types`]),
@@ -88,18 +92,36 @@ test('a change is what is committed since main was left, edited, moved or new', 
 });
 
 test.each([
-  ['src/machine/sandbox/deleted.ts', /^test\/machine\/sandbox\//, /^test\/machine\/executor\//],
-  ['src/node/engine/any.ts', /^test\/node\//, /^test\/host\//],
-  ['src/client.ts', /^test\/client\//, /^test\/cli\//],
-  ['src/group/lobby/host.ts', /^test\/system\/browser\/lobby\./, /^test\/cluster\//],
-  ['src/server/relay/rooms.ts', /^test\/group\//, /^test\/server\/http\//],
-  ['test/kit/engines.ts', /^test\/system\/browser\/group-engines\./, /^test\/node\//],
-  ['test/group/quota.long.test.ts', /^test\/group\/quota\./, /^test\/group\/links\./],
-  ['docs/guides/groups.md', /^docs$/, /^test\/group\//],
-])('a change of %s runs %s and not %s', (path, wanted, unwanted) => {
-  const names = namesOf(checksFor(ROOT, path, checks));
-  expect(names).toContainEqual(expect.stringMatching(wanted));
-  expect(names).not.toContainEqual(expect.stringMatching(unwanted));
+  ['src/base/committee/thresholds.ts', namesOf(checks), []],
+  ['a/new/folder.ts', namesOf(checks), []],
+  [
+    'src/protocol/agreement/bracha87/consensus.ts',
+    ['proofs', 'test/lab/virtual/late-phases.long.test.ts'],
+    [],
+  ],
+  [
+    'src/group/lobby/table/leaving.ts',
+    ['test/lab/virtual/tables.long.test.ts', 'test/system/browser/table.test.ts'],
+    ['proofs', 'test/cluster/epochs/change.long.test.ts', 'test/released/0.3.0'],
+  ],
+  ['proofs/lakefile.toml', ['proofs'], ['test/group/quota.long.test.ts', 'test/released/0.3.0']],
+  ['test/proofs/any.test.ts', ['proofs', 'short'], ['docs']],
+  ['test/group/quota.long.test.ts', ['test/group/quota.long.test.ts'], ['test/group/links.long.test.ts']],
+  ['CHANGELOG.md', ['short', 'docs'], ['proofs', 'test/group/quota.long.test.ts', 'test/released/0.3.0']],
+])('a change of %s runs what it can break', (path, wanted, unwanted) => {
+  const names = namesOf(checksFor(path, checks));
+  expect(names).toEqual(expect.arrayContaining(wanted));
+  expect(namesOf(checks)).toEqual(expect.arrayContaining(unwanted));
+  expect(names.filter((name) => unwanted.includes(name))).toEqual([]);
+});
+
+test("a change of a source also checks every release's data and types", () => {
+  const { cwd, commit } = repository();
+  commit();
+  expect(planOf(['changed'], cwd, checks, costs).released).toEqual([]);
+  write(cwd, { 'src/group/lobby/host.ts': '' });
+  const { released } = planOf(['changed'], cwd, checks, costs);
+  expect(released.filter((part) => part.startsWith('0.1.0:'))).toEqual(['0.1.0:data', '0.1.0:types']);
 });
 
 test('an unknown part is refused with the names of the parts', () => {

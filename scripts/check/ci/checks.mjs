@@ -31,9 +31,11 @@ export const COSTS_FILE = new URL('../../../.ci/costs.json', import.meta.url);
 /** What a check is taken to cost until it has been measured. */
 const UNMEASURED_SECONDS = 20;
 
-/** The long tests of groups, their rounds, their relay, their campaigns, what a rehearsal finds, and the proofs of cards. */
-export const GROUP_TESTS =
-  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|browser-code)|lab\/rehearse\/mistakes|system\/examples\/cards\/proofs)/;
+/** The long tests of groups and tables, their rounds, their relay, their campaigns, what a rehearsal finds, and the proofs of cards. */
+const GROUP_TESTS =
+  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|tables|browser-code)|lab\/rehearse\/mistakes|system\/examples\/cards\/proofs)/;
+
+const PAGES_ALWAYS = ['test/system/browser/dice.test.ts', 'test/system/browser/table.test.ts'];
 
 /** The parts of every release that always run. */
 export const RELEASED_ALWAYS = ['data', 'types'];
@@ -60,8 +62,7 @@ export function allChecks() {
 
 /** @param {Check} check */
 export const runsAlways = ({ name }) =>
-  ['short', 'demo', 'test/system/browser/dice.test.ts', nameOfRelease(PREVIOUS)].includes(name) ||
-  GROUP_TESTS.test(name);
+  ['short', 'demo', ...PAGES_ALWAYS, nameOfRelease(PREVIOUS)].includes(name) || GROUP_TESTS.test(name);
 
 /** Seconds of processor time, by the names of the checks. @returns {Record<string, number>} */
 export const readCosts = () => JSON.parse(readFileSync(COSTS_FILE, 'utf8'));

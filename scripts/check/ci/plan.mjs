@@ -37,11 +37,11 @@ function described(checks) {
   }).join('; ');
 }
 
-/** @param {readonly Check[]} checks @param {boolean} hasAlways */
-const releasedArguments = (checks, hasAlways) =>
+/** @param {readonly Check[]} checks @param {boolean} hasAllData whether every release's data and types are checked */
+const releasedArguments = (checks, hasAllData) =>
   RELEASES.flatMap((release) => {
     const isWhole = checks.some(({ name }) => name === nameOfRelease(release));
-    const parts = isWhole ? partsOf(release) : hasAlways ? RELEASED_ALWAYS : [];
+    const parts = isWhole ? partsOf(release) : hasAllData ? RELEASED_ALWAYS : [];
     return parts.map((part) => `${release.version}:${part}`);
   });
 
@@ -59,12 +59,9 @@ export function planOf(args, root, all, costs) {
   /** @param {string} revision */
   function changedSince(revision) {
     const paths = changedFiles(root, revision);
-    const found = paths.map((path) => checksFor(root, path, all));
-    const uncovered = paths.filter((_, index) => found[index].length === 0);
     if (paths.length === 0)
       notes.push(`Nothing has changed since ${revision}. Name an earlier commit: .ci/run changed=HEAD~1`);
-    if (uncovered.length > 0) notes.push(`No long test belongs to: ${uncovered.join(', ')}`);
-    return found.flat();
+    return paths.flatMap((path) => checksFor(path, all));
   }
 
   /** @param {string} part */
@@ -89,5 +86,8 @@ export function planOf(args, root, all, costs) {
       `To run those: .ci/run ${TURNS.filter((turn) => !parts.includes(turn)).join(' ')}`,
     );
   }
-  return { checks, released: releasedArguments(checks, parts.includes('always')), notes };
+  const hasAllData = parts.some(
+    (part) => part === 'always' || (part.startsWith('changed') && checks.some(({ kind }) => kind === 'demo')),
+  );
+  return { checks, released: releasedArguments(checks, hasAllData), notes };
 }

@@ -1,0 +1,87 @@
+// The suites into which all checks are divided, and the files that each suite reads. A change can break only the suites that read it.
+//
+// A suite reads every tracked file that it does not list as ignored, so a new folder is an input until somebody says otherwise.
+// `test/house/suites.test.ts` fails if a suite imports a file that it ignores.
+
+/**
+ * @typedef {import('./ci/checks.mjs').Check} Check
+ *
+ * @typedef {object} Suite
+ * @property {string} name
+ * @property {RegExp} checks matches the names of its checks. A check belongs to the first suite that matches
+ * @property {RegExp} [ignores] matches the paths, from the root, that cannot change its result
+ */
+
+/** Matches a text that begins with one of these patterns. @param {...string} sources */
+const anyOf = (...sources) => new RegExp(`^(?:${sources.join('|')})`);
+
+/** What only people and the checks of the repository read. */
+const NOTES = [
+  '(?:CHANGELOG|CONTRIBUTING|SECURITY)\\.md',
+  '\\.github/',
+  '\\.ci/costs\\.json',
+  'docs/design/(?!(?:broadcast|laboratory)\\.md)',
+  '(?:scripts|src|test)/(?:.*/)?README\\.md',
+  'site/',
+];
+
+const LOBBIES = [
+  'src/lobby\\.ts',
+  'src/group/lobby/',
+  'src/lab/campaigns/tables/',
+  'template-group/',
+  'test/group/lobby/',
+  'test/released/0\\.(?![1-5]\\.)',
+  'docs/guides/(?:lobby|table)\\.md',
+];
+
+/** `createBroadcaster` is also a name of `quorumcast/protocols`. */
+const GROUPS = [
+  'src/(?:group|rehearse)\\.ts',
+  'src/group/(?!create-broadcaster\\.ts)',
+  'src/lab/(?:rehearse|campaigns/groups)/',
+  'test/group/',
+  'docs/guides/(?:groups|ask|rounds|relay)\\.md',
+];
+
+/** @type {readonly Suite[]} */
+export const SUITES = [
+  // Every release's data and types are checked with this suite.
+  { name: 'short', checks: /^(?:short|demo)$/ },
+  {
+    name: 'repository',
+    checks: anyOf(
+      'docs$',
+      'test/house/',
+      'test/group/(?:install|package)\\.',
+      'test/cli/group-package\\.',
+      'test/system/process/(?:samples|examples)\\.',
+    ),
+  },
+  {
+    name: 'proofs',
+    checks: /^proofs$/,
+    ignores: anyOf(...NOTES, ...LOBBIES, '(?:deploy|docs|examples|template|web)/', 'README\\.md'),
+  },
+  {
+    name: 'groups',
+    checks: anyOf(
+      'test/(?:group|server/relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
+      'test/(?:cli/hints|base/codec/lab-fuzz)\\.',
+      '(?:node24|newest)$',
+      'test/lab/virtual/(?:group|tables|browser-code|filled-topics|late-phases|long-life|replay|small-limits|stalls)',
+      'test/system/(?:deploy/relay|signed-statements)',
+      'test/system/examples/(?:cards|ceremony|dice|relay|signing|sore|untimed)',
+      'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|signing|table|websocket)',
+      'test/released/0\\.(?![1-5]\\.)',
+    ),
+    ignores: anyOf(...NOTES, 'proofs/'),
+  },
+  { name: 'clusters', checks: /^/, ignores: anyOf(...NOTES, 'proofs/', ...LOBBIES, ...GROUPS) },
+];
+
+/** @param {Check} check @returns {Suite} */
+export const suiteOf = ({ name }) => /** @type {Suite} */ (SUITES.find(({ checks }) => checks.test(name)));
+
+/** Whether a file is an input of a suite. @param {Suite} suite @param {string} path from the root */
+export const reads = ({ ignores }, path) => ignores === undefined || !ignores.test(path);
