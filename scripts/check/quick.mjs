@@ -14,6 +14,7 @@ import { stripTypes } from './quick/strip-types.mjs';
 const USAGE = `usage: npm run test:quick -- FOLDER|FILE... [OPTIONS OF VITEST]
 
   npm run test:quick -- protocol
+  npm run test:quick -- template-group examples/cards
   npm run test:quick -- src/protocol/order test/node/orderer.test.ts -t checkpoint`;
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

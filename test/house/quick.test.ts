@@ -26,7 +26,21 @@ test('a source stands for its own test, or else for the nearest folder of tests'
   expect(select('src/base/signal.ts', 'test/kit/search.test.ts').notes[0]).toContain(
     'test/base/signal.test.ts',
   );
-  expect(select('src/protocol/order/total-order.ts').files).toEqual(select('protocol/order').files);
+  expect(select('src/protocol/order/total-order.ts').files).toEqual(
+    expect.arrayContaining(select('protocol/order').files),
+  );
+});
+
+test.each([
+  ['src/node/log/late-votes.ts', 'protocol/agreement/bracha87/late-phases.test.ts'],
+  ['template-group', 'system/examples/dice-page.test.ts'],
+  ['template-group/game.ts', 'system/examples/dice-rules.test.ts'],
+  ['examples/cards', 'system/examples/cards/shuffle.test.ts'],
+  ['examples/signing', 'system/examples/signing/sign.test.ts'],
+])('%s also stands for %s, which loads it', (path, file) => {
+  const { files } = select(path);
+  expect(files).toContain(file);
+  expect(files).not.toContain('base/signal.test.ts');
 });
 
 test('it says what it leaves out, and how to run that', () => {

@@ -1,6 +1,7 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join, posix, relative, resolve } from 'node:path';
 import { isLong, needsBrowser, needsBuild, needsLean, testFiles } from '../../../test/house/tiers.mjs';
+import { importsOf, loadedBy } from '../imports.mjs';
 
 /** What is left out, by the first reason that fits, and the command that runs it. */
 const LEFT_OUT = [
@@ -15,7 +16,7 @@ const LEFT_OUT = [
 ];
 
 const ALWAYS_LEFT_OUT =
-  'Left out: lint, types, and loops at full size. Pages and the thread for rules are those of the last build.';
+  'Left out: lint, types, and loops at full size. Pages, the thread for rules and the library that examples import are those of the last build.';
 
 /** The path of a file or folder from the root; undefined if there is none. */
 function locate(argument, root, cwd) {
@@ -42,6 +43,36 @@ function nearest(path, all) {
   return undefined;
 }
 
+/** The tests that load or name a file or folder of an example or a template, which have no folder in `test/`. */
+function testsOfExample(path, all, root) {
+  const isInside = (file) => file === path || file.startsWith(`${path}/`);
+  const isNamed = new RegExp(`['\`/]${path.replaceAll('.', '\\.')}['/]`);
+  return all.filter(
+    (file) =>
+      !file.startsWith('house/') &&
+      (isNamed.test(readFileSync(join(root, 'test', file), 'utf8')) ||
+        [...loadedBy(root, [`test/${file}`], (loaded) => !loaded.startsWith('src/')).keys()].some(isInside)),
+  );
+}
+
+/** The tests that import a source, or a file beside it that imports it. */
+function importersOf(path, all, root) {
+  const uses = (source) =>
+    source === path ||
+    (posix.dirname(source) === posix.dirname(path) && importsOf(root, source).includes(path));
+  return all.filter((file) => importsOf(root, `test/${file}`).some(uses));
+}
+
+/** The test files and folders of tests, below `test/`, that a path stands for. */
+function targetsOf(path, all, root) {
+  if (/^(examples|template|template-group)(\/|$)/.test(path)) return testsOfExample(path, all, root);
+  const near = nearest(path, all);
+  if (near === undefined) return [];
+  const lacksOwnTest = /^src\/.+\/.+\.ts$/.test(path) && near.endsWith('/');
+  const further = lacksOwnTest ? importersOf(path, all, root) : [];
+  return [near, ...further.filter((file) => !file.startsWith(near))];
+}
+
 /**
  * The test files that the arguments of `npm run test:quick` stand for, by their paths below `test/`, and lines that say what is
  * left out. With a `problem`, nothing can run.
@@ -55,7 +86,8 @@ export function selectTests(args, root, cwd) {
   const notes = [];
   for (const argument of args) {
     const path = locate(argument, root, cwd);
-    const target = path === undefined ? undefined : nearest(path, all);
+    const found = path === undefined ? [] : targetsOf(path, all, root);
+    const [target, ...further] = found;
     if (target === undefined) {
       const rooms = [...new Set(all.map((file) => file.split('/')[0]))].join(', ');
       const what = path === undefined ? 'There is no folder or file' : 'No folder of tests belongs to';
@@ -66,8 +98,10 @@ export function selectTests(args, root, cwd) {
       };
     }
     if (path.replace(/^src\//, 'test/') !== `test/${target}`.replace(/\/$/, ''))
-      notes.push(`The tests nearest to ${path} are test/${target}`);
-    targets.push(target);
+      notes.push(
+        `The tests nearest to ${path} are test/${target}${further.length > 0 ? ` and ${further.length} more` : ''}`,
+      );
+    targets.push(...found);
   }
   let files = all.filter((file) => targets.some((target) => file.startsWith(target)));
   const paths = targets.map((target) => `test/${target}`).join(' ');
