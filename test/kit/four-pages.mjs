@@ -6,6 +6,7 @@ import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild-wasm';
+// biome-ignore lint/correctness/noUnresolvedImports: Biome does not follow this package's exports
 import { chromium } from 'playwright-core';
 import { generateKey } from '../../dist/group.js';
 import { findBrowser } from './find-browser.mjs';

@@ -1,5 +1,6 @@
 // Draws React elements in jsdom twice: as they are, and on a page that the browser translates.
 import { createHash } from 'node:crypto';
+// biome-ignore lint/correctness/noUnresolvedImports: Biome does not find this package's entry
 import { JSDOM } from 'jsdom';
 import { act, createElement } from 'react';
 import { createRoot } from 'react-dom/client';

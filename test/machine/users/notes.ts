@@ -1,4 +1,5 @@
 // Rules with users, for the tests. Each user has one note, and so has each key without a user.
+// biome-ignore lint/correctness/noUnresolvedImports: the package imports itself by its name
 import { Refusal } from 'quorumcast';
 import { withUsers } from 'quorumcast/users';
 import * as v from 'valibot';

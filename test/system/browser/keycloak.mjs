@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+// biome-ignore lint/correctness/noUnresolvedImports: Biome does not follow this package's exports
 import { chromium } from 'playwright-core';
 import { freePorts } from '../../../dist/cli/member/ports.js';
 import { AUTH_AGE_SLACK_S } from '../../../dist/proof/sign-in.js';

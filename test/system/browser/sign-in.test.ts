@@ -1,6 +1,7 @@
 // Signing in and out in a browser, with one origin and one provider for each organisation.
 import { randomUUID } from 'node:crypto';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+// biome-ignore lint/correctness/noUnresolvedImports: Biome does not follow this package's exports
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { until } from '../../kit/until.ts';

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { armor, Decrypter } from 'age-encryption';
+// biome-ignore lint/correctness/noUnresolvedImports: Biome does not follow this package's exports
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
