@@ -230,4 +230,17 @@ describe('one member', () => {
     ]);
     expect(member.list().map(({ topic }) => topic)).toEqual(['c', 'b']);
   });
+
+  test('votes in an unknown topic only on its own call, once it may have forgotten decisions', () => {
+    const member = make({ settledMax: 2 });
+    const [, peer] = committee.ids;
+    const proposal = (topic) => ({ topic, form: 'bit', body: Uint8Array.of(1, 0, 1, 1, 0, peer, 0) });
+    expect(member.handle(peer, proposal('early'))).not.toEqual([]);
+    for (const topic of ['a', 'b', 'c'])
+      for (const from of committee.ids)
+        member.handle(from, { topic, form: 'bit', body: Uint8Array.of(4, 1) });
+    expect(member.handle(peer, proposal('a'))).toEqual([]);
+    member.propose('new', 1);
+    expect(member.handle(peer, proposal('new'))).not.toEqual([]);
+  });
 });
