@@ -17,6 +17,10 @@ const RUNS = {
     'simulated groups with a hostile relay, crashes and liars, also slow ones',
   ],
   'group-limits': ['scripts/lab/group-limits.mjs', 'simulated groups beyond their limits, and at their end'],
+  'small-limits': [
+    'scripts/lab/small-limits/main.mjs',
+    'campaigns in a copy of the build whose fixed limits are small',
+  ],
   tables: ['scripts/lab/tables.mjs', 'simulated evenings at a table, where people come, leave and lie'],
   attack: ['scripts/lab/attack.mjs', 'the attacker, seed by seed'],
   fuzz: ['scripts/lab/fuzz.mjs', 'malformed input for the decoders'],

@@ -26,7 +26,7 @@ export const needsBrowser = (file) => file.startsWith('system/browser/');
 
 /** Whether a file starts programs or reads files of `dist/`, and so sees an edit only after a build. @type {Trait} */
 export const needsBuild = (file) =>
-  /child_process'|\b(begin|spawned|runNode|tsc)\b.*\/kit\/(cli|workshop)\.ts'|(process\/harness|\/operators|\/patched|\/mutant-code|\/cluster-processes)\.ts'|(URL|join)\(.*\bdist[/']|generate\/api\.mjs/.test(
+  /child_process'|\b(begin|spawned|runNode|tsc)\b.*\/kit\/(cli|workshop)\.ts'|(process\/harness|\/operators|\/patched|\/mutant-code|\/cluster-processes)\.ts'|(URL|join)\(.*\bdist[/']|generate\/api\.mjs|patched-copy\.mjs/.test(
     textOf(file),
   );
 
