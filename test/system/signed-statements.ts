@@ -317,7 +317,11 @@ export const STATEMENTS = {
   },
   'quorumcast/table-hello/1': {
     make: (place, sign) =>
-      signHello(lobbyAt(place), { publicKey: keyOf(place), sign: (bytes) => sign('p0', bytes) }, 0, 'Zoe'),
+      signHello(
+        lobbyAt(place),
+        { publicKey: keyOf(place), sign: (bytes) => sign('p0', bytes) },
+        { kind: 'knock', name: 'Zoe' },
+      ),
     accepts: (place, signed) => isHelloSignedBy(lobbyAt(place), keyOf(place), signed),
   },
   'quorumcast/table-sitting/1': {

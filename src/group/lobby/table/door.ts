@@ -15,7 +15,14 @@ import { openPacket, sealPacket } from '../messages.ts';
 import { transportsFor } from '../relays.ts';
 import type { LobbyOptions } from '../types.ts';
 import { type Certificate, decodeCertificate, encodeCertificate } from './certificate.ts';
-import { decodeHello, type Hello, type HelloCheck, isHelloSignedBy, signHello } from './hello.ts';
+import {
+  decodeHello,
+  type Greeting,
+  type Hello,
+  type HelloCheck,
+  isHelloSignedBy,
+  signHello,
+} from './hello.ts';
 import { roomsFor } from './sitting.ts';
 
 /** The purpose of the door's rooms, and the name under which everybody listens there. */
@@ -79,8 +86,8 @@ export class Door {
     return status && { ...status, connected: nowMs - (this.#troubleSinceMs ?? nowMs) < GRACE_MS };
   }
 
-  async greet(key: ClientKey, number: number, name: string): Promise<void> {
-    this.#send(await signHello(this.#rooms, key, number, name));
+  async greet(key: ClientKey, greeting: Greeting): Promise<void> {
+    this.#send(await signHello(this.#rooms, key, greeting));
   }
 
   /** Returns the length of the packet. */

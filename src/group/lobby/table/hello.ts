@@ -16,10 +16,16 @@ const KIND = 1;
 /** With the longest name. */
 const HELLO_BYTES_MAX = 231;
 
-/** "I have stored the sitting with this number", or zero from somebody without a seat. With zero and a name it is a *knock*. */
-export interface Hello extends Holder {
-  readonly number: number;
-}
+export type Greeting =
+  /** The sender asks for a seat under this name, and for the latest change of seats. */
+  | { readonly kind: 'knock'; readonly name: string }
+  /** The sender asks only for the latest change of seats. From a leaver, it means that this one needs nothing more. */
+  | { readonly kind: 'request' }
+  /** The sender has stored the sitting with this number, and asks for the next. */
+  | { readonly kind: 'progress'; readonly number: number };
+
+/** A greeting, and the key that claims to have signed it. */
+export type Hello = Greeting & { readonly publicKey: string };
 
 /** Verifies a hello. Resolves to false without a check if the bound for this kind of sender is reached. */
 export type HelloCheck = (sender: 'stranger' | 'known') => Promise<boolean>;
@@ -32,10 +38,11 @@ export function codeOf({ id }: Invitation, knock: Holder): string {
 export async function signHello(
   invitation: Invitation,
   key: ClientKey,
-  number: number,
-  name: string,
+  greeting: Greeting,
 ): Promise<Uint8Array> {
-  const body = writeHolder(new ByteWriter().u8(KIND).u32(number), { publicKey: key.publicKey, name }).take();
+  const writer = new ByteWriter().u8(KIND).u32(greeting.kind === 'progress' ? greeting.number : 0);
+  const name = greeting.kind === 'knock' ? greeting.name : '';
+  const body = writeHolder(writer, { publicKey: key.publicKey, name }).take();
   return concatBytes(body, fromHex(await signWith(key, statementOf(invitation, body))) as Uint8Array);
 }
 
@@ -43,9 +50,16 @@ export async function signHello(
 export function decodeHello(signed: Uint8Array): Hello | undefined {
   if (signed[0] !== KIND || signed.length > HELLO_BYTES_MAX) return undefined;
   const reader = new ByteReader(signed, 1);
-  const hello = { number: reader.u32(), ...readHolder(reader) };
+  const hello = readHello(reader);
   reader.skip(SIGNATURE_BYTES);
   return reader.end() === undefined ? hello : undefined;
+}
+
+function readHello(reader: ByteReader): Hello {
+  const number = reader.u32();
+  const { publicKey, name } = readHolder(reader);
+  if (number > 0) return { kind: 'progress', publicKey, number };
+  return name === '' ? { kind: 'request', publicKey } : { kind: 'knock', publicKey, name };
 }
 
 export function isHelloSignedBy(

@@ -83,20 +83,23 @@ export class Leaving {
   }
 
   /** Others may greet and be gone before this person stores their sitting, or calls `leave`. So everybody listens. */
-  async hear({ number, name, publicKey }: Hello, isAuthentic: HelloCheck): Promise<void> {
-    const heard = this.#heard.get(publicKey);
-    const isLater = number > (heard?.number ?? 0);
-    const hasFinished = number === 0 && name === '' && heard?.hasFinished === false;
-    if (!(isLater || hasFinished) || !this.#isKnown(publicKey) || !(await isAuthentic('known'))) return;
-    this.#heard.set(publicKey, { number: Math.max(number, heard?.number ?? 0), hasFinished });
+  async hear(hello: Hello, isAuthentic: HelloCheck): Promise<void> {
+    const { number = 0, hasFinished = true } = this.#heard.get(hello.publicKey) ?? {};
+    let news: Heard | undefined;
+    if (hello.kind === 'progress' && hello.number > number)
+      news = { number: hello.number, hasFinished: false };
+    else if (hello.kind === 'request' && !hasFinished) news = { number, hasFinished: true };
+    if (news && this.#isKnown(hello.publicKey) && (await isAuthentic('known')))
+      this.#heard.set(hello.publicKey, news);
   }
 
   /** Whether a hello deserves a certificate. The last members have time for only a few, so they keep those for stragglers. */
-  async mayAnswer({ number, publicKey }: Hello, isAuthentic: HelloCheck): Promise<boolean> {
+  async mayAnswer(hello: Hello, isAuthentic: HelloCheck): Promise<boolean> {
     const { latest, record } = this.#context.store;
     if (!record.isLeaving || latest?.seats.length !== 0) return true;
-    const isAwaited = this.awaited.some((one) => one.publicKey === publicKey);
-    return isAwaited && number === this.#heard.get(publicKey)?.number && isAuthentic('known');
+    const { publicKey } = hello;
+    if (hello.kind !== 'progress' || !this.awaited.some((one) => one.publicKey === publicKey)) return false;
+    return hello.number === this.#heard.get(publicKey)?.number && isAuthentic('known');
   }
 
   /** Weighs a sitting from the door, for a leaver that has no seat any more. */

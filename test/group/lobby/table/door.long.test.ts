@@ -50,7 +50,7 @@ test('a code that one member types gets a knock past a crowd that fills all plac
   const scene = new Scene({ isIdle: true });
   const people = await scene.begin(4);
   const keys = Array.from({ length: 20 }, () => generateKey());
-  repeat(scene, 4_000, () => keys.map((key) => scene.door.greet(key, 0, 'Zoe')));
+  repeat(scene, 4_000, () => keys.map((key) => scene.door.greet(key, { kind: 'knock', name: 'Zoe' })));
   await scene.until(() => people.every(({ status }) => status.knocks.length === 16));
   const zoe = await scene.device('Zoe').open({ name: 'Zoe' });
   await scene.until(() => zoe.status.code !== undefined);

@@ -98,7 +98,7 @@ test('a closed tab holds up the last members for ten seconds, however many hello
   await scene.until(() => others.every(({ storedSitting }) => storedSitting.seats.length === 0));
   const openAfter = [];
   for (let second = 1; second <= 12; second += 1) {
-    await scene.door.greet(key, 1, '');
+    await scene.door.greet(key, { kind: 'progress', number: 1 });
     await scene.pass(1_000);
     if (others.some(({ isOpen }) => isOpen)) openAfter.push(second);
     if (second === 5)
@@ -141,7 +141,7 @@ test('a stranger who asks for old sittings does not use up the wait', async () =
   const [anna] = people;
   const forged = { publicKey: anna.record.key.publicKey, sign: async () => new Uint8Array(64) };
   const ask = () => {
-    for (const number of [1, 2, 3]) void scene.door.greet(forged, number, '');
+    for (const number of [1, 2, 3]) void scene.door.greet(forged, { kind: 'progress', number });
     scene.world.after(1_000, ask);
   };
   await scene.pass(8_000);
@@ -158,7 +158,7 @@ test("a repeated hello from before a leaver had a seat does not end the others' 
   const [anna] = people;
   const key = await scene.keyOf(anna);
   await endWithout(scene, people, () => anna.kill());
-  await scene.door.greet(key, 0, '');
+  await scene.door.greet(key, { kind: 'request' });
   await scene.pass(5_000);
   await anna.open();
   await expectAllGone(scene);

@@ -82,7 +82,7 @@ test('version 1 derives these values', async () => {
     storage: storageIdOf({ options: { storage: 'disk' }, invitation, store: { seat: { key } } }, sitting),
     code: codeOf(invitation, zoe),
     result: hashOfResult('[1]'),
-    hello: toHex(await signHello(invitation, key, 0, 'Zoë')),
+    hello: toHex(await signHello(invitation, key, { kind: 'knock', name: 'Zoë' })),
     packet: toHex(sha256(seen.packets[0])),
     messages: MESSAGES.map((message) => toHex(encodeTableMessage(message))),
   }).toMatchInlineSnapshot(`
@@ -170,12 +170,14 @@ test('each encoding reads back, and a changed one is refused or reads as somethi
     }
   }
   expect(decodeCertificate(encodeCertificate(certificate).with(0, 2))).toBeUndefined();
-  expect(decodeHello(await signHello(invitation, key, 7, LONGEST_NAME))).toEqual({
+  expect(decodeHello(await signHello(invitation, key, { kind: 'knock', name: LONGEST_NAME }))).toEqual({
     ...zoe,
     name: LONGEST_NAME,
-    number: 7,
+    kind: 'knock',
   });
-  expect(decodeHello(await signHello(invitation, key, 7, `${LONGEST_NAME}x`))).toBeUndefined();
+  expect(
+    decodeHello(await signHello(invitation, key, { kind: 'knock', name: `${LONGEST_NAME}x` })),
+  ).toBeUndefined();
 });
 
 test('the longest certificate fits a packet, and the longest votes the smallest `payloadBytes`', async () => {

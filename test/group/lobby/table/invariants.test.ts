@@ -238,7 +238,7 @@ test.each([
     const latest = { ...sittingOf(letters), number: 5, seats };
     const leaving = new Leaving({ store: { latest, record: { isLeaving: true } } });
     const greet = (name, number, isAuthentic = true) =>
-      leaving.hear({ ...holder(name), number }, async () => isAuthentic);
+      leaving.hear({ ...holder(name), kind: 'progress', number }, async () => isAuthentic);
     for (const name of [...needed.slice(1), letters.at(-1), 'x']) await greet(name, 5);
     await greet('a', 4);
     await greet('a', 5, false);
@@ -254,7 +254,9 @@ test.each([true, false])(
     const leaving = new Leaving({
       store: { latest: { ...sittingOf(''), number: 5 }, record: { isLeaving } },
     });
-    expect(await leaving.mayAnswer({ ...holder('a'), number: 4 }, async () => true)).toBe(!isLeaving);
+    expect(await leaving.mayAnswer({ ...holder('a'), kind: 'progress', number: 4 }, async () => true)).toBe(
+      !isLeaving,
+    );
   },
 );
 
@@ -376,10 +378,10 @@ describe('a flood at the door', () => {
       { store: { kept, latest: kept[1].sitting }, platform: PLATFORM, clock: { nowMs: () => time.nowMs } },
       { show: ({ sitting }) => shown.push(sitting.number) && 1_200 },
     );
-    for (const number of [1, 2, 1, 1, 1]) catchUp.hear({ ...holder('x'), number });
+    for (const number of [1, 2, 1, 1, 1]) catchUp.showAfter(number);
     expect(shown).toEqual([2]);
     time.nowMs += 1_000;
-    catchUp.hear({ ...holder('x'), number: 1 });
+    catchUp.showAfter(1);
     expect(shown).toEqual([2, 3]);
   });
 
@@ -390,9 +392,9 @@ describe('a flood at the door', () => {
       { store: { kept, latest: kept[1].sitting }, platform: PLATFORM, clock: { nowMs: () => 0 } },
       { show: ({ sitting }) => shown.push(sitting.number) && 1_200 },
     );
-    for (const number of [1, 1]) catchUp.hear({ ...holder('x'), number });
+    for (const number of [1, 1]) catchUp.showAfter(number);
     catchUp.announce(kept[1]);
-    for (const number of [2, 2]) catchUp.hear({ ...holder('x'), number });
+    for (const number of [2, 2]) catchUp.showAfter(number);
     expect(shown).toEqual([2, 3]);
   });
 
