@@ -1,6 +1,6 @@
 import { toHex } from '../../../base/bytes.ts';
 import { FRAME_KIND } from '../../../base/codec/frame.ts';
-import { textFrame } from '../../../base/codec/message-codec.ts';
+import { frameBytesMax, textFrame } from '../../../base/codec/message-codec.ts';
 import { agreedItems } from '../../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../../base/committee/committee.ts';
 import type { Limits } from '../../../base/committee/limits.ts';
@@ -87,6 +87,14 @@ export class Checkpoints {
     if (this.#remembered.length > REMEMBERED) this.#remembered.shift();
   }
 
+  /** Whether this checkpoint may be too long to offer. Half of a frame is left for the rest of its line. */
+  isLong(checkpoint: OrderCheckpoint): boolean {
+    const { committee, limits } = this.#cluster;
+    // If its proposal came in time, a checkpoint has marks of one round only, and more rounds would not shorten it.
+    if (checkpoint.marks.length <= committee.n) return false;
+    return JSON.stringify(checkpoint).length > frameBytesMax(limits) / 2;
+  }
+
   ask(peers: Iterable<NodeId>, tick: number): void {
     if (tick - this.#askedTick < ASK_TICKS) return;
     this.#askedTick = tick;
@@ -141,9 +149,19 @@ export class Checkpoints {
     return (await Promise.all(whole)).flat();
   }
 
+  /**
+   * Sends as many of these checkpoints as fit into a frame. A faulty leader can make one very long, by proposing after it has seen the
+   * marks of many later rounds. The latest have priority: if the order waits for the asker, all peers have the same latest one.
+   */
   #offer(peer: NodeId, known: readonly OrderedCheckpoint[]): void {
-    const frame = this.#frame(known.map((one) => JSON.stringify(one)).join('\n'));
-    if (frame !== undefined && known.length > 0) this.#send(peer, frame);
+    let lines: readonly string[] = [];
+    let frame: Uint8Array | undefined;
+    for (const checkpoint of [...known].reverse()) {
+      const more = [JSON.stringify(checkpoint), ...lines];
+      const longer = this.#frame(more.join('\n'));
+      if (longer !== undefined) [lines, frame] = [more, longer];
+    }
+    if (frame !== undefined) this.#send(peer, frame);
   }
 
   #frame(text: string): Uint8Array | undefined {
