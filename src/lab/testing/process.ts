@@ -45,6 +45,8 @@ export interface Surroundings {
   /** This member's share of a common coin. Without it, agreements use `toss`. */
   readonly coin?: Coin;
   readonly observer: Partial<EngineObserver>;
+  /** Further hooks, for a campaign that watches a member or speaks for it. */
+  readonly hooks?: EpochHooks | undefined;
   readonly lied: (lie: Lie) => void;
   /** Called when the node stops by itself with an error. */
   readonly failed: (error: unknown) => void;
@@ -81,7 +83,7 @@ export function startProcess(self: NodeId, surroundings: Surroundings): Node {
     member: { hasher },
     coin,
     cosign: testCosigner(self),
-    hooks: { toss, observer, ...lying },
+    hooks: { toss, observer, ...lying, ...surroundings.hooks },
   });
   assert(begun === undefined, 'a node whose I/O is all in memory must start synchronously');
   return node;

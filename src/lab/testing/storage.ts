@@ -4,7 +4,7 @@ import type { StoredDelivery } from '../../node/calls/log.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import { type OrderJournal, OrderLog, type OrderRecord } from '../../node/engine/ordering/order-log.ts';
 import { MemoryLog } from '../../node/log/memory-log.ts';
-import { MemoryStore } from '../../node/log/memory-store.ts';
+import { type Backlog, MemoryStore } from '../../node/log/memory-store.ts';
 import type { StoragePort } from '../../node/ports.ts';
 import { type Folder, MemoryFolder } from '../../node/record/folder.ts';
 import { hashBytesWith } from '../../proof/trie/byte-string.ts';
@@ -39,6 +39,12 @@ export class MemoryDisk {
   #store: CopyingStore | undefined;
   /** The number of processes that have ended. An ended process can no longer write. */
   #ended = 0;
+  readonly #retention: { readonly backlog?: Backlog };
+
+  /** `backlog`: how much of what is delivered the log keeps. Default: all. */
+  constructor(backlog?: Backlog) {
+    this.#retention = backlog === undefined ? {} : { backlog };
+  }
 
   /** The deliveries of the present process, or the last one. */
   get delivered(): readonly StoredDelivery[] {
@@ -69,7 +75,14 @@ export class MemoryDisk {
       },
       openLog: ({ committee }, { self }) => {
         const logId = new Uint8Array(LOG_ID_BYTES).fill(self + 1);
-        this.#store = new CopyingStore({ committee, self, logId, salt: SALT, log: this.#log });
+        this.#store = new CopyingStore({
+          committee,
+          self,
+          logId,
+          salt: SALT,
+          log: this.#log,
+          ...this.#retention,
+        });
         return this.#store;
       },
       openOrder: (_, joined) => {

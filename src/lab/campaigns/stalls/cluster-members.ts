@@ -1,8 +1,10 @@
 /** Whole members of a cluster on the clock of a `GroupWorld`, with links and logs in memory. */
 
 import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Limits } from '../../../base/committee/limits.ts';
 import type { NodeClock } from '../../../node/clock.ts';
 import { EventReporter } from '../../../node/event-reporter.ts';
+import type { Backlog } from '../../../node/log/memory-store.ts';
 import type { Node } from '../../../node/node.ts';
 import type { Coin } from '../../../protocol/coin/coin.ts';
 import { planOf } from '../../testing/options.ts';
@@ -23,10 +25,13 @@ export const CLUSTER_CODE = {
 };
 export type ClusterCode = typeof CLUSTER_CODE;
 
-export interface ClusterStart extends Pick<Surroundings, 'toss' | 'observer'> {
+export interface ClusterStart extends Pick<Surroundings, 'toss' | 'observer' | 'hooks'> {
   readonly code: ClusterCode;
   readonly isOrdered: boolean;
   readonly coin: Coin | undefined;
+  readonly limits?: Partial<Limits>;
+  /** How much of what is delivered its log keeps. Default: all. */
+  readonly backlog?: Backlog | undefined;
 }
 
 export interface ClusterProcess {
@@ -38,20 +43,24 @@ export interface ClusterProcess {
 
 export class ClusterMembers {
   readonly #world: GroupWorld;
-  readonly #delayMs: () => number;
+  readonly #delayMs: (from: NodeId, to: NodeId) => number;
   readonly #disks: MemoryDisk[] = [];
   readonly #endpoints = new Map<NodeId, VirtualEndpoint>();
+  #areLinksUp = true;
+  /** How often all links have been ended. */
+  #resets = 0;
 
-  constructor(world: GroupWorld, delayMs: () => number) {
+  constructor(world: GroupWorld, delayMs: (from: NodeId, to: NodeId) => number) {
     this.#world = world;
     this.#delayMs = delayMs;
   }
 
-  start(id: NodeId, { code, isOrdered, coin, toss, observer }: ClusterStart): ClusterProcess {
+  start(id: NodeId, start: ClusterStart): ClusterProcess {
+    const { code, isOrdered, coin, toss, observer, hooks, limits = {}, backlog } = start;
     let isAlive = true;
     const clock = clockOf(this.#world, () => isAlive);
     const platform = code.testPlatform((length) => this.#world.prng.bytes(length));
-    const disk = this.#disks[id] ?? new code.MemoryDisk();
+    const disk = this.#disks[id] ?? new code.MemoryDisk(backlog);
     this.#disks[id] = disk;
     const open: Surroundings['ports']['links']['open'] = (cluster, events) => {
       const endpoint = new code.VirtualEndpoint(cluster, id, events, this.#wires(id, clock));
@@ -59,16 +68,18 @@ export class ClusterMembers {
       return endpoint;
     };
     const node = code.startProcess(id, {
-      plan: code.planOf({ n: this.#world.names.length, ordered: isOrdered }),
+      plan: code.planOf({ n: this.#world.names.length, ordered: isOrdered, limits }),
       reporter: new code.EventReporter(undefined, platform),
       ports: { clock, storage: disk.open(), platform, links: { open } },
       ...(coin && { coin }),
       toss,
       observer,
+      hooks,
       lied: () => undefined,
       failed: (error) => void Promise.reject(error),
     });
     const connect = (): void => {
+      if (!this.#areLinksUp) return;
       for (const peer of this.#peersOf(id)) {
         peer.up(id);
         this.#endpoints.get(id)?.up(peer.self);
@@ -83,19 +94,36 @@ export class ClusterMembers {
     return { node, connect, kill };
   }
 
+  /** Ends all links, and loses what is on its way. Or brings them up again. */
+  setLinks(areUp: boolean): void {
+    if (areUp === this.#areLinksUp) return;
+    this.#areLinksUp = areUp;
+    if (!areUp) this.#resets += 1;
+    for (const [id, endpoint] of this.#endpoints)
+      for (const { self } of this.#peersOf(id))
+        if (areUp) endpoint.up(self);
+        else endpoint.down(self, 'reset');
+  }
+
   #peersOf(id: NodeId): VirtualEndpoint[] {
     return [...this.#endpoints.values()].filter(({ isOpen, self }) => isOpen && self !== id);
   }
 
   /** Each link keeps the order of its frames. */
   #wires(id: NodeId, { nowMs, after }: NodeClock): VirtualWires {
-    const arrivalsMs: number[] = [];
+    const lastFrames: { readonly resets: number; readonly arrivalMs: number }[] = [];
     const send = (peer: NodeId, bytes: Uint8Array): boolean => {
       const there = this.#endpoints.get(peer);
-      if (there?.isOpen !== true) return false;
-      const arrivalMs = Math.max(arrivalsMs[peer] ?? 0, nowMs() + this.#delayMs());
-      arrivalsMs[peer] = arrivalMs;
-      after(arrivalMs - nowMs(), () => there.receive(id, framesIn(bytes)));
+      if (there?.isOpen !== true || !this.#areLinksUp) return false;
+      const [resets, last] = [this.#resets, lastFrames[peer]];
+      const arrivalMs = Math.max(
+        last?.resets === resets ? last.arrivalMs : 0,
+        nowMs() + this.#delayMs(id, peer),
+      );
+      lastFrames[peer] = { resets, arrivalMs };
+      after(arrivalMs - nowMs(), () => {
+        if (resets === this.#resets) there.receive(id, framesIn(bytes));
+      });
       return true;
     };
     const nothing = (): void => undefined;
