@@ -37,7 +37,7 @@ export interface ReplicateOptions {
 }
 
 export interface SubmitOptions {
-  /** Repeated commands with the same key are applied once. 10,000 keys are remembered for each member. */
+  /** Repeated commands with the same key are applied once. That holds for each member's last 10,000 keys, and 4 MiB of their results. */
   readonly idempotencyKey?: string;
   readonly signal?: AbortSignal & Signal;
 }

@@ -41,7 +41,10 @@ function messages(program: Command, lazily: LoadCommand): void {
     )
     .option('--text', 'convert the file to UTF-8 without byte order mark')
     .option('--bytes', 'do not convert a text with a byte order mark')
-    .option('-k, --key <key>', 'idempotency key: the same key and bytes broadcast once')
+    .option(
+      '-k, --key <key>',
+      'idempotency key: the same key and bytes broadcast once, while the member remembers the key',
+    )
     .addOption(
       new Option('-w, --wait <level>', 'what to wait for')
         .choices(['accepted', 'delivered', 'ordered', 'certified'])

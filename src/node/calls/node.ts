@@ -156,7 +156,10 @@ export interface DeliveryGap {
 }
 
 export interface BroadcastOptions {
-  /** Repeated calls with the same key and bytes broadcast once, also across restarts. At most 256 characters. */
+  /**
+   * Repeated calls with the same key and bytes broadcast once, also across restarts. At most 256 characters. A cluster's member
+   * forgets old keys once it has dropped their messages, and then broadcasts a repetition again. A group's member does not.
+   */
   readonly idempotencyKey?: string;
   /**
    * When the call resolves.

@@ -42,7 +42,7 @@ export const broadcast = route({
     },
     header: {
       'Idempotency-Key': headerText(
-        'the same key with the same bytes broadcasts once, also across restarts; UTF-8',
+        'the same key with the same bytes broadcasts once while the member remembers it, also across restarts; UTF-8',
         256,
         'order-17',
       ),

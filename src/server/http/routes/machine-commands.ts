@@ -31,7 +31,7 @@ export const submit = route({
     query: WAITING,
     header: {
       'Idempotency-Key': headerText(
-        'the same key with the same command is applied once; UTF-8',
+        'the same key with the same command is applied once while the machine remembers it; UTF-8',
         256,
         'order-17',
       ),
