@@ -28,7 +28,7 @@ const NOTES = [
 const LOBBIES = [
   'src/lobby\\.ts',
   'src/group/lobby/',
-  'src/lab/campaigns/tables/',
+  'src/lab/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
   'test/group/lobby/',
   'test/released/0\\.(?![1-5]\\.)',

@@ -32,14 +32,16 @@ export const fileDefining = (place, constant) => fileWith(place, `const ${consta
  *
  * @param {string} name @param {import('./table.mjs').Limit} limit @returns {import('../patched-copy.mjs').Patch[]}
  */
-export function patchesOf(name, { in: place, constant, small, at, atIn = place, when = 'true' }) {
-  const counting = {
-    file: fileWith(atIn, at),
-    find: at,
-    replace: `((${when}) && globalThis.${COUNTER}('${name}'), ${at})`,
-  };
-  if (constant === undefined || small === undefined) return [counting];
-  const file = fileDefining(place, constant);
-  const [definition] = new RegExp(`const ${constant} = [^;]+;`).exec(builtText(file)) ?? [''];
-  return [{ file, find: definition, replace: `const ${constant} = ${small};` }, counting];
+export function patchesOf(
+  name,
+  { in: place, constant, small, beside, at, instead = at, atIn = place, when = 'true' },
+) {
+  const values = { ...(constant !== undefined && small !== undefined && { [constant]: small }), ...beside };
+  const shrinking = Object.entries(values).map(([each, value]) => {
+    const file = fileDefining(place, each);
+    const [definition] = new RegExp(`const ${each} = [^;]+;`).exec(builtText(file)) ?? [''];
+    return { file, find: definition, replace: `const ${each} = ${value};` };
+  });
+  const replace = `((${when}) && globalThis.${COUNTER}('${name}'), ${instead})`;
+  return [...shrinking, { file: fileWith(atIn, at), find: at, replace }];
 }

@@ -7,6 +7,7 @@ import { at } from '../../../base/assert.ts';
 import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
 import type { JoinedGroup } from '../../../group/member/types.ts';
+import type { GroupParts } from '../../../group/parts.ts';
 import { HOARDERS, type Hoarder } from './hoarders.ts';
 import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
@@ -29,12 +30,14 @@ export interface LimitsScenario {
   readonly liar?: keyof typeof HOARDERS | 'none';
   readonly storage?: 'memory' | 'disk';
   readonly hasQuota?: boolean;
+  /** If given, another member is cut off for this long when the absent one returns, and liars ignore the absent one. */
+  readonly outageMs?: number;
   /** What correct members run. Default: the modules for Node, which liars always run. */
   readonly code?: GroupCode | undefined;
 }
 
 /** What a run has drawn, found and reached. */
-export interface LimitsRun extends Required<Omit<LimitsScenario, 'code'>> {
+export interface LimitsRun extends Required<Omit<LimitsScenario, 'code' | 'outageMs'>> {
   readonly violations: readonly string[];
   readonly reached: readonly string[];
   /** `GroupWorld.checksums` at the end. */
@@ -55,7 +58,7 @@ function shrunk(plan: GroupPlan, hasQuota: boolean): GroupPlan {
 }
 
 export async function runAtLimits(given: LimitsScenario): Promise<LimitsRun> {
-  const { seed, n, code } = given;
+  const { seed, n, code, outageMs } = given;
   const world = new GroupWorld(n, seed);
   const { prng, names } = world;
   const {
@@ -70,13 +73,13 @@ export async function runAtLimits(given: LimitsScenario): Promise<LimitsRun> {
   const correct = [...names.keys()].filter((id) => !isFaulty(id));
   const [absent, far] = [at(names, prng.pick(correct)), at(names, prng.pick(correct))];
   const lossPercent = prng.pick([0, 0, 3]);
-  const line = { isCut: false, farMs: 0, deafUntilMs: 0 };
+  const line = { cut: [] as readonly string[], farMs: 0, deafUntilMs: 0 };
   world.relay = ({ from, to, packet }) => {
-    if ((line.isCut && [from, to].includes(absent)) || prng.chance(lossPercent, 100)) return;
+    if (line.cut.includes(from) || line.cut.includes(to) || prng.chance(lossPercent, 100)) return;
     if (to === far && world.nowMs < line.deafUntilMs) return;
     world.deliver(to, packet, 5 + prng.below(10) + ([from, to].includes(far) ? line.farMs : 0));
   };
-  const judge = new ProgramJudge(hasQuota);
+  const judge = new ProgramJudge(hasQuota, world);
   const running: GroupProcess[] = [];
 
   async function start(id: number): Promise<void> {
@@ -97,7 +100,7 @@ export async function runAtLimits(given: LimitsScenario): Promise<LimitsRun> {
   const cutAt = prng.below(STEPS / 2);
   for (let step = 0; step < STEPS; step += 1) {
     if (step === cutAt) {
-      line.isCut = true;
+      line.cut = [absent];
       await world.pass(prng.pick([0, 12_000]));
     }
     const id = prng.pick(correct);
@@ -111,8 +114,16 @@ export async function runAtLimits(given: LimitsScenario): Promise<LimitsRun> {
     await start(id);
     judge.reached.add('reload');
   }
+  if (outageMs !== undefined) {
+    for (const { parts } of liars) ignoreFrames(parts, names.indexOf(absent));
+    line.cut = correct
+      .map((id) => at(names, id))
+      .filter((name) => name !== absent)
+      .slice(0, 1);
+    await world.pass(outageMs);
+  }
   if (prng.chance(1, 2)) for (const life of liars) life.kill();
-  line.isCut = false;
+  line.cut = [];
 
   const members = correct.map((id) => at(running, id));
   const demand = async (what: string, work: (group: JoinedGroup) => Promise<unknown>): Promise<void> => {
@@ -161,6 +172,11 @@ export async function runAtLimits(given: LimitsScenario): Promise<LimitsRun> {
   };
 }
 
+function ignoreFrames({ node: { driver } }: GroupParts, peer: number): void {
+  const take = driver.frame.bind(driver);
+  driver.frame = (from, ...frame) => (from === peer ? undefined : take(from, ...frame));
+}
+
 /** A member that skips may miss the place of its own message. It then sends another. */
 async function orderAgain(group: JoinedGroup): Promise<void> {
   for (;;) {
@@ -205,13 +221,15 @@ class ProgramJudge {
   readonly reached = new Set<string>();
   /** With a quota no member may miss a message. */
   readonly #keepsAll: boolean;
+  readonly #world: GroupWorld;
   readonly #order = new Map<number, string>();
   readonly #accepted: string[] = [];
   /** By member: what its present process has read. */
   readonly #read = new Map<string, Set<string>>();
   #decision: number | undefined;
 
-  constructor(keepsAll: boolean) {
+  constructor(keepsAll: boolean, world: GroupWorld) {
+    this.#world = world;
     this.#keepsAll = keepsAll;
   }
 
@@ -231,8 +249,12 @@ class ProgramJudge {
       ({ error }) => error && this.violations.push(`${group.name} has stopped: ${error.message}`),
     );
     const readOn = (options: { from?: 'start' }): void => {
+      const before = read.size;
       this.#readOrder(group, options, read).catch((error: unknown) => {
         if (this.#keepsAll || !isLoss(error)) this.violations.push(`${group.name} cannot read: ${error}`);
+        // Without a pause, a reader that fails at once each time would keep virtual time from passing.
+        else if (options.from === 'start' && read.size === before)
+          this.#world.after(100, () => readOn(options));
         else readOn({ from: 'start' });
       });
     };

@@ -17,6 +17,10 @@ const KEY = /^load \d+/;
 interface Sent {
   readonly key: string;
   readonly text: string;
+  /** How many calls its member had made before the first one with this key. */
+  readonly calls: number;
+  /** Whether it was repeated after its key may have been forgotten, so that it may be ordered again. */
+  isStale?: boolean;
   /** The message's number and the sender's epoch, once a call has succeeded. */
   accepted?: { readonly seq: number; readonly epoch: number };
 }
@@ -48,6 +52,9 @@ export class Traffic {
   mayHaveGaps: boolean;
   /** Whether `deliveries()` must follow the total order, as it does in all epochs with `changes: 'quorum'`. */
   deliversInOrder = true;
+  /** How many idempotency keys a member is sure to remember. If this is set, members repeat calls of any age, also with short logs. */
+  keysKept: number | undefined;
+  readonly #calls = new Map<QuorumMember, number>();
   readonly #world: World;
   readonly #hasShortLogs: boolean;
   readonly #sessions = new WeakMap<ClusterNode, Session>();
@@ -89,11 +96,12 @@ export class Traffic {
     const session = this.#sessionOf(node);
     if (session.calls >= CALLS_MAX) return;
     const all = this.#sent.get(member) ?? [];
-    // Repeat no call if logs are trimmed early: an idempotency key may be forgotten once its message is trimmed.
-    const repeated = !this.#hasShortLogs && prng.chance(1, 3) ? all.at(-1 - prng.below(4)) : undefined;
+    const calls = this.#calls.get(member) ?? 0;
+    this.#calls.set(member, calls + 1);
+    const repeated = this.#toRepeat(all, calls);
     const key = `load ${++this.#count}`;
     const bytes = Math.min(PAYLOAD_BYTES.long, node.current.definition.limits.payloadBytes);
-    const sent = repeated ?? { key, text: isLong ? key.padEnd(bytes) : key };
+    const sent = repeated ?? { key, calls, text: isLong ? key.padEnd(bytes) : key };
     if (repeated === undefined) this.#sent.set(member, [...all, sent]);
     session.calls += 1;
     const { epoch } = node.cluster;
@@ -161,7 +169,7 @@ export class Traffic {
           auditor.report(`handover: epoch ${epoch} ends ${name} at ${seq}, its order at ${last}`);
       }
     for (const [member, sent] of this.#sent) {
-      for (const { key, accepted } of member.lies ? [] : sent) {
+      for (const { key, accepted } of member.lies ? [] : sent.filter(({ isStale }) => !isStale)) {
         const seqs = order.flatMap(([, one]) =>
           one.key === key && one.sender === member.name ? [one.seq] : [],
         );
@@ -187,6 +195,16 @@ export class Traffic {
           auditor.report(`dropped: ${member.name} reports ${from}, which epoch ${epoch} has ordered`);
       }
     }
+  }
+
+  #toRepeat(all: readonly Sent[], calls: number): Sent | undefined {
+    const { prng } = this.#world;
+    // Repeat no call if logs are trimmed early: an idempotency key may be forgotten once its message is trimmed.
+    if (this.keysKept === undefined)
+      return !this.#hasShortLogs && prng.chance(1, 3) ? all.at(-1 - prng.below(4)) : undefined;
+    const sent = prng.chance(1, 3) ? all.at(-1 - prng.below(prng.pick([4, 4 * this.keysKept]))) : undefined;
+    if (sent !== undefined && calls - sent.calls >= this.keysKept) sent.isStale = true;
+    return sent;
   }
 
   #sessionOf(node: ClusterNode): Session {
