@@ -67,9 +67,9 @@ export const SUITES = [
     name: 'groups',
     checks: anyOf(
       'test/(?:group|server/relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
-      'test/(?:cli/hints|base/codec/lab-fuzz)\\.',
+      'test/(?:cli/hints|base/codec/lab-fuzz|node/order-recovery)\\.',
       '(?:node24|newest)$',
-      'test/lab/virtual/(?:group|tables|browser-code|filled-topics|late-phases|long-life|replay|small-limits|stalls)',
+      'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
       'test/system/(?:deploy/relay|signed-statements)',
       'test/system/examples/(?:cards|ceremony|dice|relay|signing|sore|untimed)',
       'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|signing|table|websocket)',
