@@ -72,7 +72,7 @@ export const CAMPAIGNS = {
     run: runOf('epochs/quorum/run.js', 'runQuorum', () => ({
       n: 4,
       hasShortLogs: true,
-      keysKept: 3,
+      keysKept: 2,
       changes: CHANGES,
     })),
   },

@@ -17,8 +17,8 @@ const KEY = /^load \d+/;
 interface Sent {
   readonly key: string;
   readonly text: string;
-  /** How many calls its member had made before the first one with this key. */
-  readonly calls: number;
+  /** How many keys its member had used before. */
+  readonly uses: number;
   /** Whether it was repeated after its key may have been forgotten, so that it may be ordered again. */
   isStale?: boolean;
   /** The message's number and the sender's epoch, once a call has succeeded. */
@@ -54,7 +54,8 @@ export class Traffic {
   deliversInOrder = true;
   /** How many idempotency keys a member is sure to remember. If this is set, members repeat calls of any age, also with short logs. */
   keysKept: number | undefined;
-  readonly #calls = new Map<QuorumMember, number>();
+  /** By member: its calls that may have added a key to those that it remembers. */
+  readonly #uses = new Map<QuorumMember, number>();
   readonly #world: World;
   readonly #hasShortLogs: boolean;
   readonly #sessions = new WeakMap<ClusterNode, Session>();
@@ -96,12 +97,12 @@ export class Traffic {
     const session = this.#sessionOf(node);
     if (session.calls >= CALLS_MAX) return;
     const all = this.#sent.get(member) ?? [];
-    const calls = this.#calls.get(member) ?? 0;
-    this.#calls.set(member, calls + 1);
-    const repeated = this.#toRepeat(all, calls);
+    const uses = this.#uses.get(member) ?? 0;
+    const repeated = this.#toRepeat(member, all, uses);
+    if (repeated === undefined || repeated.isStale === true) this.#uses.set(member, uses + 1);
     const key = `load ${++this.#count}`;
     const bytes = Math.min(PAYLOAD_BYTES.long, node.current.definition.limits.payloadBytes);
-    const sent = repeated ?? { key, calls, text: isLong ? key.padEnd(bytes) : key };
+    const sent = repeated ?? { key, uses, text: isLong ? key.padEnd(bytes) : key };
     if (repeated === undefined) this.#sent.set(member, [...all, sent]);
     session.calls += 1;
     const { epoch } = node.cluster;
@@ -197,13 +198,16 @@ export class Traffic {
     }
   }
 
-  #toRepeat(all: readonly Sent[], calls: number): Sent | undefined {
+  #toRepeat(member: QuorumMember, all: readonly Sent[], uses: number): Sent | undefined {
     const { prng } = this.#world;
     // Repeat no call if logs are trimmed early: an idempotency key may be forgotten once its message is trimmed.
     if (this.keysKept === undefined)
       return !this.#hasShortLogs && prng.chance(1, 3) ? all.at(-1 - prng.below(4)) : undefined;
+    // The first sender soon uses no new key, so its last ones must outlast their messages and their epoch.
+    if (member === this.#sent.keys().next().value)
+      return all.length > 2 * this.keysKept ? all.at(-1 - prng.below(this.keysKept)) : undefined;
     const sent = prng.chance(1, 3) ? all.at(-1 - prng.below(prng.pick([4, 4 * this.keysKept]))) : undefined;
-    if (sent !== undefined && calls - sent.calls >= this.keysKept) sent.isStale = true;
+    if (sent !== undefined && uses - sent.uses > this.keysKept) sent.isStale = true;
     return sent;
   }
 
