@@ -245,6 +245,13 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         agreementRunner.propose(topic, value);
         driver.wake();
       },
+      activate: (subject) => {
+        const effects = engine.agreements.activate(subject);
+        agreementRunner.addEffects(effects);
+        if (effects.length > 0) driver.wake();
+      },
+      archive: context.policy === undefined ? store.archive : undefined,
+      onFatal: context.onFatal,
       validValue: engine.values.accepts,
       refusal: () => this.health.refusal(),
       onDecided: (agreement) => reporter.decided(agreement),

@@ -145,6 +145,10 @@ export class MultiEpochStore implements Store {
     return this.#store.agreements();
   }
 
+  get archive(): Store['archive'] {
+    return this.#store.archive;
+  }
+
   entry(sender: NodeId, instance: number): ReturnType<Store['entry']> {
     return this.#store.entry(sender, instance);
   }

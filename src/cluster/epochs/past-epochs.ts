@@ -101,7 +101,7 @@ export async function openPast(log: PastLog, { disk, clock }: Host, isLocked = f
 export async function checkPast(log: PastLog, onProgress: LogProgress): Promise<void> {
   const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
-  const reading = checkLog(dir, { cluster: digest, committee, self }, onProgress);
+  const reading = checkLog(dir, { cluster: digest, committee, self }, onProgress, true);
   const delivered = await reading.catch((error: unknown) => throwWithRemovalHint(error, dir, cluster));
   if (delivered !== undefined && delivered < (log.lastNumber ?? 0))
     throwWithRemovalHint(endsEarly(log, delivered), dir, cluster);

@@ -76,6 +76,8 @@ export class PastLogStore {
    */
   readonly #resident = new Map<number, ClosedEpoch>();
   readonly #cached = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
+  /** The logs whose archives of decisions `tidy` has yet to delete. */
+  readonly #withArchives = new Set<ClosedEpoch['store']>();
   #keys = new Map<string, readonly [string, number, string]>();
   #lastDefinition: ClusterDefinition | undefined;
   /**
@@ -211,6 +213,7 @@ export class PastLogStore {
     // Replace the callback: it refers to the ended epoch's `Member`, which could otherwise not be garbage-collected.
     closed.store.holdBack(() => 0);
     this.#resident.set(closed.cluster.epoch, closed);
+    if (closed.store.archive.pageCount > 0) this.#withArchives.add(closed.store);
     this.#push(rowOf(closed, this.member, this.#directory.host.clock.wallMs()));
   }
 
@@ -279,6 +282,10 @@ export class PastLogStore {
     return this.#attempt(async () => {
       if (this.#isClosed) return;
       if (this.#wantsLock) this.#lock ??= await lockDirectory(dir, host.disk);
+      for (const store of this.#withArchives) {
+        await store.removeArchive?.();
+        this.#withArchives.delete(store);
+      }
       await this.#unloadOld();
       const { deleting } = this.#index;
       await this.#save();

@@ -54,6 +54,8 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
         self,
         hasher,
         identity: newLogIdentity(random),
+        keepsDecisions: false,
+        countGapFiles: async () => countTopicFiles(await disk.list(dir)),
         retention,
         segmentBytes: Math.min(usual, longest),
         nowMs: clock.wallMs,
@@ -65,6 +67,14 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
       openOrderLog(dir, { cluster, member: cluster.member(self).name, logId: log.logId }, { disk }),
     disown: (_, error) => markStaleLog(dir, error, disk, clock.wallMs()),
   };
+}
+
+/** How many files `topics-N` there must be, by the highest number among these names. */
+function countTopicFiles(names: readonly string[]): number {
+  return names.reduce(
+    (count, name) => Math.max(count, Number(/^topics-(\d+)$/.exec(name)?.[1] ?? -1) + 1),
+    0,
+  );
 }
 
 /** `docs/reference/group-limits.md` lists the warnings that come from notices. */

@@ -1,6 +1,7 @@
 /**
- * Remembers for the whole life of a group which topics or idempotency keys a member has used. The log keeps only the latest
- * ones, and an older one would otherwise be taken for new.
+ * Remembers for the whole life of a group which idempotency keys a member has used. The log keeps only the latest ones, and an
+ * older one would otherwise be taken for new. It also sums up the decided topics for the reports to peers. Whether a topic is
+ * new is the archive's to say, apart from those that a release without an archive has dropped.
  *
  * Invariant: a name is in a file before the log forgets it, and the log's names are added again at each start. A file is written
  * for every `NAMES_PER_FILE` names, and the log keeps four times as many topics. It keeps a key as long as its message, so
@@ -11,6 +12,7 @@
  */
 
 import type { Sha256 } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { readNumber } from '../links/packet.ts';
 import type { MemberFiles } from '../member/member-files.ts';
@@ -26,6 +28,8 @@ export interface UsedNamesOptions {
   readonly kind: 'topics' | 'idempotency-keys' | 'idempotency-uses';
   /** How many *details*, integers below 2^48, are kept with each name. Default 0. */
   readonly details?: number;
+  /** Reads exactly so many files, all of which must be there. Default: up to the first that is missing. */
+  readonly fileCount?: number;
   readonly files: MemberFiles;
   /** The digest of the group. */
   readonly digest: Uint8Array;
@@ -56,8 +60,13 @@ export class UsedNames {
   /** @throws QuorumcastError ERR_STORAGE_CORRUPT */
   static async open(options: UsedNamesOptions): Promise<UsedNames> {
     const names = new UsedNames(options);
-    for (;;) {
+    while (names.#fileCount !== options.fileCount) {
       const content = await options.files.read(names.#nextFile);
+      if (content === undefined && options.fileCount !== undefined)
+        throw new QuorumcastError(
+          'ERR_STORAGE_CORRUPT',
+          `the file "${names.#nextFile}" in this member's storage is missing`,
+        );
       if (content === undefined) return names;
       const numbers = Array.from({ length: content.length / HASH_DIGITS }, (_, at) =>
         Number.parseInt(content.slice(at * HASH_DIGITS, (at + 1) * HASH_DIGITS), 16),
@@ -67,6 +76,7 @@ export class UsedNames {
       if (names.#recent.size < NAMES_PER_FILE) return names;
       names.#sortRecent();
     }
+    return names;
   }
 
   get size(): number {

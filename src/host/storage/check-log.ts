@@ -1,4 +1,6 @@
 import { LogIndex } from '../../node/log/log-index.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
+import { DecisionFiles } from './decision-files.ts';
 import { DISK } from './disk.ts';
 import { unusable } from './open-log.ts';
 import { type Owner, recover } from './recovery.ts';
@@ -11,13 +13,14 @@ export type LogProgress = (files: number, total: number) => void;
 
 /**
  * Validates a whole log as startup does, without modifying it. Returns the number of deliveries in the log; undefined
- * if there is no log.
+ * if there is no log. A log whose epoch `isOver` needs no files of decisions.
  * @throws QuorumcastError as a start would: ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT, ERR_STATE_LOST, …
  */
 export async function checkLog(
   dir: string,
   owner: Owner,
   onProgress: LogProgress,
+  isOver = false,
 ): Promise<number | undefined> {
   await refuseStaleLog(dir, DISK);
   const { segments } = await listSegments(dir, DISK).catch(() => ({ segments: [] }));
@@ -25,15 +28,20 @@ export async function checkLog(
   try {
     const lock = await DISK.lock(dir);
     try {
-      const logIndex = new LogIndex(owner.committee, owner.self, newSalt());
+      const logIndex = new LogIndex(owner.committee, owner.self, newSalt(), undefined, nativeSha256);
       const names = segments.map(({ name }) => name);
       let files = 0;
-      await recover(dir, names, owner, logIndex, async (path) => {
+      const { summary } = await recover(dir, names, owner, logIndex, async (path) => {
         const bytes = await DISK.read(path);
         files += 1;
         onProgress(files, names.length);
         return bytes;
       });
+      if (!isOver) {
+        const decisions = new DecisionFiles(dir, DISK, logIndex.archive);
+        await decisions.load(summary?.archive);
+        await decisions.checkValues();
+      }
       return logIndex.deliveredCount;
     } finally {
       await lock.release();

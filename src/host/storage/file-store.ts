@@ -8,11 +8,13 @@ import { hasLateVotes } from '../../node/log/late-votes.ts';
 import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
 import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
+import { SETTLED_TOPICS_MAX } from '../../protocol/member/agreements/agreements.ts';
 import { CLOCK } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { openFilesHint } from '../platform/open-files-hint.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { CommitGroup } from './commit-group.ts';
+import { DecisionFiles, removeDecisionFiles } from './decision-files.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import {
@@ -57,6 +59,10 @@ export interface FileStoreOptions {
   readonly seed?: LogSummary;
   /** Whether the log belongs to a finished epoch, and is therefore only read. */
   readonly isOver?: boolean;
+  /** Whether the archive keeps decisions, and not only their topics. Default true. */
+  readonly keepsDecisions?: boolean;
+  /** Counts the files of `ArchiveState.gapFiles`. Called only when an earlier release may have dropped decisions. */
+  readonly countGapFiles?: () => Promise<number>;
   /** Whether the caller already holds the lock of the data directory, so that the store need not take it. */
   readonly isLocked?: boolean;
   /** With `isLocked`: whether the caller's lock still exists. Without it, the store does not notice a deleted directory. */
@@ -109,6 +115,12 @@ export class FileStore extends IndexedStore implements Store {
   readonly #onNotice: (notice: StoreNotice) => void;
   readonly #logIndex: LogIndex;
   readonly #reader: PayloadReader;
+  readonly #decisions: DecisionFiles;
+  /**
+   * Whether the last segment is one of a release without an archive, and its summary may lack decisions that earlier segments
+   * have. Then none is dropped, and the next write begins a new one.
+   */
+  #isUpgrading: boolean;
   readonly #stats = { records: 0, syncs: 0, syncSecondsLast: 0, syncSecondsTotal: 0 };
   #segment: Segment;
   readonly #trimmer: Trimmer;
@@ -157,6 +169,9 @@ export class FileStore extends IndexedStore implements Store {
       this.#format,
       parts.disk,
     );
+    this.#decisions = new DecisionFiles(parts.dir, parts.disk, logIndex.archive);
+    const { archive, agreements } = recovered.summary ?? {};
+    this.#isUpgrading = archive === undefined && (agreements?.settled.length ?? 0) >= SETTLED_TOPICS_MAX;
     this.#segment = segment;
     this.#chain = recovered.chain;
     this.#sealed = recovered.sealed;
@@ -179,7 +194,8 @@ export class FileStore extends IndexedStore implements Store {
       pinned: () => this.#pinned(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
-      stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
+      stopped: () =>
+        !this.#isOpen || this.#isUpgrading || this.#closing !== undefined || this.#failed !== undefined,
     });
   }
 
@@ -208,6 +224,7 @@ export class FileStore extends IndexedStore implements Store {
         newSalt(),
         Math.floor(segmentBytes / KEYS_SHARE),
         nativeSha256,
+        options.keepsDecisions,
       );
       const { onNotice = () => undefined, retention = KEEP_ALL } = options;
       const { nowMs = CLOCK.wallMs, stopwatchMs = CLOCK.nowMs } = options;
@@ -229,6 +246,9 @@ export class FileStore extends IndexedStore implements Store {
         stopwatchMs,
       };
       store = new FileStore(parts, recovered, segment);
+      if (!isOver) await store.#decisions.load(recovered.summary?.archive);
+      if (store.#isUpgrading && logIndex.archive.hasGap)
+        logIndex.archive.gapFiles = (await options.countGapFiles?.()) ?? 0;
       await store.#finishRecovery();
       store.#isOpen = true;
       return store;
@@ -330,8 +350,15 @@ export class FileStore extends IndexedStore implements Store {
     await this.#releaseResources();
   }
 
+  async removeArchive(): Promise<void> {
+    await this.close();
+    await removeDecisionFiles(this.#dir, this.#disk);
+    this.archive.clear();
+  }
+
   async #releaseResources(): Promise<void> {
     try {
+      await this.#decisions.close();
       await this.#reader.close();
       await this.#segment.close();
     } finally {
@@ -412,14 +439,18 @@ export class FileStore extends IndexedStore implements Store {
     // Take the log's summary for the next segment before the write starts, so that it covers this group and no later
     // appends.
     const isFull = this.#segment.end + group.bytes > this.#segmentBytes;
-    const isDue =
-      mayRotate && this.#hasRecordsBefore(group.nextSequence) && (isFull || this.#trimmer.lastIsOld);
+    const isWanted = isFull || this.#trimmer.lastIsOld || this.#isUpgrading;
+    const isDue = mayRotate && this.#hasRecordsBefore(group.nextSequence) && isWanted;
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
+    const archived = isDue && this.archive.state();
+    const pages = mayRotate ? this.archive.pageCount : 0;
     const watermark = this.#logIndex.watermark;
     const startedAt = this.#stopwatchMs();
     try {
       await this.#write(group);
-      if (summary) await this.#rotate(group.nextSequence, summary, watermark);
+      if (pages > this.#decisions.count) await this.#decisions.save(pages);
+      const archive = archived && { archive: { ...archived, checksum: this.#decisions.checksum } };
+      if (summary) await this.#rotate(group.nextSequence, { ...summary, ...archive }, watermark);
     } catch (error) {
       throw this.#fail(error);
     }
@@ -459,9 +490,11 @@ export class FileStore extends IndexedStore implements Store {
     const full = this.#segment;
     const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
     const layout = { summarised: true, withSkips, withLateVotes: hasLateVotes(summary.agreements) };
-    const header = { ...this.#identity, firstSequence, chain: this.#chain, ...layout };
+    const withArchive = summary.archive !== undefined;
+    const header = { ...this.#identity, firstSequence, chain: this.#chain, ...layout, withArchive };
     const front = encodeSummary(summary, withSkips, this.#storesHashes);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
+    this.#isUpgrading = false;
     this.#reader.add(this.#segment.path);
     this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);
     await full.close();

@@ -8,7 +8,7 @@ import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { StreamMemory } from '../../node/log/store.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
 import { crc32 } from './crc32.ts';
-import { readTopics, writeTopics } from './topics.ts';
+import { readArchive, readTopics, writeArchive, writeTopics } from './topics.ts';
 
 const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];
 /** The bytes that frame a summary: its length and its checksum. */
@@ -23,7 +23,9 @@ export function encodeSummary(
   withSkips = hasSkips(summary),
   withHashes = false,
 ): Uint8Array {
-  const writer = new ByteWriter(1_024).u32(0).u64(summary.atMs).u64(summary.deliveredCount);
+  const writer = new ByteWriter(1_024).u32(0);
+  if (summary.archive !== undefined) writeArchive(writer, summary.archive);
+  writer.u64(summary.atMs).u64(summary.deliveredCount);
   writer.u64(summary.own.nextInstance).u64(summary.own.nextSeq);
   for (const { base, nextSeq } of summary.streams) writer.u64(base).u64(nextSeq);
   if (withSkips) for (const { skippedTo = 0 } of summary.streams) writer.u64(skippedTo);
@@ -72,6 +74,7 @@ export function decodeSummary(
   committee: Committee,
   withSkips: boolean,
   withHashes = false,
+  withArchive = false,
 ): { readonly summary: LogSummary; readonly end: number } | undefined {
   if (bytes.length < at + FRAME_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -80,8 +83,10 @@ export function decodeSummary(
   if (length < FRAME_BYTES || end > bytes.length) return undefined;
   if (view.getUint32(end - 4) !== crc32(bytes, at, end - 4)) return undefined;
   const reader = new ByteReader(bytes, at + 4, end - 4);
+  const archive = withArchive && readArchive(reader);
   const summary = read(reader, committee, withSkips, withHashes);
-  return summary !== undefined && reader.end() === undefined ? { summary, end } : undefined;
+  if (summary === undefined || reader.end() !== undefined) return undefined;
+  return { summary: archive ? { ...summary, archive } : summary, end };
 }
 
 function read(

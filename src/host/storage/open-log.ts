@@ -6,6 +6,7 @@ import { codeOf, isError } from '../../base/realm.ts';
 import type { LogIndex } from '../../node/log/log-index.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import { removeDecisionFiles } from './decision-files.ts';
 import type { Disk, HeldDirectory } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import { CHAIN_BYTES } from './record.ts';
@@ -141,6 +142,7 @@ export async function removeLog(dir: string, disk: Disk): Promise<void> {
     throw error;
   });
   if (found === undefined) return;
+  await removeDecisionFiles(dir, disk);
   for (const name of [
     ...found.unfinished,
     ...found.trimmed,

@@ -84,6 +84,8 @@ export const RECORD_KIND = {
   clock: 11,
   /** The hash chain over a stream's delivered digests. From format version 6 on. */
   hashed: 12,
+  /** Only in groups. */
+  closed: 13,
   /** Before version 5: the commit record of a group with long payloads, which the hash chain skips. */
   commitOverLong: 254,
   commit: 255,
@@ -142,6 +144,8 @@ export function recordBytes(record: StoreRecord): number {
       return HEAD_BYTES + 2 + Buffer.byteLength(record.topic) + record.statement.length;
     case 'settled':
       return HEAD_BYTES + 6 + Buffer.byteLength(record.topic) + valueBytes(record.decision.value).length;
+    case 'closed':
+      return HEAD_BYTES + 1 + Buffer.byteLength(record.topic);
   }
 }
 
@@ -219,6 +223,10 @@ export function writeBody(
       bytes.set(valueBytes(record.decision.value), at + 6 + length);
       break;
     }
+    case 'closed':
+      view.setUint8(at, agreementFormNumber(record.form));
+      bytes.write(record.topic, at + 1);
+      break;
   }
 }
 
@@ -356,6 +364,11 @@ function readBody(kind: number, reader: ByteReader, committee: Committee): Store
       const value = form && topicValue(form, reader.view(reader.remaining));
       if (form === undefined || topic === undefined || value === undefined) return undefined;
       return { kind: 'settled', topic, form, decision: { value, round } };
+    }
+    case RECORD_KIND.closed: {
+      const form = agreementForm(reader.u8());
+      const topic = readText(reader);
+      return form === undefined || topic === undefined ? undefined : { kind: 'closed', topic, form };
     }
     default:
       return undefined;

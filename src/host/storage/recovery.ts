@@ -58,6 +58,8 @@ export interface LogEnd {
   readonly chain: Uint8Array;
   /** Whether the log ends with an empty group of records, which proves that everything before it was durable. */
   readonly sealed: boolean;
+  /** The summary of the last segment, if that was read and has one. */
+  readonly summary?: LogSummary | undefined;
 }
 
 /** The result of reading a log. */
@@ -148,6 +150,7 @@ export async function recover(
     nextSequence: state.sequence,
     chain: state.chain,
     sealed: state.sealed,
+    summary: source.summary,
     end: state.end,
     last: source.bytes,
     torn,
@@ -213,7 +216,7 @@ function requireOwn(path: string, bytes: Buffer, owner: Pick<Owner, 'cluster' | 
   if ('unknownVersion' in header) {
     throw new QuorumcastError(
       'ERR_DATA_DIR',
-      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSIONS.lateVotes}`,
+      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSIONS.archive}`,
       { hint: 'Run the version of quorumcast that wrote it, or a later one.' },
     );
   }
@@ -235,7 +238,8 @@ async function load(path: string, owner: Owner, read: (path: string) => Promise<
   const source = { path, bytes, view, header, format: recordFormat(header) };
   if (!header.summarised) return { ...source, summary: undefined, start: HEADER_BYTES };
   const withHashes = header.version >= FORMAT_VERSIONS.runningHashes;
-  const found = decodeSummary(bytes, HEADER_BYTES, owner.committee, header.withSkips, withHashes);
+  const { withSkips, withArchive } = header;
+  const found = decodeSummary(bytes, HEADER_BYTES, owner.committee, withSkips, withHashes, withArchive);
   if (found === undefined) throw corrupt(path, HEADER_BYTES, 'its summary does not match its checksum');
   return { ...source, summary: found.summary, start: found.end };
 }
@@ -254,7 +258,9 @@ function checkSummary(next: Source, logIndex: LogIndex): void {
   // The number of remembered idempotency keys depends on the retention setting, which may have changed since the
   // summary was written.
   const keyCount = Math.min(found.keys.length, summary.keys.length);
-  const [here, there] = [found, summary].map((one) => {
+  // The archive is taken from this summary, since the first one may be that of a release without an archive.
+  const { archive, ...stated } = summary;
+  const [here, there] = [found, stated].map((one) => {
     const gaps = one.gaps.slice(one.gaps.length - gapCount);
     const keys = one.keys.slice(one.keys.length - keyCount);
     return encodeSummary({ ...one, gaps, keys, agreements: pruned(one.agreements) }, next.header.withSkips);
@@ -264,6 +270,7 @@ function checkSummary(next: Source, logIndex: LogIndex): void {
   // Take each stream's hash chain from the summary too. Replay cannot continue it from a `hashed` record if the digests
   // that follow that record were in a dropped segment.
   logIndex.learnHashes(summary);
+  if (archive !== undefined) logIndex.archive.resume(archive, summary.agreements.settled);
 }
 
 /**

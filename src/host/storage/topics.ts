@@ -9,6 +9,8 @@ import {
 } from '../../base/codec/agreement-frame.ts';
 import type { ByteReader } from '../../base/codec/byte-reader.ts';
 import type { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
+import type { LogSummary } from '../../node/log/log-summary.ts';
 import type { AgreementMemory } from '../../protocol/member/agreements/agreements.ts';
 import type { Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
 
@@ -52,6 +54,26 @@ export function readTopics(reader: ByteReader): AgreementMemory {
     settled.push({ ...subject, decision: { value: value ?? 0, round } });
   }
   return { open, settled };
+}
+
+type StoredArchive = NonNullable<LogSummary['archive']>;
+
+/** Encodes what a log summary says about the archive, for `readArchive`. */
+export function writeArchive(writer: ByteWriter, archive: StoredArchive): void {
+  const { pages, checksum, hasGap, gapFiles, decided, closed } = archive;
+  writer.u32(pages).raw(checksum).u8(Number(hasGap)).u32(gapFiles).u32(decided).u32(closed.length);
+  for (const { topic, form } of closed) writeSubject(writer, topic, form);
+}
+
+/** Decodes the output of `writeArchive`. Sets the reader's error if the input is invalid. */
+export function readArchive(reader: ByteReader): StoredArchive {
+  const [pages, checksum] = [reader.u32(), new Uint8Array(reader.view(DIGEST_BYTES))];
+  const [gap, gapFiles, decided] = [reader.u8(), reader.u32(), reader.u32()];
+  if (gap > 1) reader.fail('not-canonical');
+  const closed: Subject[] = [];
+  for (let left = reader.u32(); left > 0 && reader.error === undefined; left -= 1)
+    closed.push(readSubject(reader));
+  return { pages, checksum, hasGap: gap === 1, gapFiles, decided, closed };
 }
 
 /** Encodes the decided value of an agreement for the log. A bit becomes one byte. */

@@ -1,18 +1,25 @@
+import { assert } from '../../base/assert.ts';
 import { checkCall } from '../../base/call-options.ts';
 import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
 import { QuorumcastError, UsageError } from '../../base/quorumcast-error.ts';
-import { isBytes } from '../../base/realm.ts';
+import { codeOf, isBytes } from '../../base/realm.ts';
 import {
   type AgreementMemory,
   type Agreements,
   checkTopic,
+  type EndedAgreements,
   keyOf,
   OWN_TOPICS_MAX,
   OWN_VALUES_MAX,
   SETTLED_TOPICS_MAX,
   sameValue,
 } from '../../protocol/member/agreements/agreements.ts';
-import type { AgreementEffect, Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
+import type {
+  AgreementEffect,
+  Subject,
+  TopicDecision,
+  TopicValue,
+} from '../../protocol/member/agreements/effect.ts';
 import { LOCAL_VALUE_MEMBERS_MAX } from '../../protocol/member/agreements/forms.ts';
 import type {
   AgreeingNode,
@@ -27,6 +34,11 @@ import { agreementOf, agreementView, shownValue } from './explain.ts';
 import { bytesOfText } from './text.ts';
 import { abortError, ignoreUnhandledClose, withSignal } from './wait.ts';
 
+interface DecisionReader {
+  /** See `DecisionArchive.read`. */
+  read(subject: Subject): TopicDecision | undefined | Promise<TopicDecision>;
+}
+
 /** Options of `AgreementClient`. */
 export interface AgreementClientOptions extends AgreementContext {
   readonly agreements: Agreements;
@@ -34,6 +46,12 @@ export interface AgreementClientOptions extends AgreementContext {
   readonly settled: AgreementMemory['settled'];
   /** Passes a proposal to the member; its messages leave with the next turn. @throws UsageError */
   readonly propose: (topic: string, value: TopicValue) => void;
+  /** See `Agreements.activate`. */
+  readonly activate: (subject: Subject) => void;
+  /** Has the older decisions of a cluster; undefined in a group. */
+  readonly archive: (EndedAgreements & DecisionReader) | undefined;
+  /** Called if a decision in the archive is damaged. */
+  readonly onFatal: (error: unknown) => void;
   /** Whether this member accepts a value. */
   readonly validValue: (topic: string, value: Uint8Array) => boolean;
   /** Why no new proposals are accepted; undefined if they are. */
@@ -88,7 +106,12 @@ export class AgreementClient {
   /** See `QuorumcastNode.agreement`. */
   readonly agreement = (topic: string): AgreementView | undefined => {
     const [subject] = this.#options.agreements.named(topic);
-    return subject && this.#view(subject);
+    const archived = this.#archived(topic)[0];
+    const cached = archived && this.#durable.get(keyOf(archived));
+    if (archived === undefined || cached === undefined) return subject && this.#view(subject);
+    const decision = { value: cached.value, round: cached.phase };
+    const view = { ...archived, decision, proposal: undefined, state: undefined, quietTicks: 0 };
+    return agreementView(view, cached, this.#options);
   };
 
   /** See `QuorumcastNode.agreements`. */
@@ -163,8 +186,42 @@ export class AgreementClient {
 
   #remember(subject: Subject, agreement: AnyAgreement): void {
     this.#durable.set(keyOf(subject), agreement);
-    const [oldest] = this.#durable.keys();
-    if (this.#durable.size > DECIDED_MAX && oldest !== undefined) this.#durable.delete(oldest);
+    let left = this.#durable.size;
+    for (const [key, oldest] of this.#durable) {
+      if (this.#durable.size <= DECIDED_MAX || left === 0) return;
+      left -= 1;
+      this.#durable.delete(key);
+      // A decided agreement can stay open for any number of later ones, and its decision is reported only once.
+      if (this.#options.agreements.named(oldest.topic).some((one) => keyOf(one) === key))
+        this.#durable.set(key, oldest);
+    }
+  }
+
+  /** The agreements on a topic whose decisions only the archive has. */
+  #archived(topic: string): readonly Subject[] {
+    const { archive, agreements } = this.#options;
+    if (archive === undefined || typeof topic !== 'string') return [];
+    const ended = archive.formsOf(topic).map((form) => ({ topic, form }));
+    return ended.filter((subject) => agreements.isArchived(subject));
+  }
+
+  /** Reads a decision from the archive. @throws QuorumcastError, also if it is of another kind than `proposal` */
+  async #recall(subject: Subject, proposal: TopicValue): Promise<AnyAgreement> {
+    let decision: TopicDecision | undefined;
+    try {
+      decision = await this.#options.archive?.read(subject);
+    } catch (error) {
+      if (codeOf(error) === 'ERR_STORAGE_CORRUPT') this.#options.onFatal(error);
+      throw codeOf(error) === 'ERR_CLOSED' ? closedError(subject.topic) : error;
+    }
+    assert(decision !== undefined, "a cluster's archive must have the decision of each of its agreements");
+    if (isValue(subject) === (typeof proposal === 'number'))
+      throw conflictError(otherQuestion(subject.topic, decision.value));
+    const agreement = agreementOf(subject.topic, decision);
+    // As the newest entry it stays long enough for `agreement` to show it.
+    this.#durable.delete(keyOf(subject));
+    this.#remember(subject, agreement);
+    return agreement;
   }
 
   async #agree(
@@ -178,9 +235,20 @@ export class AgreementClient {
     const { signal } = options;
     if (signal?.aborted === true) throw abortError(signal, `agreeing on "${topic}"`);
     const value = proposedValue(given);
+    try {
+      checkTopic(topic);
+    } catch (error) {
+      throw asUsage(error);
+    }
+    const archived = this.#archived(topic);
+    const old = archived.find((one) => isValue(one) === (typeof value !== 'number')) ?? archived[0];
+    if (old !== undefined) return withSignal(this.#recall(old, value), signal, `agreeing on "${topic}"`);
     const subject = this.#check(topic, value);
     const known = this.#durable.get(keyOf(subject));
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      this.#options.activate(subject);
+      return known;
+    }
     const pending = this.#wait(subject);
     this.#options.propose(topic, value);
     const awaited = this.#awaited.get(keyOf(subject));
@@ -210,11 +278,6 @@ export class AgreementClient {
    * @throws QuorumcastError
    */
   #check(topic: string, value: TopicValue): Subject {
-    try {
-      checkTopic(topic);
-    } catch (error) {
-      throw asUsage(error);
-    }
     const { agreements, validValue } = this.#options;
     const subject = { topic, form: agreements.formOf(topic, typeof value === 'number') };
     for (const known of agreements.named(topic)) this.#checkConflict(known, subject, value);

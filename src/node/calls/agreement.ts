@@ -89,8 +89,8 @@ export interface AgreeingNode {
   /**
    * Proposes a value for a topic, and resolves with the members' decision once it is durable here. A decision
    * needs proposals from n-f members. A topic is 1 to 128 bytes of UTF-8, and identifies one question for the
-   * whole epoch. Repeating the call waits for the same decision, also after a restart; the last 4,096
-   * decisions are remembered.
+   * whole epoch. Repeating the call waits for the same decision, also after a restart. A cluster keeps all
+   * decisions of its epoch, and a group the last 4,096.
    *
    * With 0 or 1 (or false or true), the decided value was proposed by a correct member.
    *
@@ -107,7 +107,7 @@ export interface AgreeingNode {
   agree(topic: string, value: Uint8Array | string, options?: AgreeOptions): Promise<Agreement<Uint8Array>>;
   /**
    * The state of a topic; undefined if it is unknown. If several agreements use the topic, the one with a proposal of
-   * this member.
+   * this member. A decision before the last 4,096 may be unknown here until `agree` has returned it.
    */
   agreement(topic: string): AgreementView | undefined;
   /** The agreements that are known, `limit` at most: those under way, then those settled, newest first. */

@@ -106,7 +106,7 @@ function undecidedOf({
 }
 
 function explain(
-  { topic, state, proposal, outdated = [] }: TopicView,
+  { topic, state, proposal, outdated = [], mayBeLost }: TopicView,
   decision: AnyAgreement | undefined,
   quietMs: number,
   context: AgreementContext,
@@ -139,6 +139,10 @@ function explain(
   const decides = decidesOf(state);
   if (decides.length > 0)
     lines.push(`Members that report a decision: ${decides.map(context.name).join(', ')}.`);
+  if (mayBeLost === true && proposal !== undefined)
+    lines.push(
+      'If the members decided this topic and dropped the decision while they ran 0.11.0 or earlier, it waits until the next epoch.',
+    );
   lines.push(`Nothing has changed for ${durationText(quietMs)}.`);
   return lines.join(' ');
 }

@@ -6,9 +6,11 @@ import {
 } from '../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { AgreementParticipant } from '../../protocol/member/agreements/agreements.ts';
-import type { AgreementEffect, TopicValue } from '../../protocol/member/agreements/effect.ts';
+import type { AgreementEffect, Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import { SYNC } from '../../protocol/member/agreements/topic.ts';
-import type { Store } from '../log/store.ts';
+import type { Store, StoreRecord } from '../log/store.ts';
+
+type TurnEffect = AgreementEffect | Extract<StoreRecord, { readonly kind: 'closed' }>;
 
 /** Options of `AgreementRunner`. */
 export interface AgreementRunnerOptions {
@@ -20,7 +22,7 @@ export interface AgreementRunnerOptions {
   readonly malformed: (peer: NodeId, detail: string) => void;
   readonly fault: (effect: Extract<AgreementEffect, { readonly kind: 'fault' }>) => void;
   /** Called when a peer requests this member's messages about a topic. */
-  readonly requested?: ((peer: NodeId, topic: string) => void) | undefined;
+  readonly requested?: ((peer: NodeId, subject: Subject) => void) | undefined;
   /** Called when an agreement has decided and the decision is durable. */
   readonly decided: (effect: Extract<AgreementEffect, { readonly kind: 'decided' }>) => void;
 }
@@ -32,9 +34,9 @@ export interface AgreementRunnerOptions {
 export class AgreementRunner {
   readonly #options: AgreementRunnerOptions;
   /** Effects of the current turn, or of calls since the last one. */
-  #effects: AgreementEffect[] = [];
+  #effects: TurnEffect[] = [];
   /** Effects of written turns that are not durable yet, oldest first. */
-  readonly #written: (readonly AgreementEffect[])[] = [];
+  readonly #written: (readonly TurnEffect[])[] = [];
   #released = 0;
   /** Pending `whenDurable` calls, in ascending order. Each resolves once `turns` turns have been released. */
   readonly #waiting: { readonly turns: number; readonly resolve: () => void }[] = [];
@@ -43,7 +45,7 @@ export class AgreementRunner {
 
   constructor(options: AgreementRunnerOptions) {
     this.#options = options;
-    this.#addEffects(options.agreements.restore(options.store.agreements()));
+    this.addEffects(options.agreements.restore(options.store.agreements()));
   }
 
   /**
@@ -51,7 +53,7 @@ export class AgreementRunner {
    * @throws UsageError
    */
   propose(topic: string, value: TopicValue): void {
-    this.#addEffects(this.#options.agreements.propose(topic, value));
+    this.addEffects(this.#options.agreements.propose(topic, value));
   }
 
   /** Resolves when all proposals made so far are durable. Never resolves if the driver stops first. */
@@ -86,14 +88,14 @@ export class AgreementRunner {
         this.#effects.push(effect);
       }
       const isRequest = bytesEqual(message.body, SYNC);
-      if (isRequest) this.#options.requested?.(from, message.topic);
+      if (isRequest) this.#options.requested?.(from, message);
       if (isRequest || isAnswer(from, effects)) questions += 1;
     }
     return { messages: decoded.value.length, faults, questions };
   }
 
   linkUp(peer: NodeId): void {
-    this.#addEffects(this.#options.agreements.linkUp(peer));
+    this.addEffects(this.#options.agreements.linkUp(peer));
   }
 
   linkDown(peer: NodeId): void {
@@ -101,7 +103,7 @@ export class AgreementRunner {
   }
 
   tick(): void {
-    this.#addEffects(this.#options.agreements.tick());
+    this.addEffects(this.#options.agreements.tick());
   }
 
   /** Whether the current turn has produced any agreement effects. */
@@ -119,7 +121,7 @@ export class AgreementRunner {
     this.#written.push(turn.length > 0 ? turn : NONE);
     let binding = false;
     for (const effect of turn) {
-      if (effect.kind !== 'stated' && effect.kind !== 'settled') continue;
+      if (effect.kind !== 'stated' && effect.kind !== 'settled' && effect.kind !== 'closed') continue;
       this.#options.store.append(effect);
       binding = true;
     }
@@ -152,7 +154,8 @@ export class AgreementRunner {
     }
   }
 
-  #addEffects(effects: readonly AgreementEffect[]): void {
+  /** Adds effects to the next turn. A caller outside the driver must wake it. */
+  addEffects(effects: readonly TurnEffect[]): void {
     for (const effect of effects) this.#effects.push(effect);
   }
 }

@@ -16,6 +16,7 @@ import type { Members } from '../calls/members.ts';
 import type { NodePolicy } from '../calls/policy.ts';
 import type { Store, StoreMemory } from '../log/store.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
+import { ArchiveResponder } from './archive-responder.ts';
 import { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { loggedSinceEnd } from './backlog/logged-bytes.ts';
 import { deliversWithoutReady } from './can-wait.ts';
@@ -202,10 +203,19 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
     epoch,
     toss: options.toss,
     validValue: values.accepts,
+    archive: store.archive,
     ...policy?.agreements,
     ...(options.coin && { coin: options.coin }),
   });
-  const agreementRunner = new AgreementRunner({
+  const responder = new ArchiveResponder({
+    archive: store.archive,
+    send: (effect) => {
+      agreementRunner.addEffects([effect]);
+      driver?.wake();
+    },
+    fatal: observer.fatal,
+  });
+  const agreementRunner: AgreementRunner = new AgreementRunner({
     agreements: hooks.agreeing?.(agreements) ?? agreements,
     store,
     epoch,
@@ -215,7 +225,10 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       links.drop(peer, `malformed agreement: ${detail}`);
     },
     fault: observer.fault,
-    requested: (peer, topic) => policy?.onTopicRequest(peer, topic),
+    requested: (peer, subject) => {
+      if (policy !== undefined) policy.onTopicRequest(peer, subject.topic);
+      else if (agreements.isArchived(subject)) responder.respond(peer, subject);
+    },
     decided: observer.decided,
   });
 

@@ -15,6 +15,7 @@ export abstract class IndexedStore
     Pick<
       Store,
       | 'agreements'
+      | 'archive'
       | 'entry'
       | 'payloadBytes'
       | 'deliveries'
@@ -55,6 +56,10 @@ export abstract class IndexedStore
 
   agreements() {
     return this.#logIndex.topics.memory();
+  }
+
+  get archive(): Store['archive'] {
+    return this.#logIndex.archive;
   }
 
   entry(sender: NodeId, instance: number) {

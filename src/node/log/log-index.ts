@@ -17,12 +17,13 @@
 import { assert } from '../../base/assert.ts';
 import { bytesEqual } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import type { Digest, Sha256 } from '../../base/crypto/digest.ts';
+import { type Digest, portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
 import { type Gap, NAME_BYTES_MAX } from '../calls/log.ts';
 import { AgreementIndex } from './agreement-index.ts';
+import { DecisionArchive } from './decision-archive.ts';
 import { DeliveryIndex, DeliveryTimes } from './delivery-index.ts';
 import { IdempotencyKeys, type KeyedMessage } from './idempotency-keys.ts';
 import { copied, InstanceStatements, repeated } from './instance-statements.ts';
@@ -52,7 +53,8 @@ const KEYS_BYTES_MAX = 4_194_304;
 /** The in-memory index of a log: everything but the payloads. About 100 bytes per delivered instance that is kept. */
 export class LogIndex {
   readonly payloads: PayloadTable;
-  readonly topics = new AgreementIndex();
+  readonly topics: AgreementIndex;
+  readonly archive: DecisionArchive;
   readonly peers = new Map<NodeId, { readonly logId: Uint8Array; readonly position: number }>();
   readonly consumers = new Map<string, number>();
   readonly gaps = new SkippedRanges();
@@ -74,7 +76,7 @@ export class LogIndex {
 
   /**
    * `salt` seeds the hash function of `PayloadTable`. `keysBytesMax` limits the memory for idempotency keys
-   * whose messages have been trimmed.
+   * whose messages have been trimmed. Without `keepsDecisions`, the archive keeps only the topics.
    */
   constructor(
     committee: Committee,
@@ -82,7 +84,10 @@ export class LogIndex {
     salt: number,
     keysBytesMax = KEYS_BYTES_MAX,
     sha256?: Sha256,
+    keepsDecisions = true,
   ) {
+    this.archive = new DecisionArchive({ sha256: sha256 ?? portableSha256, salt, keepsDecisions });
+    this.topics = new AgreementIndex(this.archive);
     this.payloads = new PayloadTable(salt);
     this.#keys = new IdempotencyKeys(keysBytesMax);
     this.#committee = committee;
@@ -155,6 +160,9 @@ export class LogIndex {
         return this.topics.state(record);
       case 'settled':
         return this.topics.settle(record);
+      case 'closed':
+        this.topics.close(record);
+        return true;
     }
   }
 
@@ -526,7 +534,7 @@ export class LogIndex {
     // lowest undelivered instance, which is an upper bound.
     if (!hasSkips(summary))
       for (const { sender } of summary.gaps) this.#stream(sender).skippedTo = this.#stream(sender).base;
-    this.topics.begin(summary.agreements);
+    this.topics.begin(summary.agreements, summary.archive);
     for (const { member, ...claim } of summary.peers) this.peers.set(member, claim);
     for (const { consumer, number } of summary.cursors) this.consumers.set(consumer, number);
     for (const gap of summary.gaps) this.gaps.add(gap);

@@ -3,6 +3,7 @@ import type { Digest } from '../../base/crypto/digest.ts';
 import type { AgreementMemory } from '../../protocol/member/agreements/agreements.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
 import type { Gap } from '../calls/log.ts';
+import type { ArchiveState } from './decision-archive.ts';
 import type { StreamMemory } from './store.ts';
 
 /**
@@ -37,6 +38,8 @@ export interface LogSummary {
     readonly said: readonly (readonly [Statement, Digest])[];
   }[];
   readonly agreements: AgreementMemory;
+  /** The agreements that have ended, and the checksum of their files. Only in log format 8. */
+  readonly archive?: ArchiveState & { readonly checksum: Uint8Array };
 }
 
 /**

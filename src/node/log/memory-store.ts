@@ -32,6 +32,8 @@ export interface MemoryStoreOptions {
    * Without a log, nothing survives the store.
    */
   readonly log?: MemoryLog;
+  /** Whether the archive keeps decisions, and not only their topics. Default true. */
+  readonly keepsDecisions?: boolean;
 }
 
 /**
@@ -64,7 +66,7 @@ export class MemoryStore extends IndexedStore implements Store {
 
   constructor(options: MemoryStoreOptions) {
     const { committee, self, salt, log } = options;
-    const logIndex = new LogIndex(committee, self, salt);
+    const logIndex = new LogIndex(committee, self, salt, undefined, undefined, options.keepsDecisions);
     super(logIndex);
     this.logId = options.logId;
     this.#horizon = new MemoryRetention(options.backlog ?? NO_HORIZON);

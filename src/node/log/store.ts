@@ -20,6 +20,7 @@ import type { Subject, TopicDecision } from '../../protocol/member/agreements/ef
 import type { MemberEffect } from '../../protocol/member/effect.ts';
 import type { CallerRecord, NodeLog } from '../calls/log.ts';
 import type { Members } from '../calls/members.ts';
+import type { DecisionArchive } from './decision-archive.ts';
 
 /** A payload, or the promise of one that has to be read first. Undefined if there is none. */
 export type Loaded = Uint8Array | undefined | Promise<Uint8Array | undefined>;
@@ -66,6 +67,8 @@ export type StoreRecord =
   | (Subject & { readonly kind: 'stated'; readonly statement: Uint8Array })
   /** The decision of an agreement. This member's earlier votes in that agreement are no longer needed. */
   | (Subject & { readonly kind: 'settled'; readonly decision: TopicDecision })
+  /** An agreement whose decision the peers have dropped. This member takes no part in it any more. */
+  | (Subject & { readonly kind: 'closed' })
   /**
    * The sender's undelivered instances before `instance` will never be delivered here. `nextSeq` is the
    * sequence number of the first message in `instance`.
@@ -187,6 +190,12 @@ export interface Store extends NodeLog {
    * yet.
    */
   agreements(): AgreementMemory;
+
+  /** All agreements that have ended, including those whose records are not durable yet. */
+  readonly archive: DecisionArchive;
+
+  /** Deletes the archive of a closed log, once a later epoch has begun. Only a log on a disk has this method. */
+  removeArchive?(): Promise<void>;
 
   /** Returns what an instance delivered and what this member echoed in it. The entry outlives the payload. */
   entry(

@@ -83,10 +83,10 @@ test.each([
 test('the topics that the log has are known as used after a crash', async () => {
   const member = await alone();
   await member.world.wait(member.group.agree('start', true));
-  const { wasDecided } = member.parts.policy.agreements;
-  expect(['start', 'other'].map(wasDecided)).toEqual([true, false]);
+  const isUsed = (topic) => member.parts.topics.has(topic);
+  expect(['start', 'other'].map(isUsed)).toEqual([true, false]);
   await member.crash();
-  expect(['start', 'other'].map(member.parts.policy.agreements.wasDecided)).toEqual([true, false]);
+  expect(['start', 'other'].map(isUsed)).toEqual([true, false]);
 });
 
 test('a log that peers have refused is not opened again', async () => {

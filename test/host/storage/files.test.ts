@@ -279,11 +279,11 @@ describe('the data directory', () => {
     await (await openStore(dir, SMALL)).close();
     const path = join(dir, 'log-0000000000000001.qcl');
     const bytes = readFileSync(path);
-    bytes[9] = 8;
+    bytes[9] = 9;
     writeFileSync(path, bytes);
     await expect(openStore(dir, SMALL)).rejects.toMatchObject({
       code: 'ERR_DATA_DIR',
-      message: expect.stringContaining('version 8'),
+      message: expect.stringContaining('version 9'),
     });
     expect(readFileSync(path).equals(bytes)).toBe(true);
   });
