@@ -30,7 +30,10 @@ const BENCHMARKS = {
   core: ['bench/micro/core.mjs', 'processor time of one vote'],
   curves: ['bench/micro/curves.mjs', 'messages, bytes and processor time of a broadcast, by committee size'],
   coded: ['bench/micro/coded.mjs', 'speed of the erasure code'],
-  agreement: ['bench/micro/agreement.mjs', 'delays and processor time of a binary agreement'],
+  agreement: [
+    'bench/micro/agreement.mjs',
+    'delays and processor time of an agreement, and the cost of old decisions',
+  ],
   rules: ['bench/micro/rules.mjs', 'processor time of a transfer, with functions and with agreed rules'],
   fuel: ['bench/micro/fuel.mjs', 'processor time for a unit of fuel, for each operation of the host'],
   costs: ['bench/counts/costs.mjs', 'what a command costs, counted in virtual time'],

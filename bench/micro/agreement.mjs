@@ -1,6 +1,8 @@
 // What one agreement on a bit costs with each coin, and one on bytes with local coins: message delays until members decide, when every message takes one delay,
 // and the processor time that one member spends on it once the program is warm, without sockets and disks. Inputs are mixed, nobody is faulty.
-// Run by hand: npm run bench -- agreement [--coin dealt] [--quick] [--json]
+// Then what a million stored decisions on bits cost a cluster's member, in memory, on the disk and at its start. `--coin` leaves that out,
+// and `--stored` measures nothing else.
+// Run by hand: npm run bench -- agreement [--coin dealt | --stored] [--quick] [--json]
 import { parseArgs } from 'node:util';
 import { Committee } from '../../dist/base/committee/committee.js';
 import { faultyMax } from '../../dist/base/committee/quorum.js';
@@ -17,6 +19,7 @@ import { localSubset } from '../../dist/protocol/subset/children.js';
 import { ValueAgreement } from '../../dist/protocol/subset/value-agreement.js';
 import { PredictableCoin } from '../../dist/testing.js';
 import { machine, machineLine } from '../kit/machine.mjs';
+import { measureStored, storedLine } from './stored-decisions.mjs';
 
 /** @import { AgreementMessage } from '../../dist/base/codec/agreement-message.js' */
 /** @import { Coin } from '../../dist/protocol/coin/coin.js' */
@@ -24,7 +27,12 @@ import { machine, machineLine } from '../kit/machine.mjs';
 /** @typedef {import('../../dist/protocol/protocol.js').Effects<AgreementMessage, import('../../dist/protocol/agreement/output.js').Decision>} Effects */
 
 const { values: flags } = parseArgs({
-  options: { coin: { type: 'string' }, quick: { type: 'boolean' }, json: { type: 'boolean' } },
+  options: {
+    coin: { type: 'string' },
+    stored: { type: 'boolean' },
+    quick: { type: 'boolean' },
+    json: { type: 'boolean' },
+  },
 });
 const MEMBERS = [4, 7, 16];
 const ROUNDS = 40;
@@ -158,9 +166,11 @@ function measure(name, n) {
 }
 
 const results = Object.keys({ ...LOCAL, ...COINS })
-  .filter((name) => flags.coin === undefined || name.startsWith(flags.coin))
+  .filter((name) => flags.stored !== true && name.startsWith(flags.coin ?? ''))
   .flatMap((name) => (LOCAL[name]?.members ?? MEMBERS).map((n) => measure(name, n)));
-if (flags.json === true) console.log(JSON.stringify({ machine: machine(), results }));
+const stored =
+  flags.coin === undefined ? await measureStored(flags.quick === true ? 50_000 : 1_000_000) : undefined;
+if (flags.json === true) console.log(JSON.stringify({ machine: machine(), results, stored }));
 else {
   const head = [
     'coin',
@@ -177,5 +187,6 @@ else {
     ...[String(Math.round(one.messages)), one.memberMs.toPrecision(3), one.perSecond.toPrecision(3)],
   ]);
   console.log(machineLine(machine()));
-  console.log(table([head, ...rows]));
+  if (rows.length > 0) console.log(table([head, ...rows]));
+  if (stored !== undefined) console.log(storedLine(stored));
 }
