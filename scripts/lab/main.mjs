@@ -8,6 +8,10 @@ const RUNS = {
     'scripts/lab/stalls.mjs',
     'a scheduler that sees the coins, against the agreements of whole members',
   ],
+  'long-life': [
+    'scripts/lab/long-life.mjs',
+    'members that outlive their memory of decisions, with absences, crashes and a liar',
+  ],
   ledger: ['scripts/lab/ledger.mjs', 'one simulated ledger run, or a fault at every write'],
   epochs: ['scripts/lab/epochs.mjs', 'hundreds of epoch changes in virtual time'],
   changes: ['scripts/lab/changes.mjs', 'one simulated run of changes with a quorum'],

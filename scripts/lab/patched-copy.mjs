@@ -24,15 +24,15 @@ export function patched(text, { file, find, replace }) {
   return parts.join(replace);
 }
 
-/** @param {readonly Patch[]} patches applied in turn @returns {Copy} */
-export function patchedCopy(patches) {
+/** @param {readonly Patch[]} patches applied in turn @param {string} [root] a built checkout @returns {Copy} */
+export function patchedCopy(patches, root = ROOT) {
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-mutant-'));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   const pathOf = (/** @type {string} */ file) => join(folder, 'dist', file);
   try {
-    cpSync(join(ROOT, 'dist'), pathOf(''), { recursive: true, filter: (path) => !/\.(map|ts)$/.test(path) });
-    cpSync(join(ROOT, 'package.json'), join(folder, 'package.json'));
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
+    cpSync(join(root, 'dist'), pathOf(''), { recursive: true, filter: (path) => !/\.(map|ts)$/.test(path) });
+    cpSync(join(root, 'package.json'), join(folder, 'package.json'));
+    symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'), 'junction');
     for (const patch of patches)
       writeFileSync(pathOf(patch.file), patched(readFileSync(pathOf(patch.file), 'utf8'), patch));
   } catch (error) {

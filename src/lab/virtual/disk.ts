@@ -303,6 +303,10 @@ export class DiskCalls implements Disk {
     if (disk.writesDurably) this.writeDurably = (...about) => this.#write(...about, true);
   }
 
+  isOf(disk: VirtualDisk | undefined): boolean {
+    return this.#disk === disk;
+  }
+
   /** Calls that wait to be carried out. */
   get waiting(): number {
     return this.#ended ? 0 : this.#waiting.length;

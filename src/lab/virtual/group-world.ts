@@ -159,6 +159,26 @@ export class GroupWorld {
     return checksums;
   }
 
+  /** Opens a member's disk for a process that is no group's. `kill` ends it, possibly within a write, and cuts the power. */
+  openDisk(id: number): { readonly calls: DiskCalls; readonly kill: () => void } {
+    const disk = this.disks[id];
+    assert(disk !== undefined, 'there must be such a member');
+    const calls = disk.open();
+    this.#openDisks.add(calls);
+    return { calls, kill: () => this.#crash(disk, calls) };
+  }
+
+  #crash(disk: VirtualDisk, calls: DiskCalls): void {
+    calls.end(this.prng.pick(CRASH_WAYS));
+    this.#openDisks.delete(calls);
+    disk.losePower();
+  }
+
+  /** Whether a process waits for a write to a file with this text in its path. */
+  isWriting(id: number, text: string): boolean {
+    return [...this.#openDisks].some((calls) => calls.isOf(this.disks[id]) && calls.path.includes(text));
+  }
+
   /** Starts a process of the member with this number. */
   start(id: number, given: ProcessOptions = {}): Promise<GroupProcess> {
     return this.wait(this.launch(id, given));
@@ -232,10 +252,7 @@ export class GroupWorld {
     assert(parts !== undefined, 'a group must report its parts');
     const kill = (): void => {
       life.isAlive = false;
-      if (calls === undefined || disk === 'memory') return;
-      calls.end(this.prng.pick(CRASH_WAYS));
-      this.#openDisks.delete(calls);
-      disk.losePower();
+      if (calls !== undefined && disk !== 'memory') this.#crash(disk, calls);
     };
     return Object.assign(life, { name, group, parts, kill });
   }

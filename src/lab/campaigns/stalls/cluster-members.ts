@@ -1,7 +1,10 @@
-/** Whole members of a cluster on the clock of a `GroupWorld`, with links and logs in memory. */
+/** Whole members of a cluster on the clock of a `GroupWorld`, with links in memory, and logs in memory or on its disks. */
 
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Limits } from '../../../base/committee/limits.ts';
+import { FileStore } from '../../../host/storage/file-store.ts';
+import { newLogIdentity } from '../../../host/storage/open-log.ts';
+import { KEEP_ALL } from '../../../host/storage/retention.ts';
 import type { NodeClock } from '../../../node/clock.ts';
 import { EventReporter } from '../../../node/event-reporter.ts';
 import type { Backlog } from '../../../node/log/memory-store.ts';
@@ -17,6 +20,7 @@ import { framesIn } from '../../virtual-ports/links.ts';
 /** The parts of one build that a member of a cluster starts with. */
 export const CLUSTER_CODE = {
   EventReporter,
+  FileStore,
   MemoryDisk,
   VirtualEndpoint,
   planOf,
@@ -25,14 +29,26 @@ export const CLUSTER_CODE = {
 };
 export type ClusterCode = typeof CLUSTER_CODE;
 
-export interface ClusterStart extends Pick<Surroundings, 'toss' | 'observer' | 'hooks'> {
+export interface ClusterStart
+  extends Pick<Surroundings, 'toss' | 'observer' | 'hooks'>,
+    Partial<Pick<Surroundings, 'failed'>> {
   readonly code: ClusterCode;
   readonly isOrdered: boolean;
   readonly coin: Coin | undefined;
   readonly limits?: Partial<Limits>;
   /** How much of what is delivered its log keeps. Default: all. */
   readonly backlog?: Backlog | undefined;
+  /** From `openLog`. Default: a log in memory. */
+  readonly log?: DiskLog | undefined;
 }
+
+export interface DiskLog {
+  readonly store: FileStore;
+  readonly kill: () => void;
+}
+
+/** The smallest that a log allows. */
+const SEGMENT_BYTES = 65_536;
 
 export interface ClusterProcess {
   readonly node: Node;
@@ -49,14 +65,59 @@ export class ClusterMembers {
   #areLinksUp = true;
   /** How often all links have been ended. */
   #resets = 0;
+  readonly #cut = new Set<NodeId>();
+  /** For each member, how often its links have ended. What was under way on them is lost. */
+  readonly #outages: number[] = [];
 
   constructor(world: GroupWorld, delayMs: (from: NodeId, to: NodeId) => number) {
     this.#world = world;
     this.#delayMs = delayMs;
   }
 
+  /** Opens a log on the member's disk, which keeps about two segments. @throws QuorumcastError */
+  async openLog(self: NodeId, code: ClusterCode): Promise<DiskLog> {
+    const world = this.#world;
+    const { committee, members } = code.planOf({ n: world.names.length });
+    const { calls, kill } = world.openDisk(self);
+    const opening = code.FileStore.open({
+      dir: '/cluster',
+      disk: calls,
+      cluster: members.digest,
+      committee,
+      self,
+      identity: newLogIdentity((length) => world.prng.bytes(length)),
+      segmentBytes: SEGMENT_BYTES,
+      retention: { ...KEEP_ALL, bytes: 2 * SEGMENT_BYTES },
+      nowMs: () => world.nowMs,
+      stopwatchMs: () => world.nowMs,
+    });
+    return { store: await world.wait(opening), kill };
+  }
+
+  /** Ends all links of a member, until `reconnect`. */
+  cutOff(id: NodeId): void {
+    for (const peer of this.#peersOf(id)) {
+      peer.down(id, 'ended');
+      this.#endpoints.get(id)?.down(peer.self, 'ended');
+    }
+    this.#cut.add(id);
+    this.#outages[id] = (this.#outages[id] ?? 0) + 1;
+  }
+
+  reconnect(id: NodeId): void {
+    if (this.#cut.delete(id)) this.#connect(id);
+  }
+
+  #connect(id: NodeId): void {
+    if (!this.#areLinksUp) return;
+    for (const peer of this.#peersOf(id)) {
+      peer.up(id);
+      this.#endpoints.get(id)?.up(peer.self);
+    }
+  }
+
   start(id: NodeId, start: ClusterStart): ClusterProcess {
-    const { code, isOrdered, coin, toss, observer, hooks, limits = {}, backlog } = start;
+    const { code, isOrdered, coin, toss, observer, hooks, limits = {}, backlog, log, failed } = start;
     let isAlive = true;
     const clock = clockOf(this.#world, () => isAlive);
     const platform = code.testPlatform((length) => this.#world.prng.bytes(length));
@@ -67,31 +128,26 @@ export class ClusterMembers {
       this.#endpoints.set(id, endpoint);
       return endpoint;
     };
+    const storage = { ...disk.open(), ...(log && { openLog: () => log.store }) };
     const node = code.startProcess(id, {
       plan: code.planOf({ n: this.#world.names.length, ordered: isOrdered, limits }),
       reporter: new code.EventReporter(undefined, platform),
-      ports: { clock, storage: disk.open(), platform, links: { open } },
+      ports: { clock, storage, platform, links: { open } },
       ...(coin && { coin }),
       toss,
       observer,
       hooks,
       lied: () => undefined,
-      failed: (error) => void Promise.reject(error),
+      failed: failed ?? ((error) => void Promise.reject(error)),
     });
-    const connect = (): void => {
-      if (!this.#areLinksUp) return;
-      for (const peer of this.#peersOf(id)) {
-        peer.up(id);
-        this.#endpoints.get(id)?.up(peer.self);
-      }
-    };
     const kill = (): void => {
       isAlive = false;
       disk.end();
+      log?.kill();
       this.#endpoints.get(id)?.kill();
       for (const peer of this.#peersOf(id)) peer.down(id, 'ended');
     };
-    return { node, connect, kill };
+    return { node, connect: () => this.#connect(id), kill };
   }
 
   /** Ends all links, and loses what is on its way. Or brings them up again. */
@@ -106,7 +162,9 @@ export class ClusterMembers {
   }
 
   #peersOf(id: NodeId): VirtualEndpoint[] {
-    return [...this.#endpoints.values()].filter(({ isOpen, self }) => isOpen && self !== id);
+    const isLinked = ({ isOpen, self }: VirtualEndpoint): boolean =>
+      isOpen && self !== id && !this.#cut.has(self) && !this.#cut.has(id);
+    return [...this.#endpoints.values()].filter(isLinked);
   }
 
   /** Each link keeps the order of its frames. */
@@ -114,15 +172,17 @@ export class ClusterMembers {
     const lastFrames: { readonly resets: number; readonly arrivalMs: number }[] = [];
     const send = (peer: NodeId, bytes: Uint8Array): boolean => {
       const there = this.#endpoints.get(peer);
-      if (there?.isOpen !== true || !this.#areLinksUp) return false;
-      const [resets, last] = [this.#resets, lastFrames[peer]];
+      if (there?.isOpen !== true || !this.#areLinksUp || this.#cut.has(id) || this.#cut.has(peer))
+        return false;
+      const ends = (): number => this.#resets + (this.#outages[id] ?? 0) + (this.#outages[peer] ?? 0);
+      const [resets, last] = [ends(), lastFrames[peer]];
       const arrivalMs = Math.max(
         last?.resets === resets ? last.arrivalMs : 0,
         nowMs() + this.#delayMs(id, peer),
       );
       lastFrames[peer] = { resets, arrivalMs };
       after(arrivalMs - nowMs(), () => {
-        if (resets === this.#resets) there.receive(id, framesIn(bytes));
+        if (resets === ends()) there.receive(id, framesIn(bytes));
       });
       return true;
     };

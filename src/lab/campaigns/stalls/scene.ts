@@ -45,10 +45,14 @@ export interface SceneOptions {
   /** The build with which `open` starts a member. Default: this one. */
   readonly buildOf?: (id: number) => Build | undefined;
   readonly group?: ProcessOptions;
+  /** Whether a cluster's logs are on the world's disks, as a group's always are. */
+  readonly isOnDisk?: boolean;
+  /** Called when a member of a cluster stops by itself. Default: an unhandled rejection. */
+  readonly failed?: (error: unknown) => void;
 }
 
 interface Running {
-  readonly node: Pick<Node, 'driver' | 'agreement' | 'current'>;
+  readonly node: Pick<Node, 'driver' | 'agreement' | 'agreements' | 'current' | 'addEventListener'>;
   readonly agree: AgreeingNode['agree'];
   readonly group?: JoinedGroup;
   readonly connect?: () => void;
@@ -84,12 +88,16 @@ export class Scene {
   readonly #members: (Intercepted | undefined)[] = [];
   readonly #cluster: ClusterMembers;
   readonly #coins: Prng;
+  /** The names of the members that are cut off. */
+  readonly #cut = new Set<string | undefined>();
 
   private constructor(options: SceneOptions) {
     const { n, seed, absent = [] } = options;
     this.options = options;
     this.world = new GroupWorld(n, seed);
-    this.world.relay = ({ to, packet }) => this.world.deliver(to, packet, this.delayMs());
+    this.world.relay = ({ from, to, packet }) => {
+      if (!this.#cut.has(from) && !this.#cut.has(to)) this.world.deliver(to, packet, this.delayMs());
+    };
     this.committee = new Committee(n, faultyMax(n));
     this.liars = this.committee.ids.slice(0, this.committee.f);
     this.correct = this.committee.ids.slice(this.committee.f);
@@ -150,6 +158,21 @@ export class Scene {
     this.waiting.delete(id);
   }
 
+  /** An outage of all links of a member, until `reconnect`. A group's members notice it only by the silence. */
+  cutOff(id: NodeId): void {
+    this.#cut.add(this.world.names[id]);
+    this.#cluster.cutOff(id);
+  }
+
+  reconnect(id: NodeId): void {
+    this.#cut.delete(this.world.names[id]);
+    this.#cluster.reconnect(id);
+  }
+
+  isCutOff(id: NodeId): boolean {
+    return this.#cut.has(this.world.names[id]);
+  }
+
   async restart(id: NodeId, build?: Build): Promise<void> {
     this.kill(id);
     await this.start(id, build);
@@ -205,7 +228,7 @@ export class Scene {
   }
 
   async #launch(id: NodeId, code: Build): Promise<Running> {
-    const { kind, seed, group } = this.options;
+    const { kind, seed, group, isOnDisk, failed } = this.options;
     const { committee } = this;
     const toss = (): Bit => (this.isLucky || this.#coins.below(2) === 0 ? 0 : 1);
     const observer: Surroundings['observer'] = {
@@ -225,7 +248,9 @@ export class Scene {
     }
     const coin = this.hasCommonCoin ? new PredictableCoin({ committee, self: id, seed }) : undefined;
     const isOrdered = kind === 'ordered cluster';
-    const started = this.#cluster.start(id, { code, isOrdered, coin, toss, observer });
+    const log = isOnDisk === true ? await this.#cluster.openLog(id, code) : undefined;
+    const about = { code, isOrdered, coin, toss, observer, log, ...(failed && { failed }) };
+    const started = this.#cluster.start(id, about);
     return { ...started, agree: started.node.agree };
   }
 }
