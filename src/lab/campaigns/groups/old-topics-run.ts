@@ -86,7 +86,7 @@ class OldTopics {
     for (const id of world.names.keys()) await this.#start(id);
     for (let turn = 0; turn < TURNS && this.#findings.violations.length === 0; turn += 1)
       await this.#play(turn);
-    for (const id of CORRECT) {
+    for (const id of this.#findings.violations.length === 0 ? CORRECT : []) {
       await this.#start(id);
       for (const round of this.#rounds) await this.#callAll([id], round);
       await this.#readNotes(at(this.#pages, id));
@@ -116,7 +116,7 @@ class OldTopics {
     if (this.#hasShortLogs && turn % 4 === 3) await fillLogs(world, [at(this.#pages, 1)]);
     if (prng.chance(1, 3)) await this.#start(prng.pick(present));
     const old = prng.pick(this.#rounds);
-    this.#enter(old.kind, old.topic);
+    if (old.kind !== 'random') this.#enter(old.kind, old.topic);
     await this.#callAll(present, old);
   }
 
@@ -131,7 +131,7 @@ class OldTopics {
   }
 
   /** The liar's entry goes past its own book, which would know better. */
-  #enter(kind: Round['kind'], topic: string): void {
+  #enter(kind: 'gather' | 'ask', topic: string): void {
     const terms = { from: [], sealed: false };
     const entry =
       kind === 'ask'
