@@ -1,7 +1,9 @@
 /**
  * A sitting with the signatures of the list before it.
  *
- * Invariant: a certificate counts only against the list that its sitting names as origin, and with a quorum of different seats.
+ * Invariants:
+ * - A certificate counts only against the list that its sitting names as origin, and with a quorum of different seats.
+ * - Equal fingerprints mean equal lists. A sitting that is no change inherits the fingerprint, so it must keep the list, whoever signs it.
  */
 
 import { bytesEqual, concatBytes, fromHex } from '../../../base/bytes.ts';
@@ -13,6 +15,7 @@ import { verifySignature } from '../../../keys/platform-crypto.ts';
 import type { Invitation } from '../invitation.ts';
 import {
   encodeSitting,
+  hasSameList,
   listIdOf,
   readList,
   readSitting,
@@ -74,6 +77,7 @@ export async function follows(
 ): Promise<boolean> {
   const { quorum } = thresholdsAt(known);
   if (sitting.number <= known.number || sitting.origin !== listIdOf(invitation, known)) return false;
+  if (!sitting.isChange && !hasSameList(known, sitting)) return false;
   if (signatures.length !== quorum || new Set(signatures.map(({ at }) => at)).size !== quorum) return false;
   if (quorum === 0 || !mayCheck()) return false;
   const statement = statementOf(invitation, sitting);

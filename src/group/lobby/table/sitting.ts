@@ -198,6 +198,14 @@ export function hasTerms(sitting: Sitting, { unanimousUpTo, payloadBytes }: Term
   return sitting.unanimousUpTo === unanimousUpTo && sitting.payloadBytes === payloadBytes;
 }
 
+/** Whether two sittings agree in all that a game cannot change. */
+export function hasSameList(one: Sitting, other: Sitting): boolean {
+  const isKept = ({ name, publicKey }: Holder, at: number): boolean =>
+    other.seats[at]?.name === name && other.seats[at].publicKey === publicKey;
+  const hasSameSeats = one.seats.length === other.seats.length && one.seats.every(isKept);
+  return hasSameSeats && hasTerms(one, other) && one.seatsMax === other.seatsMax && one.data === other.data;
+}
+
 /** The key on the seat with this name, or `NOBODY`. */
 export function keyAt({ seats }: Sitting, name: string): string {
   return seats.find((seat) => seat.name === name)?.publicKey ?? NOBODY;

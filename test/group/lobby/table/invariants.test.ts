@@ -227,6 +227,37 @@ test('a certificate counts only against its origin, and with a quorum of differe
   expect(await counts({ ...next, origin: 'ab'.repeat(20) }, [0, 1, 2])).toBe(false);
 });
 
+test('equal fingerprints mean equal lists, whoever has signed a sitting that claims to be no change', async () => {
+  const keys = [generateKey(), generateKey()];
+  const seats = keys.map(({ publicKey }, at) => ({ name: `p${at}`, publicKey }));
+  const known = firstSitting({ seats, data: '' }, 32, TERMS);
+  const next = successorOf(INVITATION, known, new Tally(known), { result: '1' });
+  const [first, second] = next.seats;
+  async function counts(change) {
+    const sitting = { ...next, ...change };
+    const sign = async (key, at) => ({ at, signature: await key.sign(statementOf(INVITATION, sitting)) });
+    return follows(INVITATION, known, { sitting, signatures: await Promise.all(keys.map(sign)) }, () => true);
+  }
+  for (const change of [
+    { seats: [first, { ...second, publicKey: holder('x').publicKey }] },
+    { seats: [first, { ...second, name: 'x' }] },
+    { seats: [second, first] },
+    { seats: [first] },
+    { seats: [first, second, holder('x')] },
+    { data: 'x' },
+    { seatsMax: 31 },
+    { unanimousUpTo: 4 },
+    { payloadBytes: 4_000 },
+  ])
+    expect(
+      [await counts(change), await counts({ ...change, isChange: true })],
+      JSON.stringify(change),
+    ).toEqual([false, true]);
+  expect(
+    await counts({ number: 9, games: 8, seats: [first, { ...second, isAwaited: false, isLeaving: true }] }),
+  ).toBe(true);
+});
+
 test.each([
   ['abcd', 'ab'],
   ['abcdefg', 'abc'],
