@@ -28,6 +28,11 @@ export interface AdmissionOptions {
 class Tally {
   total = 0;
   readonly #counts = new Map<string, number>();
+  readonly #whenGone: (stream: Socket, forget: () => void) => void;
+
+  constructor(whenGone: (stream: Socket, forget: () => void) => void) {
+    this.#whenGone = whenGone;
+  }
 
   of(address: string): number {
     return this.#counts.get(address) ?? 0;
@@ -35,14 +40,14 @@ class Tally {
 
   add(stream: Socket): void {
     this.total += 1;
-    stream.once('close', () => {
+    this.#whenGone(stream, () => {
       this.total -= 1;
     });
   }
 
   addTo(address: string, stream: Socket): void {
     this.#counts.set(address, this.of(address) + 1);
-    stream.once('close', () => {
+    this.#whenGone(stream, () => {
       if (this.of(address) === 1) this.#counts.delete(address);
       else this.#counts.set(address, this.of(address) - 1);
     });
@@ -56,8 +61,10 @@ export class Admission {
   readonly #addresses: ClientAddresses;
   readonly #origins: readonly string[] | undefined;
   readonly #tokenHash: Buffer | undefined;
-  readonly #admitted = new Tally();
-  readonly #spare = new Tally();
+  readonly #admitted = new Tally((stream, forget) => this.#whenGone(stream, forget));
+  readonly #spare = new Tally((stream, forget) => this.#whenGone(stream, forget));
+  /** For each connection that is held: what is left to do when it is released. */
+  readonly #held = new WeakMap<Socket, (() => void)[]>();
   /** For each connection, the limit that it exceeds, if any. */
   readonly #verdicts = new WeakMap<Socket, Refusal | undefined>();
 
@@ -101,6 +108,20 @@ export class Admission {
     if (address !== undefined) tally.addTo(address, stream);
   }
 
+  /** Counts a connection beyond its closing, until the returned function is called. Otherwise a client could pile up work without limit. */
+  hold(stream: Socket): () => void {
+    const due: (() => void)[] = [];
+    this.#held.set(stream, due);
+    return () => {
+      this.#held.delete(stream);
+      for (const forget of due.splice(0)) forget();
+    };
+  }
+
+  addressOf({ socket, headers }: IncomingMessage): string {
+    return this.#addresses.clientOf(socket.remoteAddress ?? '', headers['x-forwarded-for']?.toString());
+  }
+
   isSpare(stream: Socket): boolean {
     return this.#verdicts.get(stream) !== undefined;
   }
@@ -112,7 +133,7 @@ export class Admission {
     if (!this.hasToken(request)) return 'token';
     const peer = stream.remoteAddress ?? '';
     if (this.isSpare(stream) || !this.#addresses.isProxy(peer)) return this.#verdicts.get(stream);
-    const address = this.#addresses.clientOf(peer, headers['x-forwarded-for']?.toString());
+    const address = this.addressOf(request);
     const verdict = this.#addressVerdict(address);
     if (verdict === undefined) this.#admitted.addTo(address, stream);
     return verdict;
@@ -125,6 +146,14 @@ export class Admission {
     const query = new URLSearchParams(url.replace(/^[^?]*/, '').replaceAll('+', '%2B'));
     const given = [query.get('token'), /^Bearer +(\S+)/i.exec(headers.authorization ?? '')?.[1]];
     return given.some((token) => timingSafeEqual(hashOf(token ?? ''), expected));
+  }
+
+  #whenGone(stream: Socket, forget: () => void): void {
+    stream.once('close', () => {
+      const due = this.#held.get(stream);
+      if (due === undefined) forget();
+      else due.push(forget);
+    });
   }
 
   #addressVerdict(address: string | undefined): Refusal | undefined {

@@ -8,6 +8,8 @@ export interface RelaySocket {
   readonly OPEN: number;
   readonly readyState: number;
   readonly bufferedAmount: number;
+  /** The option `allowSynchronousEvents`, which ws has no public way to change for one socket. */
+  readonly _receiver: { _allowSynchronousEvents: boolean };
   on(event: 'message', listener: (message: Buffer, isBinary: boolean) => void): void;
   on(event: 'error' | 'close' | 'ping' | 'pong', listener: () => void): void;
   send(message: Uint8Array, onWritten: () => void): void;
@@ -24,6 +26,14 @@ export interface Upgrader {
     head: Buffer,
     done: (socket: RelaySocket) => void,
   ): void;
+}
+
+/**
+ * While this is on, ws parses one message in each turn of the event loop. A pause does not stop it within a read, which can hold
+ * 10,000 messages. It is off otherwise, since it delays every message.
+ */
+export function setSlowParsing(socket: RelaySocket, isOn: boolean): void {
+  socket._receiver._allowSynchronousEvents = !isOn;
 }
 
 /** In how many WebSocket frames a message may come. */

@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Intake } from '../../../src/server/relay/intake.ts';
+import { Turns } from '../../../src/server/relay/turns.ts';
 
 /** Costs a tenth of a second. */
 const MESSAGE = Buffer.alloc(744);
@@ -11,21 +12,24 @@ function start() {
   onTestFinished(() => void vi.useRealTimers());
   const seen = { taken: 0, isPaused: false };
   const socket = Object.assign(new EventEmitter(), {
+    _receiver: {},
     pause: () => Object.assign(seen, { isPaused: true }),
     resume: () => Object.assign(seen, { isPaused: false }),
   });
-  const intake = new Intake(socket, 10_000, {
+  const turns = new Turns();
+  const intake = new Intake(socket, turns.laneOf('address', 'room'), 10_000, {
     split: (message) => [message],
     take() {
       seen.taken += 1;
       return 1;
     },
     onDebt() {},
+    onGone: () => Object.assign(seen, { isGone: true }),
   });
   function add(count: number): void {
     for (let added = 0; added < count; added += 1) intake.add(MESSAGE);
   }
-  return { intake, socket, seen, add };
+  return { intake, socket, seen, add, turns };
 }
 
 test('the socket is not read until all that waits is handled and paid for', () => {
@@ -44,6 +48,21 @@ test('what a closed connection has sent waits for one second at most', () => {
   socket.emit('close');
   vi.advanceTimersByTime(1_000);
   expect([seen.taken, vi.getTimerCount()]).toEqual([21, 0]);
+});
+
+test('waiting for a turn loses nothing, even if the connection closes meanwhile', () => {
+  const { socket, seen, add, turns } = start();
+  const turnsDue = [];
+  vi.stubGlobal('setImmediate', (run) => turnsDue.push(run));
+  onTestFinished(() => void vi.unstubAllGlobals());
+  turns.laneOf('other', 'room').run({ isReady: true, step: () => 1 });
+  add(5);
+  socket.emit('close');
+  vi.advanceTimersByTime(60_000);
+  // The first message claims a name, and does not wait.
+  expect(seen).toEqual({ taken: 1, isPaused: false });
+  turnsDue.shift()();
+  expect(seen).toEqual({ taken: 5, isPaused: false, isGone: true });
 });
 
 test('a refused sender is still held to its rate', () => {

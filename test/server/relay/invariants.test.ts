@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openFilesMax } from '../../../src/host/platform/open-files.ts';
 import { startRelay } from '../../../src/relay.ts';
 import { connectionRoom } from '../../../src/server/relay/limits.ts';
+import { until as untilTrue } from '../../kit/until.ts';
 import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
 
@@ -18,6 +19,10 @@ async function start(options = {}) {
 }
 
 const until = (read) => expect.poll(read, { interval: 5 });
+/** The steps of two turns, which can both fall between two samples. */
+const TWO_TURNS = 4_200;
+const largestRise = (counts) =>
+  counts.reduce((most, count, at) => Math.max(most, count - (counts[at - 1] ?? count)), 0);
 
 testEnvelope(start);
 
@@ -73,7 +78,7 @@ describe('a sender is charged', () => {
     );
     for (const message of messagesOf(envelopes)) anna.socket.send(message);
     // `until` would advance the clock.
-    while (met().length === 0) await new Promise(setImmediate);
+    await untilTrue(() => met().length > 0 || ben.packets.length === envelopes.length);
     await ben.probe();
     // Each costs 300 bytes.
     expect(ben.packets).toHaveLength(34);
@@ -115,13 +120,62 @@ test('a burst leaves other connections their turns, and arrives although its sen
   await Promise.all([join('ben'), join('ben'), join('ben'), join('ben')]);
   const anna = await joinWithBundles('anna');
   const counts = [relay.stats().forwarded];
-  for (let sent = 0; sent < 16; sent += 1) anna.socket.send(bundle(...Array(64).fill(envelope('ben'))));
+  for (let sent = 0; sent < 48; sent += 1) anna.socket.send(bundle(...Array(64).fill(envelope('ben'))));
   anna.socket.close();
-  while (counts.at(-1) < counts[0] + 4 * 16 * 64) {
+  const hasEnded = () =>
+    counts.length > 100 && relay.stats().connections === 4 && counts.at(-1) === counts.at(-100);
+  while (!hasEnded()) {
     await new Promise(setImmediate);
     counts.push(relay.stats().forwarded);
   }
-  expect(Math.max(...counts.slice(1).map((count, at) => count - counts[at]))).toBeLessThan(2_100);
+  expect(counts.at(-1) - counts[0]).toBe(4 * 48 * 64);
+  expect(largestRise(counts)).toBeLessThan(TWO_TURNS);
+});
+
+describe('one turn of the event loop does little for all connections together', () => {
+  /** Samples a figure in each turn, until it has risen by `total` or the wait has ended. */
+  async function risesOf(read, total) {
+    const counts = [read()];
+    let sampling = setImmediate(function sample() {
+      if (read() > counts.at(-1)) counts.push(read());
+      sampling = setImmediate(sample);
+    });
+    onTestFinished(() => clearImmediate(sampling));
+    await until(() => counts.at(-1) - counts[0]).toBe(total);
+    return largestRise(counts);
+  }
+
+  test('if they share a name and send bundles, and another room does not wait for them', async () => {
+    const { relay, join, joinWithBundles } = await start();
+    const [anna, ben] = [await join('anna'), await join('ben')];
+    const crowd = await Promise.all(Array.from({ length: 20 }, () => joinWithBundles('x', '/crowd')));
+    const before = relay.stats().forwarded;
+    for (const { socket } of crowd) {
+      socket.pause();
+      socket.send(bundle(...Array(64).fill(envelope('x'))));
+    }
+    anna.socket.send(envelope('ben', 1));
+    const waited = once(ben.socket, 'message').then(() => relay.stats().forwarded - before);
+    expect(await risesOf(() => relay.stats().forwarded, 20 * 64 * 20 + 1)).toBeLessThan(TWO_TURNS);
+    expect(await waited).toBeLessThan(1.5 * TWO_TURNS);
+  });
+
+  test('if each brings thousands of messages in one read', async () => {
+    const { relay, join } = await start();
+    const crowd = await Promise.all(Array.from({ length: 4 }, () => join('x')));
+    // A binary frame with a mask of zeros.
+    const frame = Buffer.concat([Buffer.of(0x82, 0x83, 0, 0, 0, 0), envelope('y')]);
+    for (const { socket } of crowd) socket._socket.write(Buffer.concat(Array(3_000).fill(frame)));
+    expect(await risesOf(() => relay.stats().receivedMessages, 4 * 3_000)).toBeLessThan(TWO_TURNS);
+  });
+});
+
+test('a reader that keeps up has no backlog, however much it gets in one turn', async () => {
+  const { join, joinWithBundles, met } = await start({ limits: { backlogBytes: 1_000 } });
+  const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+  anna.socket.send(bundle(...Array(20).fill(envelope('ben', 10))));
+  for (const client of [anna, ben]) await client.probe();
+  expect([ben.packets.length, met()]).toEqual([20, []]);
 });
 
 test('the metrics count no packet for a connection that is closing', async () => {
