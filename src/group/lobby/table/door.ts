@@ -110,8 +110,8 @@ export class Door {
   async #receiveHello(bytes: Uint8Array, via: number, listener: DoorListener): Promise<void> {
     const hello = decodeHello(bytes);
     if (hello === undefined) return;
-    const isAuthentic: HelloCheck = async (sender) =>
-      this.#mayCheck(`${via} ${sender}`) && isHelloSignedBy(this.#rooms, hello.publicKey, bytes);
+    const isAuthentic: HelloCheck = async (purpose) =>
+      this.#mayCheck(`${via} ${purpose}`) && isHelloSignedBy(this.#rooms, hello.publicKey, bytes);
     await listener.onHello(hello, isAuthentic);
   }
 

@@ -36,17 +36,23 @@ export class Leaving {
   /** By key. */
   readonly #heard = new Map<string, Heard>();
   #stragglers: readonly Straggler[] = [];
-  #hasSeenLater = false;
+  /** The sitting of which the door has shown a successor. */
+  #overtaken: Sitting | undefined;
 
   constructor(context: TableContext) {
     this.#context = context;
   }
 
-  /** Whether this person is leaving, and nobody needs it any more. */
+  /** Whether this person is leaving, and nobody needs its sittings any more. */
   get isDone(): boolean {
+    return this.#context.store.record.isLeaving && this.isRelieved;
+  }
+
+  /** Whether this person has no seat, and nobody needs its sittings any more. */
+  get isRelieved(): boolean {
     const { record, ownSeat, latest } = this.#context.store;
-    if (!record.isLeaving || ownSeat !== undefined) return false;
-    if (latest === undefined || this.#hasSeenLater) return true;
+    if (ownSeat !== undefined) return false;
+    if (latest === undefined || record.isRelieved || this.#overtaken === latest) return true;
     if (latest.seats.length === 0) return this.awaited.length === 0;
     // A newcomer cannot check the signatures, so its copy may be of no use to the others.
     const former = latest.seats.filter(({ isAwaited }) => !isAwaited);
@@ -68,6 +74,14 @@ export class Leaving {
     const { kept, latest } = this.#context.store;
     const last = kept.at(-2)?.sitting;
     if (last !== undefined && latest?.seats.length === 0) this.noteMove(last);
+  }
+
+  /** Somebody who was voted out may call `leave` on another day, when nobody is there to answer. */
+  async update(): Promise<void> {
+    const { store } = this.#context;
+    const { isLeaving, isRelieved } = store.record;
+    if (!isLeaving && !isRelieved && store.latest?.seats.length && this.isRelieved)
+      await store.save({ isRelieved: true });
   }
 
   /** Called when this member has stored a later sitting in place of `last`. */
@@ -102,11 +116,12 @@ export class Leaving {
     return hello.number === this.#heard.get(publicKey)?.number && isAuthentic('known');
   }
 
-  /** Weighs a sitting from the door, for a leaver that has no seat any more. */
+  /** Weighs a sitting from the door, for a person who has no seat any more. */
   async consider(certificate: Certificate, mayCheck: () => boolean): Promise<void> {
     const { invitation, store } = this.#context;
     const { latest } = store;
-    if (latest && (await follows(invitation, latest, certificate, mayCheck))) this.#hasSeenLater = true;
+    if (latest && !this.isRelieved && (await follows(invitation, latest, certificate, mayCheck)))
+      this.#overtaken = latest;
   }
 
   #isKnown(publicKey: string): boolean {

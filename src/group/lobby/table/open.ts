@@ -16,11 +16,19 @@ export async function openTable<Result>(
   platform: GroupPlatform,
   internals: TableInternals = {},
 ): Promise<Table<Result>> {
-  const options = planOfTable(given as TableOptions);
+  return (await openPlanned(planOfTable(given as TableOptions), platform, internals)) as Table<Result>;
+}
+
+async function openPlanned(
+  options: TablePlan,
+  platform: GroupPlatform,
+  internals: TableInternals,
+): Promise<Table> {
   const { invitation, store, name } = await openSeat(options, platform, 'joinTable');
-  return (await new RunningTable(options, invitation, store, platform, internals).open(
-    name,
-  )) as Table<Result>;
+  const confirm = (): Promise<boolean> => new Promise(() => undefined);
+  const reopen = (): Promise<Table> =>
+    openPlanned({ ...options, name: undefined, confirm }, platform, internals);
+  return new RunningTable(options, invitation, store, platform, { ...internals, reopen }).open(name);
 }
 
 /** @throws QuorumcastError ERR_USAGE, ERR_CONFIG */

@@ -21,6 +21,12 @@ import { votesAfter } from './voting.ts';
 /** A member that has missed more changes of seats than this must leave, and knock. */
 const CHANGES_MAX = 8;
 
+/** The certificates that a member keeps once it has stored `next`. */
+export function keptAfter(kept: readonly Certificate[], next: Certificate): Certificate[] {
+  const changes = [...kept, next].filter(({ sitting }) => sitting.isChange).slice(-CHANGES_MAX);
+  return next.sitting.isChange ? changes : [...changes, next];
+}
+
 export interface SwitchingParts {
   readonly confirmation: Confirmation;
   readonly catchUp: CatchUp;
@@ -40,7 +46,12 @@ export class Switching {
   hasSeenOtherList = false;
   readonly #context: TableContext;
   readonly #parts: SwitchingParts;
+  /** The closing of old groups. */
+  #closing: Promise<unknown> = Promise.resolve();
+  /** The same, and their deletion. */
   #retiring: Promise<unknown> = Promise.resolve();
+  /** Set once `close` has stopped waiting for a deletion. */
+  #hasLetGo = false;
 
   constructor(context: TableContext, parts: SwitchingParts) {
     this.#context = context;
@@ -69,8 +80,15 @@ export class Switching {
   }
 
   /** Takes the first sitting that seats this person. One who takes it only to give up the seat has not confirmed it. */
-  enter(certificate: Certificate, isLeaving: boolean): Promise<void> {
-    const fresh = { isConfirmed: !isLeaving, isLeaving, votes: [], choice: undefined };
+  enter(certificate: Certificate): Promise<void> {
+    const isConfirmed = !this.#context.store.record.isLeaving;
+    const fresh = {
+      isConfirmed,
+      isWithdrawing: undefined,
+      isRelieved: undefined,
+      votes: [],
+      choice: undefined,
+    };
     return this.#store(certificate.sitting, { ...fresh, kept: [certificate] });
   }
 
@@ -78,9 +96,8 @@ export class Switching {
     const { store, clock } = this.#context;
     const last = store.seatedAt as Sitting;
     const { isConfirmed, votes, stale } = store.record;
-    const changes = [...store.kept, next].filter(({ sitting }) => sitting.isChange).slice(-CHANGES_MAX);
     return this.#store(next.sitting, {
-      kept: next.sitting.isChange ? changes : [...changes, next],
+      kept: keptAfter(store.kept, next),
       isConfirmed: isConfirmed && !isWeaker(last, next.sitting),
       votes: votesAfter(votes, last, next.sitting, clock.wallMs()),
       stale: [...stale, storageIdOf(this.#context, last)],
@@ -93,7 +110,7 @@ export class Switching {
     // Whoever has lost its seat does not knock by itself.
     const name = seatOf(sitting, store.publicKey)?.name;
     const last = store.seatedAt;
-    await store.save(change, { names: name === undefined ? [] : [name] });
+    await store.save(change, { names: name === undefined ? [] : [name], isAnswered: undefined });
     this.hasSeenOtherList = false;
     this.damage = undefined;
     this.#retire();
@@ -152,6 +169,7 @@ export class Switching {
     const { store, enqueue, log } = this.#context;
     const { stale } = store.record;
     const closing = this.group?.close();
+    this.#closing = Promise.allSettled([closing, this.#closing]);
     this.group = undefined;
     if (stale.length === 0) return;
     const forget = (): Promise<void> =>
@@ -164,19 +182,31 @@ export class Switching {
 
   async #delete(ids: readonly string[]): Promise<void> {
     const { platform, options } = this.#context;
-    for (const id of ids) await platform.deleteStorage({ storage: options.storage, id });
+    for (const id of ids) if (!this.#hasLetGo) await platform.deleteStorage({ storage: options.storage, id });
   }
 
+  /** Closes all groups. Their deletion may go on. */
   async close(): Promise<void> {
-    await Promise.all([this.group?.close(), this.#retiring]);
+    await Promise.all([this.group?.close(), this.#closing]);
   }
 
-  /** Deletes all groups, after `close`. With its seat and without its log a member could contradict itself, so the seat goes first. */
+  /** Resolves once the old groups are deleted, or that has failed. */
+  async whenRetired(): Promise<void> {
+    await this.#retiring;
+  }
+
+  /** Begins no further deletion. The next page that opens this seat deletes the rest. */
+  letGo(): void {
+    this.#hasLetGo = true;
+  }
+
+  /** Deletes all groups, after `whenRetired`. With its seat and without its log a member could contradict itself, so the seat goes first. */
   async erase(): Promise<void> {
     const { store } = this.#context;
     const { seatedAt, latest, record } = store;
     const stale = seatedAt ? [...record.stale, storageIdOf(this.#context, seatedAt)] : record.stale;
-    if (latest !== undefined) await store.save({ kept: [], stale, isLeaving: true });
+    if (latest !== undefined || record.isLeaving)
+      await store.save({ kept: [], stale, isLeaving: true, isWithdrawing: undefined });
     await this.#delete(stale);
   }
 }

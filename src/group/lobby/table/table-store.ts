@@ -16,15 +16,28 @@ export interface StoredVote extends Holder {
   readonly atMs?: number;
 }
 
+export interface StoredChoice {
+  readonly games: number;
+  readonly plays: boolean;
+  /** It was made without a quorum, and has not been counted since. So `games` may be out of date. */
+  readonly isBlind?: true | undefined;
+}
+
 export interface TableRecord {
   /** The certificates of the latest changes of seats, and last that of the current sitting; hexadecimal. */
   readonly kept: readonly string[];
   /** False from a sitting that people must check, until this person has. */
   readonly isConfirmed: boolean;
   readonly isLeaving: boolean;
+  /** Set while a leaver without a seat may still get one, since it has asked for it. */
+  readonly isWithdrawing?: true | undefined;
+  /** Set once a former member knows that the others have the sitting without its seat. */
+  readonly isRelieved?: true | undefined;
+  /** The keys that had votes when they took back their knocks, the latest last. */
+  readonly departed?: readonly string[];
   readonly votes: readonly StoredVote[];
   /** What this person has chosen for the game that follows so many games. */
-  readonly choice?: { readonly games: number; readonly plays: boolean } | undefined;
+  readonly choice?: StoredChoice | undefined;
   /** The ids of the storage of earlier sittings that is not deleted yet. */
   readonly stale: readonly string[];
 }
@@ -58,6 +71,11 @@ export class TableStore {
   /** The latest sitting that this person has, with or without a seat in it. */
   get latest(): Sitting | undefined {
     return this.kept.at(-1)?.sitting;
+  }
+
+  /** The sitting with which the list of `latest` has begun. */
+  get latestChange(): Sitting | undefined {
+    return this.kept.findLast(({ sitting }) => sitting.isChange)?.sitting;
   }
 
   get ownSeat(): TableSeat | undefined {

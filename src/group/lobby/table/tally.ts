@@ -25,6 +25,8 @@ export class Tally implements Said {
   readonly votes: Map<string, ReadonlyMap<string, string>> = new Map();
   /** Whether each seat plays the coming game. */
   readonly choices: Map<string, boolean> = new Map();
+  /** The seats that have said "begin". */
+  readonly beginners: Set<string> = new Set();
   /** The latest hash of each seat. It can change, since people correct their pages. */
   readonly returned: Map<string, string> = new Map();
   /** The first of each seat, unchecked. */
@@ -40,7 +42,6 @@ export class Tally implements Said {
   readonly #sitting: Sitting;
   readonly #memberOf: (name: string) => string;
   readonly #quorum: number;
-  readonly #beginners = new Set<string>();
   /** The seats that have had n−f votes against them. */
   readonly #dismissed = new Set<string>();
   /** The seats that have asked for another roll call. */
@@ -96,11 +97,11 @@ export class Tally implements Said {
 
   #takeInBreak(name: string, message: TableMessage): void {
     if (message.kind === 'answer') this.#takeAnswer(name, message.rollCall);
-    else if (message.kind === 'begin') this.#beginners.add(name);
+    else if (message.kind === 'begin') this.beginners.add(name);
     else if (message.kind === 'choice' && this.choices.get(name) !== true)
       this.choices.set(name, message.plays);
     this.nextSeats = changedSeats(this.#sitting, this, this.#memberOf);
-    if (this.nextSeats === undefined && this.#beginners.size >= this.#quorum)
+    if (this.nextSeats === undefined && this.beginners.size >= this.#quorum)
       this.players = this.#sitting.seats.flatMap((seat) => (this.choices.get(seat.name) ? [seat.name] : []));
   }
 

@@ -86,3 +86,47 @@ test('a latecomer at a link that `joinLobby` has started is told that nobody ans
   await scene.until(() => zoe.status.reason.startsWith('nobody answers'));
   expect(zoe.status.state).toBe('knocking');
 });
+
+test.each([
+  ['is full', { seatsMax: 2 }],
+  ['has its name', {}],
+])('a new phone goes on knocking while one of two relays replays a lobby that %s', async (_, invitation) => {
+  const scene = new Scene({ isIdle: true, relays: ['good', 'bad'] });
+  const people = await scene.meet(2, invitation);
+  const [recorded, beganMs] = [[], scene.world.nowMs];
+  scene.relay = (packet) => {
+    if (packet.relay === 'bad' && packet.to === 'guests')
+      recorded.push([packet, scene.world.nowMs - beganMs]);
+    scene.deliver(packet);
+  };
+  // A visitor has the host send its list.
+  await scene.device('Max').open();
+  await scene.pass(15_000);
+  scene.relay = (packet) => scene.deliver(packet);
+  await scene.wait(people[0].table.start());
+  await scene.until(() => people.every(({ status }) => status.state === 'break'));
+  const phone = await scene.device('phone').open({ name: 'Ben' });
+  for (const [packet, afterMs] of recorded) scene.deliver(packet, afterMs);
+  await scene.pass(20_000);
+  expect([phone.status.state, people[0].status.knocks.length]).toEqual(['knocking', 1]);
+});
+
+test.each(['in the lobby', 'after the start', 'when all have gone'])(
+  'an open link without a name causes few packets %s',
+  async (when) => {
+    const scene = new Scene({ isIdle: true });
+    const people = await (when === 'in the lobby' ? scene.meet(4) : scene.begin(4));
+    if (when === 'when all have gone') for (const one of people) one.kill();
+    let packets = 0;
+    scene.relay = (packet) => {
+      packets += Number(packet.from.name === 'Max' || (packet.to === 'door' && when !== 'in the lobby'));
+      scene.deliver(packet);
+    };
+    const max = await scene.device('Max').open();
+    await scene.pass(20_000);
+    packets = 0;
+    await scene.pass(60_000);
+    // An idle member sends 22 a minute, beside the probes of its two connections, which this page has too.
+    expect([max.status.state, packets <= 14]).toEqual(['unnamed', true]);
+  },
+);

@@ -172,3 +172,21 @@ test('the last members do not wait for somebody who knows of its removal', async
   await scene.world.wait(Promise.all(others.map(({ table }) => table.leave())), 4_000);
   expect(others.map(({ disk }) => disk.names.size)).toEqual([0, 0, 0]);
 });
+
+test('the last members do not pace their answers past their own wait', async () => {
+  const text = 'x'.repeat(4_000);
+  const scene = new Scene({ isIdle: true, rules: async () => text });
+  const [anna, ...others] = await scene.begin(4, { data: text });
+  await scene.ready([anna, ...others]);
+  await scene.pass(15_000);
+  const leaving = anna.table.leave();
+  await scene.until(() => others.every(({ status }) => status.seats[0].isLeaving));
+  anna.isOffline = true;
+  await scene.until(() => others.every(({ names }) => names.length === 3));
+  await scene.pass(3_000);
+  for (const { table } of others) void table.leave();
+  await scene.pass(2_000);
+  anna.isOffline = false;
+  await scene.wait(leaving);
+  expect(anna.disk.names.size).toBe(0);
+});

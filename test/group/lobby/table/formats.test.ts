@@ -149,6 +149,30 @@ test('the seat of a table has version 3', async () => {
   `);
 });
 
+test.each([
+  [{ kind: 'request' }, `0100000000${key.publicKey}0000`],
+  [{ kind: 'progress', number: 7 }, `0100000007${key.publicKey}0000`],
+  [{ kind: 'farewell' }, `03${key.publicKey}`],
+  [
+    { kind: 'receipt', listNumber: 7, leaver: 'ab'.repeat(32), isFinal: true },
+    `04${key.publicKey}00000007${'ab'.repeat(32)}01`,
+  ],
+  [{ kind: 'confirming', listNumber: 7 }, `05${key.publicKey}00000007`],
+])(
+  'the hello %o has these bytes and their signature, and no other bytes read as it',
+  async (greeting, hex) => {
+    const signed = await signHello(invitation, key, greeting);
+    const statement = Buffer.concat([Buffer.from('quorumcast/table-hello/1\0'), invitation.id, fromHex(hex)]);
+    expect(toHex(signed)).toBe(hex + toHex(await key.sign(statement)));
+    const hello = { ...greeting, publicKey: key.publicKey };
+    expect([decodeHello(signed), decodeHello(Uint8Array.of(...signed, 0))]).toEqual([hello, undefined]);
+    for (const at of fromHex(hex).keys()) {
+      expect(decodeHello(signed.subarray(0, at))).toBeUndefined();
+      expect(decodeHello(signed.with(at, signed[at] ^ 2))).not.toEqual(hello);
+    }
+  },
+);
+
 test("Node's own hash gives the fingerprint as the format page says", () => {
   const encoded = encodeCertificate({ sitting, signatures: [] }).subarray(0, -1);
   const hash = sha256('quorumcast/lobby/1/table-sitting\0', invitation.id, encoded).subarray(0, 20);

@@ -10,9 +10,11 @@ import { Leaving } from '../../../../src/group/lobby/table/leaving.ts';
 import { encodeResult } from '../../../../src/group/lobby/table/result.ts';
 import { couldAdmit, successorOf } from '../../../../src/group/lobby/table/seating.ts';
 import { firstSitting, isWeaker, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
+import { keptAfter } from '../../../../src/group/lobby/table/switching.ts';
 import { TableStore } from '../../../../src/group/lobby/table/table-store.ts';
 import { Tally } from '../../../../src/group/lobby/table/tally.ts';
 import { seatNameFor, votesAfter } from '../../../../src/group/lobby/table/voting.ts';
+import { Withdrawal } from '../../../../src/group/lobby/table/withdrawal.ts';
 import { PLATFORM } from '../../../../src/group/platforms/node.ts';
 import { generateKey } from '../../../../src/group.ts';
 
@@ -291,6 +293,68 @@ test.each([true, false])(
   },
 );
 
+test('a member keeps the last eight changes, and the current sitting', () => {
+  const kept = [];
+  const numbersAfter = (isChange) => {
+    const number = (kept.at(-1)?.sitting.number ?? 0) + 1;
+    kept.splice(0, kept.length, ...keptAfter(kept, { sitting: { number, isChange } }));
+    return kept.map(({ sitting }) => sitting.number).join();
+  };
+  for (let change = 0; change < 9; change += 1) numbersAfter(true);
+  expect([false, false, true].map(numbersAfter)).toEqual([
+    '2,3,4,5,6,7,8,9,10',
+    '2,3,4,5,6,7,8,9,11',
+    '3,4,5,6,7,8,9,12',
+  ]);
+});
+
+describe('a knocker that leaves', () => {
+  /** It has been answered, and shown a list with these seats. */
+  function withdrawalAt(letters) {
+    const joining = { shown: sittingOf(letters), mayHaveSeat: true, isUnanswered: false };
+    const withdrawal = new Withdrawal(
+      { store: { publicKey: 'own', record: { isWithdrawing: true } } },
+      joining,
+    );
+    async function hear(senders, change = {}, isAuthentic = true) {
+      const receipt = { listNumber: 1, leaver: 'own', isFinal: true, ...change };
+      for (const name of senders)
+        await withdrawal.hear({ ...holder(name), ...receipt }, async () => isAuthentic);
+    }
+    function isDoneAfter(ticks) {
+      for (let tick = 0; tick < ticks; tick += 1) withdrawal.tick(true);
+      return withdrawal.isDone;
+    }
+    return { joining, hear, isDoneAfter };
+  }
+
+  test('does not take silence for an answer, nor receipts that are forged or for another key or list', async () => {
+    const { joining, hear, isDoneAfter } = withdrawalAt('ab');
+    joining.isUnanswered = true;
+    await hear('ab', {}, false);
+    await hear('ab', { leaver: 'other' });
+    await hear('ab', { listNumber: 2 });
+    await hear('xy');
+    expect(isDoneAfter(1_000)).toBe(false);
+    await hear('ab');
+    expect(isDoneAfter(0)).toBe(true);
+  });
+
+  test.each([
+    ['abcd', 'abc', true],
+    ['abcd', 'ab', false],
+    ['abc', 'a', true],
+  ])(
+    'outlasts its knock unless every seat has answered: of %s, are %s enough then? %s',
+    async (letters, finals, isEnough) => {
+      const { hear, isDoneAfter } = withdrawalAt(letters);
+      await hear(finals);
+      await hear(letters, { isFinal: false });
+      expect([isDoneAfter(11), isDoneAfter(4)]).toEqual([false, isEnough]);
+    },
+  );
+});
+
 test('a later sitting that nobody has signed does not send a leaver away', async () => {
   const latest = sittingOf('abcd');
   const leaving = new Leaving({ invitation: INVITATION, store: { latest, record: { isLeaving: true } } });
@@ -420,7 +484,7 @@ describe('a flood at the door', () => {
     const kept = ['ab', ''].map((letters, at) => ({ sitting: { ...sittingOf(letters), number: at + 2 } }));
     const shown = [];
     const catchUp = new CatchUp(
-      { store: { kept, latest: kept[1].sitting }, platform: PLATFORM, clock: { nowMs: () => 0 } },
+      { store: { kept, latest: kept[1].sitting, record: {} }, platform: PLATFORM, clock: { nowMs: () => 0 } },
       { show: ({ sitting }) => shown.push(sitting.number) && 1_200 },
     );
     for (const number of [1, 1]) catchUp.showAfter(number);

@@ -120,3 +120,23 @@ test.each([
   await expect(joining).rejects.toMatchObject({ code, message: expect.stringContaining(message) });
   expect(readdirSync(storage)).toEqual([]);
 });
+
+test('a join waits for a `leave` of the same seat, and begins with a new key', async () => {
+  const storage = temporaryFolder();
+  const invitation = await createInvitation({ storage });
+  const options = {
+    invitation,
+    storage,
+    name: 'Anna',
+    transport: createMemoryRelay,
+    seatsMin: 1,
+    confirm,
+    play,
+  };
+  const table = await joinTable(options);
+  await table.start();
+  await playGame([table], 1);
+  const [, again] = await Promise.all([table.leave(), joinTable(options)]);
+  expect([again.isHost, again.status().games]).toEqual([false, 0]);
+  await again.close();
+});
