@@ -33,4 +33,29 @@ export const TABLE_MUTANTS = [
     firstSeed: 1,
     checker: /^progress: /,
   },
+  {
+    name: 'a knocker deletes its key at once, and its approvals stand',
+    file: 'group/lobby/table/running-table.js',
+    find: 'isWithdrawing: isAsking ? true : undefined',
+    replace: 'isWithdrawing: joining.inLobby || joining.unaccepted ? true : undefined',
+    firstSeed: 1,
+    checker: /^left: Guest/,
+  },
+  {
+    name: 'whoever leaves a list that it has not confirmed gives up after ten seconds',
+    file: 'group/lobby/table/running-table.js',
+    find: 'await joining.withdraw();',
+    replace:
+      'await joining.withdraw(), this.#context.clock.after(10_000, () => void this.#end(undefined, true));',
+    firstSeed: 1,
+    checker: /^left: /,
+  },
+  {
+    name: 'a guest who leaves as the host starts ignores the final list',
+    file: 'group/lobby/table/running-table.js',
+    find: 'const isAsking = !isOpenHost &&',
+    replace: 'const isAsking = joining.inLobby === undefined &&',
+    firstSeed: 1,
+    checker: /^left: /,
+  },
 ];

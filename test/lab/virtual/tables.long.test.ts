@@ -16,7 +16,7 @@ test.each(seeds(16))('the random evening %i keeps all promises', async (seed) =>
 });
 
 test('the judge sees the last sitting, and lets only somebody who has missed it use `force`', async () => {
-  const party = new Party({ seed: 1, n: 4, liars: 0, badRelay: 'second', steps: [] });
+  const party = new Party({ seed: 1, n: 4, liars: 0, badRelay: 'second', start: 'plain', steps: [] });
   const { evening, judge, people } = party;
   await party.begin();
   const [absent, ...others] = people;

@@ -28,6 +28,10 @@ export interface Person {
   /** While this is set, the liar's table says nothing. */
   isMute: boolean;
   hasCalledLeave: boolean;
+  /** Set once its `leave` has resolved without `force`. */
+  hasLeft?: boolean;
+  /** The code of its knock, which the others may approve at any later time. */
+  code?: string | undefined;
   hasChosenToPlay: boolean;
   /** When it has first called `leave`, or anybody has first voted against it. */
   goingSinceMs?: number;
@@ -65,7 +69,9 @@ export class Judge {
   }
 
   /** Whether this person has returned too late to count on the last members. They do not wait for somebody whose seat went long ago. */
-  hasMissedEnd({ publicKey, returnedAtMs }: Person): boolean {
+  hasMissedEnd({ device, publicKey, returnedAtMs }: Person): boolean {
+    // Nor do they wait for a knocker, so a bad relay can lose the one time that they show the last sitting.
+    if (this.#endedAtMs !== undefined && device.sittings.length === 0) return true;
     if (this.#endedAtMs === undefined || returnedAtMs === undefined) return false;
     const hadSeat = seatOf(this.history.get(this.latest().number - 1), publicKey) !== undefined;
     return returnedAtMs + (hadSeat ? 0 : RETURN_MS) > this.#endedAtMs;
@@ -76,12 +82,20 @@ export class Judge {
     if (sitting.seats.length === 0) this.#endedAtMs ??= this.#nowMs();
     const last = this.history.get(sitting.number - 1);
     if (last !== undefined && !this.history.has(sitting.number)) this.#checkRest(last, sitting);
+    if (!this.history.has(sitting.number)) this.#checkLeavers(sitting);
     const known = this.history.get(sitting.number) ?? sitting;
     this.history.set(sitting.number, known);
     this.#check(
       toHex(encodeSitting(known)) === toHex(encodeSitting(sitting)),
       `fork: two sittings have the number ${sitting.number}`,
     );
+  }
+
+  /** Called when a `leave` has resolved without `force`. */
+  noteLeft(person: Person): void {
+    const latest = this.latest();
+    person.hasLeft = true;
+    this.#checkLeavers(latest);
   }
 
   noteSignature({ publicKey, device }: Person, { number }: Sitting, signature: Uint8Array): void {
@@ -108,6 +122,14 @@ export class Judge {
 
   #check(isKept: boolean, violation: string): void {
     if (!isKept) this.#violations.add(violation);
+  }
+
+  #checkLeavers(sitting: Sitting | undefined): void {
+    for (const { device, hasLeft, publicKey } of this.#people)
+      this.#check(
+        !(hasLeft && seatOf(sitting, publicKey)),
+        `left: ${device.name} has left, and has a seat in sitting ${sitting?.number}`,
+      );
   }
 
   #checkGames({ device }: Person): void {

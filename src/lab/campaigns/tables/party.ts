@@ -9,12 +9,14 @@ import { badRelayOf, drawLie } from './cheats.ts';
 import type { Device, Rules } from './device.ts';
 import { Evening } from './evening.ts';
 import { Judge, type Person, SEATS_MIN, type Trail } from './judge.ts';
-import type { EveningPlan, StepKind } from './plan.ts';
+import { type EveningPlan, PAUSES_MS, type StepKind } from './plan.ts';
 
 const SEATS_MAX = 12;
 const NEWCOMERS_MAX = 4;
 /** How many changes of its status a lurking liar answers with lies. */
 const LURKS = 6;
+/** How long people take to compare a fingerprint. */
+const READING_MS = [0, 0, 2_000, 15_000];
 
 const rules: Rules = async (group, last, { number, players }, think): Promise<Trail> => {
   const { answers } = await ask(group, 'move', {
@@ -33,6 +35,8 @@ export class Party {
   readonly #plan: EveningPlan;
   /** For each group of a liar, the way to speak past `isMute`. */
   readonly #voices = new WeakMap<SittingGroup, SittingGroup['say']>();
+  /** Those who have left with `force`, which also ends their earlier calls. */
+  readonly #forced = new Set<Person>();
 
   constructor(plan: EveningPlan) {
     const relays = plan.badRelay === 'second' ? { relays: ['bad', 'good'] } : {};
@@ -43,11 +47,23 @@ export class Party {
 
   async begin(): Promise<void> {
     const { evening } = this;
-    const { n, liars, badRelay } = this.#plan;
+    const { n, liars, badRelay, start } = this.#plan;
     const devices = await evening.meet(n, { seatsMax: SEATS_MAX });
     for (const [at, device] of devices.entries()) this.#add(device, at < liars);
+    const leaver = start === 'plain' ? undefined : this.people.at(-1);
+    const stayers = devices.filter((device) => device !== leaver?.device);
+    if (start === 'leaveWhileConfirming') for (const device of devices) this.#readSlowly(device);
+    if (start === 'leaveAtStart') {
+      this.leave(leaver as Person);
+      await evening.world.pass(evening.world.prng.below(80));
+    }
     await this.#call((devices[0] as Device).table.start());
-    await evening.until(() => devices.every(({ status }) => status.state === 'break'));
+    if (start === 'leaveWhileConfirming') {
+      await evening.until(() => (leaver as Person).device.confirms.length > 0);
+      this.leave(leaver as Person);
+    }
+    await evening.until(() => stayers.every(({ status }) => status.state === 'break'));
+    for (const device of devices) device.accepts = () => true;
     const bad = badRelayOf(evening, badRelay === 'only' ? 3 : 50);
     evening.relay = (packet) => {
       const isBad = badRelay === 'only' ? !this.isCalm : packet.relay === 'bad';
@@ -75,9 +91,12 @@ export class Party {
     const person = prng.pick(seated);
     const { device } = person;
     const seat = prng.pick(device.status.seats);
-    const knockers = this.people.filter((one) => one.device.isOpen && one.device.status.state === 'knocking');
+    const inState = (...states: readonly string[]): Person[] =>
+      this.people.filter((one) => one.device.isOpen && states.includes(one.device.status.state));
+    const anyOf = (people: readonly Person[], act: (one: Person) => unknown): unknown =>
+      people.length > 0 && act(prng.pick(people));
     const approve = (voters: readonly Person[]): unknown =>
-      knockers.length > 0 && this.#approve(voters, prng.pick(knockers));
+      anyOf(inState('knocking'), (one) => this.#approve(voters, one));
     const acts: Record<Exclude<StepKind, 'comeBack'>, () => unknown> = {
       ready: () => this.ready([person], true),
       allReady: () => this.ready(seated, true),
@@ -86,10 +105,17 @@ export class Party {
       leaveInGame: () => this.#leaveInGame(person, prng.pick(seated)),
       remove: () => this.remove([person], seat),
       allRemove: () => this.remove(seated, seat),
-      knock: () => this.#knock(`Guest ${'ABCD'[this.people.length - this.#plan.n]}`),
+      knock: () => this.#knock(),
       newPhone: () => this.#knock(seat.name),
       approve: () => approve([person]),
       allApprove: () => approve(seated),
+      lateApprove: () =>
+        anyOf(
+          this.people.filter(({ code }) => code),
+          (one) => this.#approve(seated, one),
+        ),
+      guestLeaves: () => anyOf(inState('knocking', 'confirming'), (one) => this.leave(one)),
+      knockAndLeave: () => this.#knockAndLeave(),
       kill: () => this.#kill(person),
       close: () => this.#call(device.table.close()).then(() => this.#noteAway(person)),
       reload: () => this.reopen(person),
@@ -119,7 +145,9 @@ export class Party {
   leave(person: Person, options: Parameters<Table['leave']>[0] = {}): void {
     person.hasCalledLeave = true;
     person.goingSinceMs ??= this.evening.world.nowMs;
-    person.device.table.leave(options).catch(() => undefined);
+    if (options.force) this.#forced.add(person);
+    const onLeft = (): unknown => this.#forced.has(person) || this.judge.noteLeft(person);
+    person.device.table.leave(options).then(onLeft, () => undefined);
   }
 
   async reopen(person: Person, given: Parameters<Device['open']>[0] = {}): Promise<void> {
@@ -161,9 +189,34 @@ export class Party {
     if (world.prng.chance(1, 2)) this.#kill(other);
   }
 
-  #add(device: Device, isLiar: boolean): void {
+  /** All approve a knocker, in a break or in a game. It leaves before their taps, among them, or when it is asked to confirm. */
+  async #knockAndLeave(): Promise<void> {
+    const { world } = this.evening;
+    const knocker = await this.#knock();
+    if (knocker === undefined) return;
+    if (world.prng.chance(1, 2)) {
+      await this.ready(this.seated, true);
+      await world.until(() => this.seated.some(({ device }) => device.status.state === 'playing'), 3_000);
+    }
+    const isEarly = world.prng.chance(1, 3);
+    if (isEarly) this.leave(knocker);
+    else await this.#approve(this.seated, knocker);
+    await world.pass(world.prng.pick(PAUSES_MS));
+    if (isEarly) await this.#approve(this.seated, knocker);
+    else this.leave(knocker);
+  }
+
+  #readSlowly(device: Device): void {
+    const { world } = this.evening;
+    device.accepts = () =>
+      new Promise((resolve) =>
+        world.after(this.isCalm ? 0 : world.prng.pick(READING_MS), () => resolve(true)),
+      );
+  }
+
+  #add(device: Device, isLiar: boolean): Person {
     const publicKey = device.record?.key.publicKey as string;
-    const person = {
+    const person: Person = {
       device,
       publicKey,
       isLiar,
@@ -186,6 +239,7 @@ export class Party {
         if (!person.isMute) say(message);
       };
     };
+    return person;
   }
 
   /** People tap on pages that have just changed, so refusals are no faults. */
@@ -196,15 +250,22 @@ export class Party {
     await this.evening.world.wait(Promise.all(calls.map((call) => call.catch(refused))));
   }
 
-  async #knock(name: string): Promise<void> {
-    if (this.people.length >= this.#plan.n + NEWCOMERS_MAX) return;
-    this.#add(await this.evening.device(name).open({ name }), false);
+  async #knock(name = `Guest ${'ABCD'[this.people.length - this.#plan.n]}`): Promise<Person | undefined> {
+    if (this.people.length >= this.#plan.n + NEWCOMERS_MAX) return undefined;
+    const person = this.#add(await this.evening.device(name).open({ name }), false);
+    this.#readSlowly(person.device);
     await this.evening.world.pass(1_500);
+    person.code = person.device.status.code;
+    return person;
   }
 
-  async #approve(voters: readonly Person[], { device, publicKey }: Person): Promise<void> {
+  async #approve(
+    voters: readonly Person[],
+    { device, publicKey, code = device.status.code }: Person,
+  ): Promise<void> {
+    if (code === undefined) return;
     for (const { votes } of voters) votes.push({ name: device.name, publicKey });
-    await this.#call(...voters.map((voter) => voter.device.table.approve(device.status.code as string)));
+    await this.#call(...voters.map((voter) => voter.device.table.approve(code)));
   }
 
   #lie(): void {

@@ -16,6 +16,9 @@ const WEIGHTS = {
   newPhone: 1,
   approve: 1,
   allApprove: 2,
+  lateApprove: 1,
+  guestLeaves: 1,
+  knockAndLeave: 2,
   kill: 2,
   close: 1,
   comeBack: 2,
@@ -33,7 +36,8 @@ export type StepKind = keyof typeof WEIGHTS;
 
 /** Small tables have the most edges, and cost the least. */
 const SIZES = [4, 3, 5, 4, 7, 2, 4, 6, 5, 10, 4, 8, 4, 9, 5, 12];
-const PAUSES_MS = [0, 0, 60, 300, 1_200, 4_000];
+export const PAUSES_MS = [0, 0, 60, 300, 1_200, 4_000];
+const STARTS = ['plain', 'plain', 'leaveAtStart', 'leaveWhileConfirming'] as const;
 
 export interface EveningScenario {
   readonly seed: number;
@@ -47,6 +51,8 @@ export interface EveningPlan {
   readonly liars: number;
   /** `only`: the one relay is bad until the steps end. `second`: a bad relay works beside an honest one, to the end. */
   readonly badRelay: 'only' | 'second';
+  /** Whether the last guest leaves as the host starts, or while all compare the first fingerprint. */
+  readonly start: (typeof STARTS)[number];
   readonly steps: readonly { readonly kind: StepKind; readonly pauseMs: number }[];
 }
 
@@ -63,5 +69,6 @@ export function planOfEvening({
     pauseMs: prng.pick(PAUSES_MS),
   }));
   const liars = prng.chance(1, 4) ? 0 : faultyMax(n);
-  return { seed, n, liars, badRelay: prng.chance(1, 3) ? 'second' : 'only', steps };
+  const badRelay = prng.chance(1, 3) ? 'second' : 'only';
+  return { seed, n, liars, badRelay, start: prng.pick(STARTS), steps };
 }
