@@ -28,7 +28,9 @@ export function Break({ seat }: { seat: Seat }) {
 export function removableAt(seat: Seat): string[] {
   const { seats, member = '' } = seat.status();
   const { away, spare } = presenceAt(seat);
-  const open = seats.filter((one) => away.includes(one.member) && !one.against.includes(member));
+  const open = seats.filter(
+    (one) => away.includes(one.member) && !one.isConfirming && !one.against.includes(member),
+  );
   return away.length > spare ? [] : open.map((one) => one.member);
 }
 
@@ -75,8 +77,12 @@ const few = (seat: Seat, members: readonly string[]): string =>
 
 function progressOf(seat: Seat): string {
   const { seats, member } = seat.status();
-  const { away, spare } = presenceAt(seat);
-  if (away.length > spare) return `Waiting for ${few(seat, away)} to connect.`;
+  const { away, checking, spare } = presenceAt(seat);
+  const gone = away.filter((one) => !checking.includes(one));
+  if (away.length > spare)
+    return gone.length > 0
+      ? `Waiting for ${few(seat, gone)} to connect.`
+      : `Waiting for ${few(seat, away)} to check the code.`;
   const { playersMin } = seat.terms;
   const those = (isMeant: (one: (typeof seats)[number]) => unknown) =>
     seats.filter(isMeant).map((one) => one.member);
@@ -89,7 +95,7 @@ function progressOf(seat: Seat): string {
   const names = few(seat, undecided);
   if (undecided.length <= spare && willing.length >= playersMin)
     return `The game begins within 20 seconds, with or without ${names}.${stay}`;
-  const offline = away.length > 0 ? ` No connection to ${few(seat, away)}.` : '';
+  const offline = gone.length > 0 ? ` No connection to ${few(seat, gone)}.` : '';
   return `Waiting for ${names}.${offline}${stay}`;
 }
 

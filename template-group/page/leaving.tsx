@@ -44,7 +44,9 @@ export function Exits({ seat }: { seat: Seat }) {
 export function VoteOut({ seat }: { seat: Seat }) {
   const { state, seats, member = '' } = seat.status();
   const { away, spare } = presenceAt(seat);
-  const connected = seats.filter((one) => one.member !== member && !away.includes(one.member));
+  const connected = seats.filter(
+    (one) => one.member !== member && (one.isConfirming || !away.includes(one.member)),
+  );
   if ((state !== 'break' && state !== 'leaving') || spare === 0 || away.length > spare) return null;
   return (
     <details>

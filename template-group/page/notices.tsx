@@ -49,8 +49,9 @@ const STALL =
   'The game needs more pages to answer, although they are connected. You can wait, or begin again.';
 
 function absenceOf(seat: Seat): string {
-  const { away } = presenceAt(seat);
-  const who = away.length > 0 ? listOf(seat, away) : 'the others';
+  const { away, checking } = presenceAt(seat);
+  const gone = away.filter((one) => !checking.includes(one));
+  const who = gone.length > 0 ? listOf(seat, gone) : 'the others';
   return `No connection to ${who}. Either too few players are here, or the seats have changed too often while you were away. Whoever has only closed the page can return by the link. If the others are playing on without you, leave, and ask to join again.`;
 }
 

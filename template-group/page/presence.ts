@@ -13,6 +13,8 @@ const STALL_MS = 30_000;
 export interface Presence {
   /** The members without a connection. */
   readonly away: readonly string[];
+  /** Those of them whose page is open, and asks its player to check the list. */
+  readonly checking: readonly string[];
   /** Without how many members the table goes on. */
   readonly spare: number;
   /** The members for whose pages the game has waited for some seconds. */
@@ -45,6 +47,7 @@ export function presenceAt({ state, status }: Seat): Presence {
 
   const isPlaying = step === 'playing';
   const absent = seats.filter(({ isPresent }) => !isPresent).map(({ member }) => member);
+  const checking = seats.filter(({ isConfirming }) => isConfirming).map(({ member }) => member);
   const spare = unanimous ? 0 : Math.floor((seats.length - 1) / 3);
   const isPaused = absent.length > spare;
   // For the first seconds of a list, all its seats count as present.
@@ -56,10 +59,12 @@ export function presenceAt({ state, status }: Seat): Presence {
 
   let halt: Presence['halt'];
   if (isHeldUp && hasLasted(`stall ${waitingFor}`, STALL_MS)) halt = 'stall';
-  if (isPaused && hasLasted('pause', patienceMs)) halt = 'absence';
+  const gone = absent.filter((member) => !checking.includes(member));
+  if (gone.length > spare && hasLasted('pause', patienceMs)) halt = 'absence';
   if (error !== undefined || (isPlaying && state.error !== undefined)) halt = 'error';
   return {
     away: absent.filter((member) => hasLasted(`away ${member}`, MOMENT_MS)),
+    checking,
     spare,
     awaited: waitingFor.filter((member) => hasLasted(`awaited ${member}`, MOMENT_MS)),
     halt,

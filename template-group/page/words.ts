@@ -32,6 +32,7 @@ export function noteOn(seat: Seat, member: string | undefined, viewer?: string):
   const own = seats.find((one) => one.member === member);
   if (own === undefined) return 'has left';
   const notes = [
+    own.isConfirming && 'checking the code',
     presenceAt(seat).away.includes(own.member) && 'away',
     own.isLeaving && 'leaving',
     (state === 'playing' ? own.plays !== true : own.plays === false) && 'sits out',

@@ -144,8 +144,9 @@ function Opponents({ table, game }: Props): ReactNode {
   const members = [...game.hands.keys()];
   const own = members.indexOf(table.status().member ?? '');
   const others = own < 0 ? members : [...members.slice(own + 1), ...members.slice(0, own)];
-  const { away } = presenceAt(table);
+  const { away, checking } = presenceAt(table);
   function noteOn(member: string): string {
+    if (checking.includes(member)) return 'checking the code';
     if (away.includes(member)) return 'away';
     if (game.gaveUp.includes(member)) return 'gave up';
     return member === game.knocker ? 'knocked' : '';

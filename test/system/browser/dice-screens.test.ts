@@ -204,7 +204,7 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
   await page.waitForSelector('#check');
   await look(page, 'check-of-12');
   await press(page, 'Yes to both: play');
-  await page.getByText('Waiting for 11 players to connect').waitFor();
+  await page.getByText('Waiting for 11 players to check the code').waitFor();
   await look(page, 'break-of-12');
   isChecking = true;
   others.forEach(act);

@@ -207,6 +207,18 @@ test('one tap plays again without an absent player, but not after a short absenc
   expect(button('Go on without Dan')).toBeUndefined();
 });
 
+test('a player who is checking the code is not called away, and gets no button against it', async () => {
+  const checking = { ...AWAY, isConfirming: true };
+  const { show, after, button } = open(FOUR);
+  await show({ seats: { Dan: checking } });
+  const text = await after(5);
+  expect(text).toContain('checking the code');
+  expect(text).not.toMatch(/No connection|away/);
+  expect(button('Play again without Dan')).toBeUndefined();
+  await show({ seats: { Cleo: checking, Dan: checking } });
+  expect(await after(600)).toContain('Waiting for Cleo and Dan to check the code.');
+});
+
 test('players and leavers can vote out a connected player, but not in a game', async () => {
   const { show, after, tap, button, main } = open(FOUR);
   const unfold = () =>
