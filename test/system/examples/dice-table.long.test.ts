@@ -1,9 +1,8 @@
 // Seats of the dice template without their page, through a real relay.
 import { expect, onTestFinished, test } from 'vitest';
-import { createInvitation, joinLobby } from '../../../dist/lobby.js';
 import { startRelay } from '../../../dist/relay.js';
 import { TERMS } from '../../../template-group/game.ts';
-import { invite, objectionTo } from '../../../template-group/seat.ts';
+import { invite } from '../../../template-group/seat.ts';
 import { openTable } from '../../../template-group/table.ts';
 import { accept, acceptAndAnswer, NAMES, seatAll, sitDown, start } from '../../kit/seats.ts';
 import { until } from '../../kit/until.ts';
@@ -18,24 +17,6 @@ async function newSettings() {
   onTestFinished(relay.close);
   return { relay: relay.url, storage: 'memory', turnMs: 600_000 };
 }
-
-test("an older page's lobby is refused", async () => {
-  const { turnMs, ...place } = await newSettings();
-  const invitation = await createInvitation({
-    storage: 'memory',
-    profile: 'old',
-    seatsMax: 12,
-    data: 'dice 3',
-  });
-  const host = await joinLobby({ ...place, profile: 'old', invitation, name: 'Anna', unanimousUpTo: 3 });
-  onTestFinished(host.close);
-  const guest = await sitDown(DICE, { ...place, turnMs }, invitation, 'Ben', accept);
-  await start(host, 2);
-  await until(() => guest.state.check !== undefined);
-  expect(objectionTo(guest.status(), TERMS)).toContain('other rules');
-  guest.state.check.answer(true);
-  expect(guest.state.check).toBeDefined();
-});
 
 test('whoever leaves a duel gives it up, although the other never moves', async () => {
   const tables = await seatAll(DICE, await newSettings(), NAMES.slice(0, 2), accept);

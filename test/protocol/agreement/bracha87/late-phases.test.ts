@@ -53,7 +53,16 @@ describe('the class without a last phase', () => {
     const member = make(0);
     member.restore([vote(40, 0), vote(500, 1, 'echo')]);
     expect(member.handle(1, vote(41, 1))).toEqual([]);
+    expect(member.handle(1, vote(494, 1))).toEqual([]);
     expect(member.handle(1, vote(495, 1))).toMatchObject([{ kind: 'broadcast' }]);
+  });
+
+  test("an echo of a liar's message does not move the window", () => {
+    const member = make(0);
+    member.restore([vote(40, 0), vote(500, 1, 'echo')]);
+    member.handle(3, vote(500, 3));
+    member.handle(1, vote(500, 3, 'echo'));
+    expect(member.handle(2, vote(495, 2))).toHaveLength(1);
   });
 
   test('the default is still 256 phases, with the same bytes', () => {
