@@ -5,7 +5,7 @@ export const TABLE_MUTANTS = [
     file: 'group/lobby/table/seating.js',
     find: '[staying, kept].find(canGoOn) ?? last.seats',
     replace: 'staying',
-    firstSeed: 18,
+    firstSeed: 5,
     checker: /^(stranded|progress): /,
   },
   {
@@ -14,7 +14,7 @@ export const TABLE_MUTANTS = [
     find: '}\n    get isBreak()',
     replace:
       'if (this.leavers.size > 0) for (const { name } of sitting.seats) this.answered.add(name); }\n get isBreak()',
-    firstSeed: 19,
+    firstSeed: 5,
     checker: /^(stranded|progress): /,
   },
   {
@@ -38,7 +38,7 @@ export const TABLE_MUTANTS = [
     file: 'group/lobby/table/running-table.js',
     find: 'isWithdrawing: isAsking ? true : undefined',
     replace: 'isWithdrawing: joining.inLobby || joining.unaccepted ? true : undefined',
-    firstSeed: 1,
+    firstSeed: 2,
     checker: /^left: Guest/,
   },
   {
@@ -47,7 +47,7 @@ export const TABLE_MUTANTS = [
     find: 'await joining.withdraw();',
     replace:
       'await joining.withdraw(), this.#context.clock.after(10_000, () => void this.#end(undefined, true));',
-    firstSeed: 1,
+    firstSeed: 4,
     checker: /^left: /,
   },
   {
@@ -55,7 +55,7 @@ export const TABLE_MUTANTS = [
     file: 'group/lobby/table/running-table.js',
     find: 'const isAsking = !isOpenHost &&',
     replace: 'const isAsking = joining.inLobby === undefined &&',
-    firstSeed: 1,
+    firstSeed: 9,
     checker: /^left: /,
   },
 ];
