@@ -16,19 +16,13 @@ export async function openTable<Result>(
   platform: GroupPlatform,
   internals: TableInternals = {},
 ): Promise<Table<Result>> {
-  return (await openPlanned(planOfTable(given as TableOptions), platform, internals)) as Table<Result>;
-}
-
-async function openPlanned(
-  options: TablePlan,
-  platform: GroupPlatform,
-  internals: TableInternals,
-): Promise<Table> {
-  const { invitation, store, name } = await openSeat(options, platform, 'joinTable');
+  const options = planOfTable(given as TableOptions);
+  async function open(plan: TablePlan, reopen?: () => Promise<Table>): Promise<Table> {
+    const { invitation, store, name } = await openSeat(plan, platform, 'joinTable');
+    return new RunningTable(plan, invitation, store, platform, { ...internals, reopen }).open(name);
+  }
   const confirm = (): Promise<boolean> => new Promise(() => undefined);
-  const reopen = (): Promise<Table> =>
-    openPlanned({ ...options, name: undefined, confirm }, platform, internals);
-  return new RunningTable(options, invitation, store, platform, { ...internals, reopen }).open(name);
+  return (await open(options, () => open({ ...options, name: undefined, confirm }))) as Table<Result>;
 }
 
 /** @throws QuorumcastError ERR_USAGE, ERR_CONFIG */
