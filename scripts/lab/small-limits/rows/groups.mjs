@@ -156,6 +156,7 @@ export const REASONS = {
   'a cache: what is dropped is computed again': [['group/lobby/table/', 'SEAT_NAMES_MAX']],
   'it only delays a warning': [['group/books/', 'TOPICS_MAX']],
   'the person is asked again, and nothing is accepted unasked': [['group/lobby/table/', 'DECLINED_MAX']],
+  'a forgotten key can be listed again, but has no votes': [['group/lobby/table/', 'DEPARTED_MAX']],
   'a transport may lose any packet, as the relays of all campaigns do': [
     ['group/transports/', 'BACKLOG_BYTES_MAX'],
     ['group/transports/', 'EARLY_PACKETS_MAX'],
