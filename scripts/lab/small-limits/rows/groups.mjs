@@ -89,8 +89,8 @@ export const LIMITS = {
     in: 'group/lobby/table/',
     constant: 'CHANGES_MAX',
     small: 2,
-    at: '[...store.kept, next]',
-    when: 'next.sitting.isChange && store.kept.filter(({ sitting }) => sitting.isChange).length >= CHANGES_MAX',
+    at: '[...kept, next]',
+    when: 'next.sitting.isChange && kept.filter(({ sitting }) => sitting.isChange).length >= CHANGES_MAX',
   },
   'votes at a table': {
     in: 'group/lobby/table/',
