@@ -32,13 +32,12 @@ export const fileDefining = (place, constant) => fileWith(place, `const ${consta
  *
  * @param {string} name @param {import('./table.mjs').Limit} limit @returns {import('../patched-copy.mjs').Patch[]}
  */
-export function patchesOf(
-  name,
-  { in: place, constant, small, beside, at, instead = at, atIn = place, when = 'true' },
-) {
+export function patchesOf(name, limit) {
+  const { in: place, constant, small, beside, besideIn = place } = limit;
+  const { at, instead = at, atIn = place, when = 'true' } = limit;
   const values = { ...(constant !== undefined && small !== undefined && { [constant]: small }), ...beside };
   const shrinking = Object.entries(values).map(([each, value]) => {
-    const file = fileDefining(place, each);
+    const file = fileDefining(each === constant ? place : besideIn, each);
     const [definition] = new RegExp(`const ${each} = [^;]+;`).exec(builtText(file)) ?? [''];
     return { file, find: definition, replace: `const ${each} = ${value};` };
   });

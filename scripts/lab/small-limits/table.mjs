@@ -9,7 +9,8 @@ import * as groups from './rows/groups.mjs';
  * @property {string} in the folder or file below `dist/` that defines `constant`
  * @property {string} [constant]
  * @property {number | string} [small] its value in a campaign, or the code for that. Without one, crossings are only counted
- * @property {Record<string, number | string>} [beside] other constants of that place, which must shrink with it
+ * @property {Record<string, number | string>} [beside] other constants, which must shrink with it
+ * @property {string} [besideIn] the folder or file that defines those. Default: `in`
  * @property {string} at a whole expression of the built code. Evaluating it crosses the limit
  * @property {string} [instead] replaces `at`, where that would not follow the small value
  * @property {string} [atIn] the folder or file that has `at` once. Default: `in`

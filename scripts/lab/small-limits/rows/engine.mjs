@@ -40,6 +40,9 @@ export const LIMITS = {
     in: 'protocol/member/skip-ahead.js',
     constant: 'HOLDER_TICKS',
     small: 10,
+    // Holders then send slowly.
+    beside: { LINK_BYTES_BUSY: 0 },
+    besideIn: 'node/engine/',
     at: 'triesHolder && !isOverdue',
     when: 'triesHolder && isOverdue',
   },
