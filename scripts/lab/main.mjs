@@ -12,6 +12,10 @@ const RUNS = {
     'scripts/lab/long-life.mjs',
     'members that outlive their memory of decisions, with absences, crashes and a liar',
   ],
+  periods: [
+    'scripts/lab/periods.mjs',
+    'hostile and timely periods in turn, after each of which the order must recover',
+  ],
   ledger: ['scripts/lab/ledger.mjs', 'one simulated ledger run, or a fault at every write'],
   epochs: ['scripts/lab/epochs.mjs', 'hundreds of epoch changes in virtual time'],
   changes: ['scripts/lab/changes.mjs', 'one simulated run of changes with a quorum'],
