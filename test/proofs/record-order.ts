@@ -32,8 +32,13 @@ export interface HandoverAct {
 
 /** A step of the specification, or the moment at which the member has made a mark. */
 type Event =
-  | { readonly step: unknown; readonly cutRound?: number; readonly derived?: object }
-  | { readonly made: Mark };
+  | { readonly step: unknown; readonly at?: number; readonly cutRound?: number; readonly derived?: object }
+  | { readonly made: Mark; readonly at?: number };
+
+/** The assumptions about time under which a run is checked: the fields of `History` in `proofs/Spec/Timing.lean`. */
+export type Timing = Readonly<
+  Record<'horizon' | 'stable' | 'delay' | 'pause' | 'shortest' | 'ceiling', number>
+>;
 
 /** One `TotalOrder`. A member gets a new one when it restarts or skips. */
 interface Life {
@@ -50,16 +55,21 @@ interface Life {
 /** Records all orders of a run, which must come from `make`. */
 export class OrderRecorder {
   readonly #lives: Life[] = [];
-  readonly #code: Code;
+  readonly #code: Pick<Code, 'TotalOrder'>;
   /** By member: its newest order. */
   readonly #orders = new Map<number, TotalOrder>();
   readonly #acts: object[] = [];
   /** By the content of a handover: the last cut of the member that was the first to act on that handover. */
   readonly #lastCuts = new Map<string, object>();
+  /** The sender and the instance of each delivered message. */
+  readonly #messages = new Map<string, readonly [number, number]>();
+  readonly #clock: (() => number) | undefined;
   #committee: Committee | undefined;
 
-  constructor(code: Code) {
+  /** With a `clock`, which must return a later time at each call, it records each step as it happens, with its time. */
+  constructor(code: Pick<Code, 'TotalOrder'>, clock?: () => number) {
     this.#code = code;
+    this.#clock = clock;
   }
 
   readonly make = (options: OrderOptions): TotalOrder => {
@@ -70,10 +80,18 @@ export class OrderRecorder {
     let move = from === undefined ? 'take' : 'resume';
     let round = Math.max(1, life.fromRound);
 
+    const record = (event: Event): void => void life.events.push({ ...event, at: this.#clock?.() });
     const recordProgress = (): void => {
-      life.events.push({ step: { [move]: { taken: committee.ids.map((id) => order.next(id) - 1) } } });
+      record({ step: { [move]: { taken: committee.ids.map((id) => order.next(id) - 1) } } });
       move = 'take';
-      for (; round < order.round; round += 1) life.events.push({ step: 'advance' });
+      for (; round < order.round; round += 1) record({ step: 'advance' });
+    };
+    const recordDelivery = (sender: NodeId, instance: number, messages: boolean): void => {
+      if (this.#clock === undefined) return;
+      if (messages) this.#messages.set(`${sender} ${instance}`, [sender, instance]);
+      // A member has resumed only once it has all that the marks of its checkpoint have seen.
+      const isHere = (last: number, of: number): boolean => last < order.next(committee.member(of));
+      if (from === undefined || from.marks.every(({ vote }) => vote.seen.every(isHere))) recordProgress();
     };
     const recordMark = (
       author: NodeId,
@@ -86,27 +104,32 @@ export class OrderRecorder {
     const derive = (): object => {
       const period = committee.n * (committee.n - order.resting.length);
       const leaders = Array.from({ length: period }, (_, at) => order.leader(at));
-      return { leaders, checkpoint: JSON.stringify(order.checkpoint()), successor: order.successor };
+      const resting = order.resting.map(({ member }) => member);
+      return { leaders, resting, checkpoint: JSON.stringify(order.checkpoint()), successor: order.successor };
     };
     const onCut = (): void => {
       const { round: cutRound, cut: upTo } = order.decided;
       recordProgress();
-      life.events.push({ step: { decide: { cut: { round: cutRound, upTo } } }, cutRound, derived: derive() });
+      record({ step: { decide: { cut: { round: cutRound, upTo } } }, cutRound, derived: derive() });
     };
 
     const order: TotalOrder = new (class extends this.#code.TotalOrder {
       override deliver(sender: NodeId, instance: number, mark: Mark | undefined, messages: boolean) {
         recordMark(sender, instance, mark, true);
-        return super.deliver(sender, instance, mark, messages);
+        const cuts = super.deliver(sender, instance, mark, messages);
+        recordDelivery(sender, instance, messages);
+        return cuts;
       }
       override hear(sender: NodeId, instance: number, mark: Mark | undefined, messages: boolean) {
         recordMark(sender, instance, mark, false);
-        return super.hear(sender, instance, mark, messages);
+        const cuts = super.hear(sender, instance, mark, messages);
+        if (cuts.length > 0) recordDelivery(sender, instance, false);
+        return cuts;
       }
       override mark(next?: string): Mark {
         recordProgress();
         const made = super.mark(next);
-        life.events.push({ made });
+        record({ made });
         return made;
       }
     })({ ...options, onCut });
@@ -128,27 +151,37 @@ export class OrderRecorder {
     this.#acts.push({ member, isSwitch, handover: { last, successor }, content });
   }
 
-  /** `isScripted`: a test has made up the marks, so the recorded members need not explain them. */
-  recording(label: string, faulty: readonly number[], isScripted = false): Recording {
+  /** `isScripted`: a test has made up the marks, so the recorded members need not explain them. `timing` needs a clock. */
+  recording(label: string, faulty: readonly number[], isScripted = false, timing?: Timing): Recording {
     const lives = this.#lives.filter(({ self }) => !faulty.includes(self));
     const marks = marksOf(lives, faulty);
     /** By round: the steps of the first member that made this cut, and the number of its cuts. */
     const histories = new Map([[0, { steps: [] as unknown[], cuts: 0 }]]);
     const derived = new Set<string>();
+    const sent = marks.map(() => 0);
+    const timedLives: { member: number; times: unknown[] }[] = [];
     const members = lives.map((life) => {
+      const times = [];
+      timedLives.push({ member: life.self, times });
+      const indexOf = (made: Mark): number =>
+        marks.findIndex((mark) => isSame(mark, placed(made, life.self, mark.place)));
       const history = histories.get(life.fromRound);
       if (history === undefined) throw new Error(`${label}: no correct member cut round ${life.fromRound}`);
       const steps = [...history.steps];
       let { cuts } = history;
       derived.add(JSON.stringify({ cuts, ...life.derived }));
-      for (const event of life.events) {
+      for (const [position, event] of life.events.entries()) {
         if ('made' in event) {
           // A node acts on its own mark at once, but sends it only when that turn is durable. If the mark never left, a
-          // crash has undone that turn and all later ones.
-          if (!marks.some((mark) => isSame(mark, placed(event.made, life.self, mark.place)))) break;
+          // crash has undone that turn and all later ones, unless a later mark has taken its place.
+          const index = indexOf(event.made);
+          if (index >= 0) sent[index] = event.at;
+          else if (!life.events.slice(position).some((later) => 'made' in later && indexOf(later.made) >= 0))
+            break;
           continue;
         }
         steps.push(event.step);
+        times.push(event.at);
         if (event.cutRound === undefined) continue;
         cuts += 1;
         derived.add(JSON.stringify({ cuts, ...event.derived }));
@@ -165,6 +198,10 @@ export class OrderRecorder {
       members,
       isScripted,
       acts: this.#acts,
+      times:
+        timing === undefined
+          ? null
+          : { ...timing, lives: timedLives, sent, messages: [...this.#messages.values()] },
     };
     return { label, run: { order: withNumberedDigests(order) } };
   }
