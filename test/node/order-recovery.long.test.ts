@@ -46,12 +46,11 @@ describe('after links have failed at the start of each round', () => {
     expect(await scene.timeToOrder(scene.correct.length, 10_000)).toBeLessThan(10_000);
   });
 
-  test.each(variants([4, 5, 6, 7]))(
-    '%i members with full backlogs order within as many pauses',
-    async (n) => {
-      expect(await recoveryFromPause(n, 3_000, n * 3_200)).toBeLessThan(n * 3_200);
-    },
-  );
+  test.each(variants([4, 5, 6, 7]))('%i members with full backlogs order within a few pauses', async (n) => {
+    // One for each leader. Marks have taken up to a pause, so each silent leader may cost 2.5 more.
+    const withinMs = (n + 2.5 * Math.floor((n - 1) / 3)) * 3_200;
+    expect(await recoveryFromPause(n, 3_000, withinMs)).toBeLessThan(withinMs);
+  });
 
   // CI runs the test above in its place.
   test('for hours, four members order within ten minutes', { skip: !FULL_SIZE }, async () => {

@@ -16,7 +16,7 @@ const LENGTH_MS_MIN = 500;
 /** What any recovery may take: new links, requests for lost messages, and the usual timeouts for liars that lead. */
 const RECOVERY_MS = 10_000;
 /** A member's pause between marks is at most this share of the time without a cut. */
-const PAUSE_SHARE = 1 / 64;
+const PAUSE_SHARE = 1 / 32;
 /** After this many messages, members have forgotten how long their marks took in a hostile period. */
 const CALM_MESSAGES = 16;
 
@@ -105,7 +105,7 @@ async function beHostile(scene: Scene, { hostility, lengthMs }: Period): Promise
     await scene.restart(prng.pick(correct));
     return false;
   });
-  const allowedMs = RECOVERY_MS + 2 * ids.length * PAUSE_SHARE * (world.nowMs - startMs);
+  const allowedMs = RECOVERY_MS + ids.length * PAUSE_SHARE * (world.nowMs - startMs);
   await stagger(
     scene,
     pauseMs,
