@@ -71,7 +71,7 @@ export const SUITES = [
       '(?:node24|newest)$',
       'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
       'test/system/(?:deploy/relay|signed-statements)',
-      'test/system/examples/(?:cards|ceremony|dice|relay|signing|sore|untimed)',
+      'test/system/examples/(?:cards|ceremony|dice|relay|sidecar|signing|sore|untimed)',
       'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|signing|table|websocket)',
       'test/released/0\\.(?![1-5]\\.)',
     ),
