@@ -93,3 +93,7 @@ test.each(
     runQuorum({ hasShortLogs: false, ...plan, seed }),
   );
 });
+
+test('a member at risk keeps holding its messages while a restart makes the support for a change lapse', async () => {
+  expect((await runQuorum({ seed: 2, n: 4, hasShortLogs: true })).violations).toEqual([]);
+});

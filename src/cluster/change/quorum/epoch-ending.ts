@@ -158,6 +158,7 @@ export class EpochEnding {
   handover: Handover | undefined;
   /** Whether new broadcasts must wait, because the change could drop them or the order has ended. */
   isHolding = false;
+  #holdsUntilMs = Number.NEGATIVE_INFINITY;
   readonly #options: EpochEndingOptions;
   readonly #epoch: ClusterNode['current'];
   readonly #cluster: ClusterDefinition;
@@ -376,7 +377,10 @@ export class EpochEnding {
     if (due.length > 0 && carried.every(({ dueMs }) => dueMs === undefined)) this.#noteSeals();
     for (const one of this.#stored) one.dueMs = due.includes(one) ? (one.dueMs ?? this.#nowMs) : undefined;
     const isAtRisk = ({ definition }: Carried): boolean => readiness.isAtRisk(name, definition);
-    this.isHolding = due.some(isAtRisk) || orderer?.ending.end !== undefined;
+    if (due.some(isAtRisk)) this.#holdsUntilMs = this.#nowMs + AT_RISK_MS;
+    // Support lapses while a peer restarts, but marks that rely on this member's readiness may still end the epoch.
+    const isWary = carried.some(isAtRisk) && this.#nowMs < this.#holdsUntilMs;
+    this.isHolding = isWary || orderer?.ending.end !== undefined;
     const ready = due.filter((one) =>
       orderer?.isOrdered(id, isAtRisk(one) ? publisher.lastSeq : (this.#notes?.lastSeq ?? 0)),
     );
