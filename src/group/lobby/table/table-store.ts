@@ -14,6 +14,8 @@ export interface StoredVote extends Holder {
   readonly isForAbsence: boolean;
   /** The wall clock at the end of the sitting in which it was cast. */
   readonly atMs?: number;
+  /** The wall clock at a recent knock of the key. Votes of 0.11.0 have none. */
+  readonly heardAtMs?: number;
 }
 
 export interface StoredChoice {

@@ -82,6 +82,29 @@ describe('a knocker', () => {
     await scene.until(() => zoe.status.state === 'break');
   });
 
+  test('whose knock has lapsed while the pages were closed has no approvals, and a replay revives none', async () => {
+    const { scene, people, zoe, key, release } = await approvedInGame();
+    for (const one of [zoe, ...people]) one.kill();
+    await scene.pass(11_000);
+    replayKnock(scene, key);
+    for (const one of people) await one.open();
+    await scene.pass(5_000);
+    expect(people.map(approvals)).toEqual([[0], [0]]);
+    release();
+    await expectToGoOn(scene, people);
+  });
+
+  test('that has waited for long keeps its approvals across reloads', async () => {
+    const { scene, people, zoe, release } = await approvedInGame();
+    await scene.pass(60_000);
+    for (const one of people) one.kill();
+    await scene.pass(4_000);
+    for (const one of people) await one.open();
+    await scene.pass(15_000);
+    release();
+    await scene.until(() => zoe.status.state === 'break');
+  });
+
   test.each([-400, -100, 0, 100, 400])('leaves %i ms after the last approval', async (afterMs) => {
     const scene = new Scene({ isIdle: true });
     const people = await scene.begin(2);
