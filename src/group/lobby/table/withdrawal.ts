@@ -4,6 +4,7 @@
  * Invariants:
  * - Silence ends the wait only for a person whom neither a host nor a table has ever answered. Anybody else may have a seat by now.
  * - Unless every seat has sent a final receipt, the wait outlasts the knock, so that the approvals of the other seats have lapsed.
+ * - Answers stand in for receipts only if they show the highest list, come while no member has doubts, and span the whole wait.
  *
  * Such a person can check no list. So this protects the table from honest people's timing, and not from whoever forges the door's answers.
  */
@@ -16,14 +17,22 @@ import { type Holder, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
 /** Longer than a knock lasts. Ticks are counted in place of time, since a device that has slept has heard nothing. */
 const PATIENCE_TICKS = 15;
 
+/** What the door has said about one list. Seats are named by their keys. */
+interface Heard {
+  readonly list: Sitting;
+  /** The seats that have sent a final receipt. */
+  readonly finals: Set<string>;
+  /** The seats whose latest receipt is not final. A member that is cut off sends final ones until it notices. */
+  readonly doubters: Set<string>;
+  /** The first and the last of the latest answers with this list that have come without a gap or a lost connection. */
+  answers?: { readonly firstTick: number; readonly lastTick: number } | undefined;
+}
+
 export class Withdrawal {
   readonly #context: TableContext;
   readonly #joining: Joining;
-  /** For one list, by the key of each seat that has sent a receipt: whether that was final. */
-  #receipts: { readonly list: Sitting; readonly byKey: Map<string, boolean> } | undefined;
+  #heard: Heard | undefined;
   #ticks = 0;
-  /** The latest ticks in a row at which the door was connected, and had answered lately. */
-  #answeredTicks = 0;
   /** The latest ticks in a row at which the door was connected. */
   #connectedTicks = 0;
 
@@ -39,27 +48,36 @@ export class Withdrawal {
     if (!mayHaveSeat)
       return hasLeftLobby || this.#joining.hasSeenEnd || this.#connectedTicks >= PATIENCE_TICKS;
     if (shown === undefined) return false;
-    const receipts = [...this.#receiptsFor(shown).values()];
-    const finals = receipts.filter((isFinal) => isFinal).length;
-    if (finals === shown.seats.length) return true;
+    const { finals, answers } = this.#heardOf(shown);
+    if (finals.size === shown.seats.length) return true;
     const { isUnanimous, quorum } = thresholdsAt(shown);
-    if (finals >= (isUnanimous ? 1 : quorum)) return this.#ticks >= PATIENCE_TICKS;
+    if (finals.size >= (isUnanimous ? 1 : quorum)) return this.#ticks >= PATIENCE_TICKS;
     // Members of 0.11.0 send no receipts.
-    return finals === receipts.length && this.#answeredTicks >= PATIENCE_TICKS;
+    return answers !== undefined && answers.lastTick - answers.firstTick >= PATIENCE_TICKS;
   }
 
   /** The seats whose final receipt is missing. */
   get awaited(): readonly Holder[] {
     const { shown } = this.#joining;
-    return shown?.seats.filter(({ publicKey }) => this.#receiptsFor(shown).get(publicKey) !== true) ?? [];
+    return shown?.seats.filter(({ publicKey }) => !this.#heardOf(shown).finals.has(publicKey)) ?? [];
   }
 
   /** Called about once a second while this person is withdrawing. */
   tick(isConnected: boolean): void {
-    const isAnswered = this.#joining.shown !== undefined && !this.#joining.isUnanswered;
     this.#ticks += 1;
     this.#connectedTicks = isConnected ? this.#connectedTicks + 1 : 0;
-    this.#answeredTicks = isConnected && isAnswered ? this.#answeredTicks + 1 : 0;
+    if (!isConnected && this.#heard !== undefined) this.#heard.answers = undefined;
+  }
+
+  /** Called for each sitting that the door shows while this person is withdrawing. */
+  noteAnswer({ number }: Sitting): void {
+    const { shown, patienceMs } = this.#joining;
+    if (number !== shown?.number) return;
+    const heard = this.#heardOf(shown);
+    if (heard.doubters.size > 0) return;
+    const { answers } = heard;
+    const goesOn = answers !== undefined && this.#ticks - answers.lastTick <= patienceMs / 1_000;
+    heard.answers = { firstTick: goesOn ? answers.firstTick : this.#ticks, lastTick: this.#ticks };
   }
 
   async hear(
@@ -69,13 +87,17 @@ export class Withdrawal {
     const { shown } = this.#joining;
     if (leaver !== this.#context.store.publicKey || listNumber !== shown?.number || !seatOf(shown, publicKey))
       return;
-    const receipts = this.#receiptsFor(shown);
-    const known = receipts.get(publicKey);
-    if (known !== true && known !== isFinal && (await isAuthentic('known'))) receipts.set(publicKey, isFinal);
+    const { finals, doubters } = this.#heardOf(shown);
+    const isKnown = isFinal ? finals.has(publicKey) && !doubters.has(publicKey) : doubters.has(publicKey);
+    if (isKnown || !(await isAuthentic('known'))) return;
+    if (isFinal) {
+      finals.add(publicKey);
+      doubters.delete(publicKey);
+    } else doubters.add(publicKey);
   }
 
-  #receiptsFor(list: Sitting): Map<string, boolean> {
-    if (this.#receipts?.list !== list) this.#receipts = { list, byKey: new Map() };
-    return this.#receipts.byKey;
+  #heardOf(list: Sitting): Heard {
+    if (this.#heard?.list !== list) this.#heard = { list, finals: new Set(), doubters: new Set() };
+    return this.#heard;
   }
 }

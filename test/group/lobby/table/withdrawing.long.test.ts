@@ -146,6 +146,53 @@ describe('a knocker', () => {
     expect(zoe.confirms).toEqual([]);
   });
 
+  test('whose line goes dead does not take the pause after a long certificate for answers', async () => {
+    const scene = new Scene({ isIdle: true, rules: async () => 'r'.repeat(4_000) });
+    const people = await scene.begin(3, { data: 'd'.repeat(4_000) });
+    await scene.ready(people);
+    await scene.until(() => people.every(({ status }) => status.games === 1));
+    await scene.leave(people.pop());
+    const zoe = await scene.knock('Zoe', people);
+    await scene.until(() => zoe.record.isAnswered);
+    zoe.isOffline = true;
+    await scene.approve(people, zoe);
+    const { leaving } = await expectToWait(scene, zoe, 'answer');
+    zoe.isOffline = false;
+    await scene.wait(leaving);
+    await expectToGoOn(scene, people, zoe);
+  });
+
+  test.each([
+    ['has not seen', false],
+    ['has seen', true],
+  ])('that %s the list before its own is not let go by a member that is behind', async (_, hasSeen) => {
+    const scene = new Scene({ isIdle: true });
+    const people = await scene.begin(4);
+    const dan = people.pop();
+    const zoe = await scene.knock('Zoe', people);
+    await scene.pass(2_000);
+    dan.isOffline = true;
+    scene.passes = (_packet, to) => to !== zoe || hasSeen;
+    const max = await scene.admit('Max', people);
+    await scene.until(() => max.status.state === 'break');
+    await scene.pass(3_000);
+    const before = max.storedSitting;
+    scene.passes = (_packet, to) => to !== zoe;
+    await scene.approve([...people, max], zoe);
+    await scene.until(() => max.names.includes('Zoe'));
+    for (const one of [...people, max]) one.isOffline = true;
+    await scene.pass(1_000);
+    scene.passes = () => true;
+    dan.isOffline = false;
+    const { leaving } = await expectToWait(scene, zoe, 'answer');
+    // The others return, and first show Dan the list that he has missed.
+    await scene.forge(before);
+    await scene.pass(500);
+    for (const one of [...people, max]) one.isOffline = false;
+    await scene.wait(leaving);
+    await expectToGoOn(scene, [...people, dan, max], zoe);
+  });
+
   test('whose page has other terms gives up a seat that it was never asked about', async () => {
     const scene = new Scene({ isIdle: true });
     const people = await scene.begin(2);
