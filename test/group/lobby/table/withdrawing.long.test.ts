@@ -138,7 +138,7 @@ describe('a knocker', () => {
     zoe.isOffline = true;
     await scene.approve(people, zoe);
     await zoe.reload();
-    await expectToWait(scene, zoe, 'answer');
+    await expectToWait(scene, zoe, 'the others');
     await zoe.reload();
     zoe.isOffline = false;
     await scene.until(() => !zoe.isOpen);
