@@ -19,7 +19,7 @@ function play(n: number, firstDecided: number) {
       cuts += order.deliver(member, round, { round, seen }, false).length;
     }
   }
-  return { cuts, us: process.cpuUsage().user - startedUs };
+  return { order, cuts, us: process.cpuUsage().user - startedUs };
 }
 
 test.each([4, 7])(
@@ -31,3 +31,14 @@ test.each([4, 7])(
     expect(recovered.us).toBeLessThan(10 * usual.us);
   },
 );
+
+// A liar's late marks can decide the old rounds one by one, and a member takes a checkpoint after each.
+test('a checkpoint costs no more if thousands of undecided rounds follow its cut', () => {
+  const [behind, usual] = [Infinity, 1].map((first) => {
+    const { order } = play(4, first);
+    const startedUs = process.cpuUsage().user;
+    for (let taken = 0; taken < ROUNDS; taken += 1) order.checkpoint();
+    return process.cpuUsage().user - startedUs;
+  });
+  expect(behind).toBeLessThan(10 * Math.max(usual, 10_000));
+});
