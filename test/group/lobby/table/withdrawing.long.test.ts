@@ -214,6 +214,18 @@ describe('a knocker', () => {
     await expectToGoOn(scene, people, zoe);
   });
 
+  test('takes back its knock if it calls `close` and `leave` before the first answer', async () => {
+    const scene = new Scene({ isIdle: true });
+    const people = await scene.begin(2);
+    const zoe = await scene.device('Zoe').open({ name: 'Zoe' });
+    await scene.wait(zoe.table.close());
+    expect(zoe.record.isAnswered).toBeUndefined();
+    await scene.leave(zoe);
+    await scene.pass(2_000);
+    for (const one of people) await scene.approve([one], ...one.status.knocks);
+    await expectToGoOn(scene, people, zoe);
+  });
+
   test('that was voted out before is seated again as it leaves', async () => {
     const scene = new Scene({ isIdle: true });
     const people = await scene.begin(4);
