@@ -94,6 +94,13 @@ const STALL_CHECK_TICKS = 20;
 const FIRST_WAITING_LOG_TICKS = 40;
 const WAITING_LOG_TICKS = 600;
 
+const DECISIONS_LOST = {
+  code: 'decisions-lost',
+  message:
+    'this node may have dropped decisions of `agree` before its upgrade, and cannot tell their topics from new ones',
+  hint: 'call `agree` for no old topic, and begin a new epoch once all members are upgraded',
+};
+
 /** What a member needs to begin an epoch, or to continue it after a restart. */
 export interface EpochStart<Definition extends EpochDefinition>
   extends Pick<EngineOptions, 'self' | 'member'>,
@@ -353,6 +360,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       yield* wait(engine.driver.stop());
       throw error;
     }
+    if (store.archive.mayHaveForgotten) reporter.warn(DECISIONS_LOST);
     epoch.#stopTicks = ports.clock.every(TICK_MS, () => epoch.#tick());
     epoch.review();
     return epoch;

@@ -14,6 +14,7 @@ const HINTS: Readonly<Record<string, string>> = {
     'accepted messages are delivered once enough members are back; `status()` says why each is away',
   'own-message-denied':
     "that member is faulty, or another process uses a copy of this member's key and storage. In an ordinary group this member stops once more than f report it. In a unanimous group it never believes them, but its messages may be stuck",
+  'decisions-lost': 'call `agree` for no old topic, and move to a group with a new name',
   'peer-floods': THROTTLED,
   'peer-asks-too-much': THROTTLED,
   'peer-behind-backlog':
@@ -99,6 +100,7 @@ export class GroupReporter extends EventReporter {
 
   override warn({ code, message, hint }: Warning, cause?: unknown): void {
     if (code === 'data-dir-removed') this.lasting.push(message);
+    if (code === 'decisions-lost') this.lasting.push(inGroupWords(message));
     super.warn({ code, message: inGroupWords(message), hint: HINTS[code] ?? inGroupWords(hint) }, cause);
   }
 

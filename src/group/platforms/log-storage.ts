@@ -42,7 +42,7 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
       : Math.max(SEGMENT_BYTES, Math.ceil(retentionBytes / SEGMENTS_MAX));
   return {
     files: filesIn(dir, disk),
-    async openLog({ digest, committee }, { self, hasher, notices }) {
+    async openLog({ digest, committee }, { self, hasher, notices }, checkGapFiles) {
       await refuseStaleLog(dir, disk);
       return FileStore.open({
         dir,
@@ -55,7 +55,11 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
         hasher,
         identity: newLogIdentity(random),
         keepsDecisions: false,
-        countGapFiles: async () => countTopicFiles(await disk.list(dir)),
+        async countGapFiles(kept) {
+          const count = countTopicFiles(await disk.list(dir));
+          if (count > 0) await checkGapFiles?.(count, kept);
+          return count;
+        },
         retention,
         segmentBytes: Math.min(usual, longest),
         nowMs: clock.wallMs,

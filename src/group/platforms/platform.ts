@@ -1,6 +1,8 @@
 import type { NodeClock } from '../../node/clock.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { NodePlatform, StoragePort } from '../../node/ports.ts';
+import type { Store } from '../../node/log/store.ts';
+import type { LogOptions, NodePlatform, StoragePort } from '../../node/ports.ts';
+import type { Subject } from '../../protocol/member/agreements/effect.ts';
 import type { Cipher } from '../links/cipher.ts';
 import type { NativeExchange } from './x25519.ts';
 
@@ -16,8 +18,14 @@ export interface StoragePlace {
 }
 
 /** The parts of a node's storage that a group uses. */
-export interface GroupStorage
-  extends Pick<StoragePort<EpochDefinition>, 'files' | 'openLog' | 'openOrder' | 'disown'> {}
+export interface GroupStorage extends Pick<StoragePort<EpochDefinition>, 'files' | 'openOrder' | 'disown'> {
+  /** `checkGapFiles` is called once in the life of a log, if a release without an archive has left files `topics-N` that it needs. */
+  openLog(
+    cluster: EpochDefinition,
+    options: LogOptions,
+    checkGapFiles?: (count: number, kept: readonly Subject[]) => Promise<void>,
+  ): Store | Promise<Store>;
+}
 
 /** Storage that no other process or tab can open until it is released. */
 export interface HeldStorage {

@@ -9,6 +9,7 @@ import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
 import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
 import { SETTLED_TOPICS_MAX } from '../../protocol/member/agreements/agreements.ts';
+import type { Subject } from '../../protocol/member/agreements/effect.ts';
 import { CLOCK } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { openFilesHint } from '../platform/open-files-hint.ts';
@@ -61,8 +62,8 @@ export interface FileStoreOptions {
   readonly isOver?: boolean;
   /** Whether the archive keeps decisions, and not only their topics. Default true. */
   readonly keepsDecisions?: boolean;
-  /** Counts the files of `ArchiveState.gapFiles`. Called only when an earlier release may have dropped decisions. */
-  readonly countGapFiles?: () => Promise<number>;
+  /** Counts the files of `ArchiveState.gapFiles`, if an earlier release may have dropped decisions before the `kept` ones. */
+  readonly countGapFiles?: (kept: readonly Subject[]) => Promise<number>;
   /** Whether the caller already holds the lock of the data directory, so that the store need not take it. */
   readonly isLocked?: boolean;
   /** With `isLocked`: whether the caller's lock still exists. Without it, the store does not notice a deleted directory. */
@@ -116,11 +117,8 @@ export class FileStore extends IndexedStore implements Store {
   readonly #logIndex: LogIndex;
   readonly #reader: PayloadReader;
   readonly #decisions: DecisionFiles;
-  /**
-   * Whether the last segment is one of a release without an archive, and its summary may lack decisions that earlier segments
-   * have. Then none is dropped, and the next write begins a new one.
-   */
-  #isUpgrading: boolean;
+  /** Whether the next write begins a new segment, although the last one is neither full nor old. */
+  #mustRotate = false;
   readonly #stats = { records: 0, syncs: 0, syncSecondsLast: 0, syncSecondsTotal: 0 };
   #segment: Segment;
   readonly #trimmer: Trimmer;
@@ -170,8 +168,6 @@ export class FileStore extends IndexedStore implements Store {
       parts.disk,
     );
     this.#decisions = new DecisionFiles(parts.dir, parts.disk, logIndex.archive);
-    const { archive, agreements } = recovered.summary ?? {};
-    this.#isUpgrading = archive === undefined && (agreements?.settled.length ?? 0) >= SETTLED_TOPICS_MAX;
     this.#segment = segment;
     this.#chain = recovered.chain;
     this.#sealed = recovered.sealed;
@@ -194,8 +190,7 @@ export class FileStore extends IndexedStore implements Store {
       pinned: () => this.#pinned(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
-      stopped: () =>
-        !this.#isOpen || this.#isUpgrading || this.#closing !== undefined || this.#failed !== undefined,
+      stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
     });
   }
 
@@ -246,9 +241,7 @@ export class FileStore extends IndexedStore implements Store {
         stopwatchMs,
       };
       store = new FileStore(parts, recovered, segment);
-      if (!isOver) await store.#decisions.load(recovered.summary?.archive);
-      if (store.#isUpgrading && logIndex.archive.hasGap)
-        logIndex.archive.gapFiles = (await options.countGapFiles?.()) ?? 0;
+      if (!isOver) await store.#openArchive(recovered.summary, options.countGapFiles);
       await store.#finishRecovery();
       store.#isOpen = true;
       return store;
@@ -367,6 +360,28 @@ export class FileStore extends IndexedStore implements Store {
   }
 
   /**
+   * Loads the files that the last summary counts. If that is a full one of a release without an archive, earlier segments may
+   * have decisions that it lacks. So the files and a new summary are written before any segment can be dropped.
+   */
+  async #openArchive(
+    last: LogSummary | undefined,
+    countGapFiles: FileStoreOptions['countGapFiles'],
+  ): Promise<void> {
+    await this.#decisions.load(last?.archive);
+    if (
+      last === undefined ||
+      last.archive !== undefined ||
+      last.agreements.settled.length < SETTLED_TOPICS_MAX
+    )
+      return;
+    if (this.archive.hasGap) this.archive.gapFiles = (await countGapFiles?.(this.agreements().settled)) ?? 0;
+    this.#mustRotate = true;
+    // A segment without a record cannot be followed by another.
+    this.append({ kind: 'clock', atMs: Math.floor(this.#nowMs()) });
+    await this.#sync();
+  }
+
+  /**
    * Writes an empty group commit if the recovered records are not yet marked as durable. Then loads the state that
    * `restored` returns.
    */
@@ -439,7 +454,7 @@ export class FileStore extends IndexedStore implements Store {
     // Take the log's summary for the next segment before the write starts, so that it covers this group and no later
     // appends.
     const isFull = this.#segment.end + group.bytes > this.#segmentBytes;
-    const isWanted = isFull || this.#trimmer.lastIsOld || this.#isUpgrading;
+    const isWanted = isFull || this.#trimmer.lastIsOld || this.#mustRotate;
     const isDue = mayRotate && this.#hasRecordsBefore(group.nextSequence) && isWanted;
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
     const archived = isDue && this.archive.state();
@@ -494,7 +509,7 @@ export class FileStore extends IndexedStore implements Store {
     const header = { ...this.#identity, firstSequence, chain: this.#chain, ...layout, withArchive };
     const front = encodeSummary(summary, withSkips, this.#storesHashes);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
-    this.#isUpgrading = false;
+    this.#mustRotate = false;
     this.#reader.add(this.#segment.path);
     this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);
     await full.close();

@@ -108,7 +108,8 @@ export class AgreementClient {
     const [subject] = this.#options.agreements.named(topic);
     const archived = this.#archived(topic)[0];
     const cached = archived && this.#durable.get(keyOf(archived));
-    if (archived === undefined || cached === undefined) return subject && this.#view(subject);
+    if (archived === undefined) return subject && this.#view(subject);
+    if (cached === undefined) return undefined;
     const decision = { value: cached.value, round: cached.phase };
     const view = { ...archived, decision, proposal: undefined, state: undefined, quietTicks: 0 };
     return agreementView(view, cached, this.#options);

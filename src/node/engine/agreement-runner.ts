@@ -6,7 +6,7 @@ import {
 } from '../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { AgreementParticipant } from '../../protocol/member/agreements/agreements.ts';
-import type { AgreementEffect, Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
+import type { AgreementEffect, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import { SYNC } from '../../protocol/member/agreements/topic.ts';
 import type { Store, StoreRecord } from '../log/store.ts';
 
@@ -22,7 +22,7 @@ export interface AgreementRunnerOptions {
   readonly malformed: (peer: NodeId, detail: string) => void;
   readonly fault: (effect: Extract<AgreementEffect, { readonly kind: 'fault' }>) => void;
   /** Called when a peer requests this member's messages about a topic. */
-  readonly requested?: ((peer: NodeId, subject: Subject) => void) | undefined;
+  readonly requested?: ((peer: NodeId, topic: string) => void) | undefined;
   /** Called when an agreement has decided and the decision is durable. */
   readonly decided: (effect: Extract<AgreementEffect, { readonly kind: 'decided' }>) => void;
 }
@@ -88,7 +88,7 @@ export class AgreementRunner {
         this.#effects.push(effect);
       }
       const isRequest = bytesEqual(message.body, SYNC);
-      if (isRequest) this.#options.requested?.(from, message);
+      if (isRequest) this.#options.requested?.(from, message.topic);
       if (isRequest || isAnswer(from, effects)) questions += 1;
     }
     return { messages: decoded.value.length, faults, questions };

@@ -5,7 +5,7 @@
  */
 
 import type { NodeId } from '../../base/committee/committee.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { codeOf, isError } from '../../base/realm.ts';
 import type { AgreementEffect, Subject } from '../../protocol/member/agreements/effect.ts';
 import { decideMessage } from '../../protocol/member/agreements/forms.ts';
 import type { DecisionArchive } from '../log/decision-archive.ts';
@@ -49,7 +49,8 @@ export class ArchiveResponder {
   }
 }
 
-/** Whether a read has failed without showing damage, such as for lack of file descriptors. */
+/** Whether a read has failed because the log has closed, or for lack of file descriptors. */
 function isPassing(error: unknown): boolean {
-  return error instanceof QuorumcastError && error.code !== 'ERR_STORAGE_CORRUPT';
+  const cause = isError(error) ? codeOf(error.cause) : '';
+  return codeOf(error) === 'ERR_CLOSED' || cause === 'EMFILE' || cause === 'ENFILE';
 }

@@ -225,9 +225,11 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       links.drop(peer, `malformed agreement: ${detail}`);
     },
     fault: observer.fault,
-    requested: (peer, subject) => {
-      if (policy !== undefined) policy.onTopicRequest(peer, subject.topic);
-      else if (agreements.isArchived(subject)) responder.respond(peer, subject);
+    requested: (peer, topic) => {
+      if (policy !== undefined) policy.onTopicRequest(peer, topic);
+      else
+        for (const form of store.archive.formsOf(topic))
+          if (agreements.isArchived({ topic, form })) responder.respond(peer, { topic, form });
     },
     decided: observer.decided,
   });

@@ -7,9 +7,12 @@ import { Database } from '../../../src/group/platforms/indexeddb.ts';
 import { diskOf } from '../../../src/group/platforms/indexeddb-disk.ts';
 import { startGroup } from '../../../src/group/start.ts';
 import { createMemoryRelay, generateKey } from '../../../src/group.ts';
+import { FileStore } from '../../../src/host/storage/file-store.ts';
 import { filesIn } from '../../../src/host/storage/files.ts';
 import { openOrderLog } from '../../../src/host/storage/order-file.ts';
 import { decodeOrder, OrderEncoder } from '../../../src/host/storage/order-format.ts';
+import { PAGE, settle } from '../../host/storage/decisions.ts';
+import { CLUSTER, COMMITTEE, SELF } from '../../kit/store.ts';
 
 let writtenBytes: number;
 
@@ -193,4 +196,19 @@ test('a member that reloads reads its history and goes on, and writes neither it
     expect(await play(move)).not.toContain('rounds');
     expect(writtenBytes).toBeLessThan(30_000);
   }
+});
+
+test('a reload finds the files of decisions that the log counts', async () => {
+  const log = { dir: '/member', cluster: CLUSTER, committee: COMMITTEE, self: SELF, segmentBytes: 65_536 };
+  const open = async () =>
+    FileStore.open({ ...log, disk: await reload(), isLocked: true, keepsDecisions: false });
+  const first = await open();
+  settle(first, 0, PAGE + 1);
+  await first.sync();
+  await first.close();
+  const second = await open();
+  expect([second.archive.pageCount, second.archive.formsOf('topic 0')]).toEqual([1, ['bit']]);
+  await second.close();
+  await (await reload()).remove('/member/decisions-00000000.qcd');
+  await expect(open()).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
 });

@@ -18,7 +18,11 @@ export const LONG_LIFE_BUGS = [
   },
   {
     name: 'a member does not respond from its archive',
-    patch: { file: 'node/engine/assemble.js', find: 'responder.respond(peer, subject);', replace: ';' },
+    patch: {
+      file: 'node/engine/assemble.js',
+      find: 'responder.respond(peer, { topic, form });',
+      replace: ';',
+    },
     breaks: /\b(termination|room): /,
   },
 ];

@@ -5,7 +5,7 @@ import { HASTY_DISK } from '../../host/storage/images.ts';
 import { CLUSTER, COMMITTEE, SELF, temporaryDirectory } from '../../kit/store.ts';
 import { filesOf, KEPT, outlastLog, range, releaseWithoutArchive, shortMemory } from './short-memory.ts';
 
-const { open, FileStore, bitProposal, isAnnouncement } = await shortMemory();
+const { open, FileStore, bitProposal, valueProposal, isAnnouncement } = await shortMemory();
 const old = await releaseWithoutArchive();
 
 const [LIAR, ANN, BEN, CLEO] = [0, 1, 2, 3];
@@ -44,13 +44,12 @@ test('a log of 0.11.0 drops no segment before its decisions are in files', async
   const before = await old.FileStore.open(log);
   for (const at of range(200)) await settle(before, `topic ${at}`);
   await before.close();
-  for (const step of ['idle', 'writes', 'trimmed']) {
+  for (const step of ['upgraded', 'trimmed']) {
     const store = await FileStore.open({ ...log, retention: { ...KEEP_ALL, bytes: 65_536 } });
     const first = await store.archive.read({ topic: 'topic 0', form: 'value' });
     expect([first, store.archive.mayHaveForgotten], step).toEqual([decision, false]);
-    if (step === 'writes') await settle(store, 'new');
     await store.trim();
-    expect(store.bytesOnDisk > 2 * 65_536, step).toBe(step === 'idle');
+    expect(store.bytesOnDisk > 2 * 65_536, step).toBe(false);
     await store.close();
   }
 });
@@ -95,7 +94,11 @@ describe("a cluster's member", () => {
     await outlastLog(life, others);
     await upgrade(life, ALL);
     life.scene.reconnect(CLEO);
+    // The liar takes part, which must not hide the cause.
+    for (const at of range(4)) life.say(LIAR, [CLEO], [valueProposal(LIAR, `price ${at}`, Uint8Array.of(7))]);
     await life.world.pass(10_000);
+    expect(life.scene.member(CLEO).node.agreement('price 0').explain).not.toMatch(WAITS_FOR_EPOCH);
+    await life.world.pass(60_000);
     life.scene.cutOff(LIAR);
     expect(life.scene.member(CLEO).node.agreement('price 0').explain).toMatch(WAITS_FOR_EPOCH);
     expect(await life.agree(CORRECT, 'next', 'eleven')).toEqual(all(3, 'eleven'));
@@ -169,6 +172,31 @@ describe("a group's member", () => {
       expect(await life.agree(CORRECT, topic, false)).toEqual(all(3, 'ERR_RETENTION'));
     expect([await echoes(life, ANN, 'before 1'), await echoes(life, ANN, 'new')]).toEqual([false, true]);
     expect(life.violations).toEqual([]);
+  });
+
+  test('does not start at its upgrade if its last files of topics are missing, and does once they are back', async () => {
+    const life = await open({ kind: 'group', buildOf: () => old });
+    await outlastLog(life, CORRECT);
+    await outlastLog(life, CORRECT);
+    life.scene.kill(ANN);
+    const disk = life.world.disks[ANN];
+    const lost = [...disk.names].filter(([path]) => /topics-[1-9]/.test(path));
+    for (const [path] of lost) disk.point(path, undefined);
+    await expect(life.restart(ANN)).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
+    for (const [path, file] of lost) disk.point(path, file);
+    await life.restart(ANN);
+    expect(life.scene.member(ANN).node.current.store.archive.mayHaveForgotten).toBe(false);
+  });
+
+  test('says so and votes only on its own call if it has no file of topics at its upgrade', async () => {
+    const life = await open({ kind: 'group', buildOf: () => old });
+    await outlastLog(life, CORRECT);
+    await outlastLog(life, CORRECT);
+    life.scene.kill(ANN);
+    for (const path of filesOf(life, ANN, '/topics-')) life.world.disks[ANN].point(path, undefined);
+    for (const _ of range(2)) await upgrade(life, [ANN]);
+    expect(life.scene.member(ANN).group.status().reasons.join()).toContain('may have dropped decisions');
+    expect(await echoes(life, ANN, 'unknown')).toBe(false);
   });
 
   test('does not start without the files that have the topics from before its upgrade', async () => {

@@ -204,6 +204,37 @@ describe('a late member of a cluster gets the decision', () => {
   );
 });
 
+test.each([
+  { kind: 'cluster', later: 0 },
+  { kind: 'cluster', later: 3 * KEPT },
+  { kind: 'group', later: 0 },
+])(
+  'a late call with the other kind of value fails, and gives its place back: %o',
+  async ({ kind, later }) => {
+    const life = await open({ kind });
+    life.scene.cutOff(CLEO);
+    await life.world.pass(LINKS_END_MS);
+    await life.agreeOnMany(WITHOUT_CLEO, 'bit', 4 + later, true);
+    life.scene.cutOff(LIAR);
+    life.scene.reconnect(CLEO);
+    const calls = range(4).map((at) => life.call(CLEO, `bit ${at}`, 'a text'));
+    expect(await life.outcomes(calls)).toEqual(all(4, 'ERR_IDEMPOTENCY_CONFLICT'));
+    for (const topic of ['next', 'after a restart']) {
+      expect(await life.agree(CORRECT, topic, 'ten')).toEqual(all(3, 'ten'));
+      await life.restart(CLEO);
+    }
+    expect(life.violations).toEqual([]);
+  },
+);
+
+test('a call that meets a lost file fails, and stops its member', async () => {
+  const life = await open({ kind: 'cluster' });
+  await life.agreeOnMany(CORRECT, 'price', 2 * KEPT, 'ten');
+  life.world.disks[ANN].point(filesOf(life, ANN, '/decisions-')[0], undefined);
+  expect(await life.agree([ANN], 'price 0', 'nine')).toEqual(['ERR_STORAGE_CORRUPT']);
+  expect(life.violations).toEqual([expect.stringMatching(/^no stop: .*\.qcd is missing/)]);
+});
+
 /** Cleo calls while she is offline. Ann then drops those decisions, and Ben keeps them. The liar is silent in the end. */
 async function onlyBenRemembers(kind) {
   const life = await open({ kind });
