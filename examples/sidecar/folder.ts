@@ -28,19 +28,21 @@ export function makeKey(dir: string): string {
 
 export function readKey(dir: string): LocalKey {
   const path = join(dir, 'key');
-  if (!fs.existsSync(path))
-    throw failure('ERR_IDENTITY', `there is no ${path}: make it with the command \`key\``);
-  if (IS_POSIX && (fs.statSync(path).mode & 0o077) !== 0)
+  try {
+    if ((fs.statSync(path).mode & 0o077) !== 0 && IS_POSIX)
+      throw new Error(
+        'other users have access to it. Give it the mode 600, or make a new key if they may have read it',
+      );
+    if (!fs.existsSync(join(dir, 'used-names')))
+      throw new Error('the names that it has used are lost. Make a new key in a new folder');
+    return loadKey(fs.readFileSync(path));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
     throw failure(
       'ERR_IDENTITY',
-      `other users have access to ${path}: give it the mode 600, or make a new key if they may have read it`,
+      `${path} cannot be used: ${code === 'ENOENT' ? 'make it with the command `key`' : message}`,
     );
-  if (!fs.existsSync(join(dir, 'used-names')))
-    throw failure(
-      'ERR_IDENTITY',
-      `${dir} has lost the names that its key has used: make a new key in a new folder`,
-    );
-  return loadKey(fs.readFileSync(path));
+  }
 }
 
 /** Records a name durably, or refuses it if this key has used it, with whichever members. */

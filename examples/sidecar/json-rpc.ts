@@ -90,17 +90,9 @@ async function respond(line: Buffer | undefined, methods: Methods): Promise<obje
   try {
     return { id, result: await call(params ?? {}) };
   } catch (error) {
-    const {
-      code = 'ERR_INTERNAL',
-      message,
-      hint,
-      details,
-    } = error as Error & { code?: string; hint?: string; details?: object };
+    const { code = 'ERR_INTERNAL', message, details } = error as Error & { code?: string; details?: object };
     const number = code === 'ERR_USAGE' || code === 'ERR_CONFIG' ? INVALID_PARAMS : FAILED;
-    return {
-      id,
-      error: { code: number, message: hint ? `${message} (${hint})` : message, data: { code, ...details } },
-    };
+    return { id, error: { code: number, message, data: { code, ...details } } };
   }
 }
 

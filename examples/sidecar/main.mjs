@@ -1,8 +1,4 @@
 // A member of a group for programs in any language: node examples/sidecar/main.mjs --help
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { compile } from '../kit/compile.mjs';
 
@@ -15,13 +11,8 @@ The example is unaudited. Exit codes: 0 success, which for rpc is after \`close\
 
 /** @returns {Promise<typeof import('./commands.ts')>} */
 async function loadCommands() {
-  const folder = mkdtempSync(join(tmpdir(), 'quorumcast-sidecar-'));
-  try {
-    await compile(new URL('commands.ts', import.meta.url), join(folder, 'commands.mjs'));
-    return await import(pathToFileURL(join(folder, 'commands.mjs')).href);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  const text = await compile(new URL('commands.ts', import.meta.url));
+  return import(`data:text/javascript,${encodeURIComponent(`${text}//# sourceURL=sidecar.mjs`)}`);
 }
 
 /** @param {string} problem @returns {never} */

@@ -6,6 +6,7 @@ import {
   type GroupOptions,
   type JoinedGroup,
   joinGroup,
+  type QuorumcastError,
   webSocketTransport,
 } from 'quorumcast/group';
 import { exchange, IncompleteError, type Received, type Round } from '../signing/exchange.ts';
@@ -14,11 +15,14 @@ import { failure, type Params } from './json-rpc.ts';
 import { bytesOf, invalid, privateMessagesOf, textsOf, timeoutOf } from './params.ts';
 
 const RULES = { storage: 'memory', unanimous: true, quotaBytes: 2 ** 24 } as const;
+const SESSION_TOPIC = 'session id';
 const [ROUND_MS, CLOSE_MS, RELAY_MS, STOP_MS, CHECK_MS] = [120_000, 60_000, 10_000, 1_000, 500];
 
 export class Member {
   isClosed = false;
   readonly #dir: string;
+  /** A finished round would return its old messages at once, as if the peers had sent them again. */
+  readonly #finishedTopics = new Set<unknown>([SESSION_TOPIC]);
   #group: JoinedGroup | undefined;
 
   constructor(dir: string) {
@@ -39,7 +43,7 @@ export class Member {
     this.#group = group;
     try {
       // As `newSessionId` in the guide. The group's digest would repeat after a folder is restored.
-      const { all } = await round(group, 'session id', { toAll: randomBytes(32) }, timeoutMs);
+      const { all } = await round(group, SESSION_TOPIC, { toAll: randomBytes(32) }, timeoutMs);
       const text = JSON.stringify([group.digest, ...Array.from(all.values(), (bytes) => bytes.join())]);
       return {
         self: group.name,
@@ -56,12 +60,15 @@ export class Member {
     const timeoutMs = timeoutOf(params, ['topic', 'toAll', 'toEach'], ROUND_MS);
     const [group, { topic, toAll, toEach }] = [this.#group, params];
     if (group === undefined) throw invalid('call `join` first');
+    if (this.#finishedTopics.has(topic))
+      throw invalid(`each round needs a new topic, other than "${SESSION_TOPIC}"`);
     const others = group.members.filter((name) => name !== group.name);
     const messages = {
       ...((toAll ?? null) !== null && { toAll: bytesOf(toAll, '`toAll`') }),
       ...((toEach ?? null) !== null && { toEach: privateMessagesOf(toEach, others) }),
     };
     const { all, mine } = await round(group, topic as string, messages, timeoutMs);
+    this.#finishedTopics.add(topic);
     return { all: textsOf(all), mine: textsOf(mine) };
   };
 
@@ -122,8 +129,15 @@ async function round(
     return await exchange(group, topic, { ...messages, signal: over.signal });
   } catch (error) {
     if (error instanceof TypeError || error instanceof RangeError) throw invalid(error.message);
+    if ((error as QuorumcastError).code === 'ERR_IDEMPOTENCY_CONFLICT')
+      throw invalid('a round that is tried again must have the same messages');
     if (!(error instanceof IncompleteError)) throw error;
-    const message = [error.message, ...group.status().reasons].join('. ');
+    const problem = topic === SESSION_TOPIC ? 'not all members have joined' : error.message;
+    // These are the sentences about a peer's link, such as that it has other settings.
+    const isNews = (reason: string): boolean =>
+      !problem.includes(reason) && group.members.some((name) => reason.startsWith(`${name} `));
+    const { reasons } = group.status();
+    const message = [problem, ...(topic === SESSION_TOPIC ? reasons : reasons.filter(isNews))].join('. ');
     throw failure(closed.length > 0 ? 'ERR_PEER_CLOSED' : 'ERR_TIMEOUT', message, {
       missing: error.missing,
       closed,

@@ -20,9 +20,11 @@ def total(messages: dict[str, bytes]) -> int:
 def add(folder: str, settings: dict, number: int) -> None:
     with Member(folder) as member:
         group = member.call("join", **settings)
+        timeout = settings.get("timeoutMs")
         masks = {name: secrets.token_bytes(1) for name in group["members"] if name != group["self"]}
-        _, mine = member.exchange("masks", toEach=masks)
-        sums, _ = member.exchange("sums", toAll=bytes([(number + total(mine) - total(masks)) % 256]))
+        _, mine = member.exchange("masks", toEach=masks, timeoutMs=timeout)
+        masked = bytes([(number + total(mine) - total(masks)) % 256])
+        sums, _ = member.exchange("sums", toAll=masked, timeoutMs=timeout)
         print(total(sums) % 256, flush=True)
         member.call("close")
 

@@ -65,9 +65,13 @@ fn make_key(folder: &str, settings: &str, threshold: &str) -> Result<()> {
     let deals = parse(member.send_privately("deal", &to_each)?, dkg::round2::Package::deserialize)?;
     let (key, public) = dkg::part3(&secret, &commitments, &deals)?;
 
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
+    let draft = path.with_extension("draft");
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft)?;
     file.write_all(&serde_json::to_vec(&(&key, &public))?)?;
     file.sync_all()?;
+    // Unlike a rename, this never replaces another share.
+    fs::hard_link(&draft, &path)?;
+    fs::remove_file(&draft)?;
     File::open(folder)?.sync_all()?;
     confirm(&mut member, "key", &public.serialize()?)?;
     println!("{}", hex(&public.verifying_key().serialize()?));
@@ -76,7 +80,8 @@ fn make_key(folder: &str, settings: &str, threshold: &str) -> Result<()> {
 
 /// The nonces are fresh, and never stored. `aggregate` verifies the signature.
 fn sign(folder: &str, settings: &str, key_name: &str, message: &[u8]) -> Result<()> {
-    let share = read_json(&share_path(folder, key_name))?.to_string();
+    let share = fs::read_to_string(share_path(folder, key_name));
+    let share = share.map_err(|error| format!("cannot read the share of the key {key_name}: {error}"))?;
     let (key, public): (KeyPackage, PublicKeyPackage) = serde_json::from_str(&share).or(Err("the share is damaged"))?;
     let mut member = Member::join(folder, &read_json(Path::new(settings))?)?;
     confirm(&mut member, "key", &public.serialize()?)?;

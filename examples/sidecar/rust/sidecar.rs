@@ -49,7 +49,8 @@ impl Member {
     pub fn join(folder: &str, settings: &Value) -> Result<Self> {
         let mut command = Command::new("node");
         command.args([MAIN, "rpc", &format!("--dir={folder}")]);
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
+        let started = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
+        let mut child = started.map_err(|error| format!("cannot start node: {error}"))?;
         let output = child.stdout.take().ok_or("the sidecar has no output")?;
         let mut process = Process(child, BufReader::new(output));
         let mut joined = process.call("join", settings.clone())?;

@@ -83,9 +83,8 @@ test('bad input gets an error that quotes no secret, sends nothing, and ends not
   expect(await anna.call('join', settings('run 2'))).toMatchObject(INVALID);
   const [result] = await both(pair, 'exchange', () => ({ topic: 'one', toAll: 'AQ==', toEach: null }));
   expect(result.all).toEqual({ anna: 'AQ==', ben: 'AQ==' });
-  expect(await anna.call('exchange', { topic: 'one', toAll: SECRET })).toMatchObject({
-    code: 'ERR_IDEMPOTENCY_CONFLICT',
-  });
+  for (const topic of ['one', 'session id'])
+    expect(await anna.call('exchange', { topic, toAll: 'AQ==' })).toMatchObject(INVALID);
   await both([anna, ben], 'close', () => undefined);
   expect(JSON.stringify(await anna.ended)).not.toContain(SECRET.slice(0, 10));
 });
@@ -133,6 +132,15 @@ test('a mistake in `join` does not use up the name', async () => {
   expect(await join1({ relays: [dead, ...settings('run 1').relays] })).toMatchObject({ self: 'anna' });
 });
 
+test('a member that joins alone is told who is missing', async () => {
+  const { dirOf, settings } = await parties(['anna', 'ben']);
+  expect(await sidecar(dirOf('anna')).call('join', settings('run 1', { timeoutMs: 5_000 }))).toMatchObject({
+    code: 'ERR_TIMEOUT',
+    missing: ['ben'],
+    message: expect.stringMatching(/^not all members have joined\. .*ben has not answered/),
+  });
+});
+
 test('a key whose used names are lost is refused', async () => {
   const { dirOf, settings } = await parties(['anna']);
   rmSync(join(dirOf('anna'), 'used-names'), { recursive: true });
@@ -148,6 +156,7 @@ test('a round that times out blames nobody, and one whose peer closes fails earl
     missing: ['ben'],
     message: expect.stringContaining('does not show who is at fault'),
   });
+  expect(await anna.call('exchange', { topic: 'one', toAll: SECRET })).toMatchObject(INVALID);
   const waiting = anna.call('exchange', { topic: 'one', toAll: '', timeoutMs: 2 ** 30 });
   await ben.call('close');
   expect(await waiting).toMatchObject({ code: 'ERR_PEER_CLOSED', closed: ['ben'] });
