@@ -43,7 +43,7 @@ function programIn(folder: string): Plugin {
       watching = vitest.config.watch;
     },
     resolveId(id) {
-      const [, source, built] = /^(?:\.\.\/)+(?:src\/(.+)\.ts|dist\/(.+)\.js)$/.exec(id) ?? [];
+      const [, source, built] = /^(?:\.\.\/)+(?:src\/(.+)\.tsx?|dist\/(.+)\.js)$/.exec(id) ?? [];
       const path = source ?? built;
       return watching || path === undefined ? null : pathOf(`${folder}/${path}.js`);
     },

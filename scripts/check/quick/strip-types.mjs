@@ -9,6 +9,7 @@ const OPTIONS = {
   // As tsconfig.base.json has it.
   target: 'es2023',
   typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: true },
+  jsx: { runtime: 'automatic', importSource: 'preact' },
   tsconfig: false,
   sourcemap: true,
 };
@@ -36,8 +37,9 @@ export async function javaScriptOf(code, source, copy) {
 export async function stripTypes(sources, target) {
   mkdirSync(target, { recursive: true });
   const orphans = new Set(filesIn(target, '.js'));
-  for (const path of filesIn(sources, '.ts').filter((name) => !name.endsWith('.d.ts'))) {
-    const name = path.replace(/\.ts$/, '.js');
+  const paths = [...filesIn(sources, '.ts'), ...filesIn(sources, '.tsx')];
+  for (const path of paths.filter((name) => !name.endsWith('.d.ts'))) {
+    const name = path.replace(/\.tsx?$/, '.js');
     const [source, copy] = [join(sources, path), join(target, name)];
     const code = readFileSync(source, 'utf8');
     const stamp = `\n// ${createHash('sha256').update(`${SELF}${code}`).digest('hex')}\n`;
