@@ -2,7 +2,7 @@ import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { CHAINED_PHASES } from '../../protocol/agreement/bracha87/late-phases.ts';
-import type { TopicView } from '../../protocol/member/agreements/agreements.ts';
+import { isValue, type TopicView } from '../../protocol/member/agreements/agreements.ts';
 import type { TopicDecision, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import type { TopicState } from '../../protocol/member/agreements/machine.ts';
 import { durationText } from '../../protocol/member/explain.ts';
@@ -24,13 +24,12 @@ export function agreementView(
   const { topic, form, proposal, state } = view;
   const quietMs = view.quietTicks * context.tickMs;
   const at = state === undefined ? undefined : placeOf(state);
-  const isValue = form === 'value' || form === 'common-value';
   return {
     topic,
     proposal,
     decision,
     quietMs,
-    kind: isValue ? 'value' : 'bit',
+    kind: isValue(form) ? 'value' : 'bit',
     coin: form === 'bit' || form === 'value' ? 'own' : 'common',
     state:
       state === undefined

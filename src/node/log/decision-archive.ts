@@ -71,6 +71,8 @@ export class DecisionArchive implements EndedAgreements {
   /** The values of the pages that are in no file, by page. */
   readonly #unsaved = new Map<number, Uint8Array>();
   #readValue: ValueReader | undefined;
+  /** The topic of the last lookup, since one call or message causes several in a row. */
+  #hashed: { readonly topic: string; readonly key: Uint8Array } | undefined;
 
   constructor(options: ArchiveOptions) {
     this.#options = options;
@@ -88,12 +90,13 @@ export class DecisionArchive implements EndedAgreements {
   formsOf(topic: string): readonly AgreementForm[] {
     const recent = AGREEMENT_FORMS.filter((form) => this.#tail.has(keyOf({ topic, form })));
     if (this.pageCount === 0) return recent;
-    return [
-      ...recent,
-      ...this.#allRows()
-        .find(topicKey(this.#options.sha256, topic))
-        .map(({ form }) => form),
-    ];
+    const rows = this.#allRows().find(this.#keyOf(topic));
+    return [...recent, ...rows.map(({ form }) => form)];
+  }
+
+  #keyOf(topic: string): Uint8Array {
+    if (this.#hashed?.topic !== topic) this.#hashed = { topic, key: topicKey(this.#options.sha256, topic) };
+    return this.#hashed.key;
   }
 
   /** The decision of an agreement; undefined if the archive lacks it. @throws QuorumcastError if a value cannot be read */
@@ -102,7 +105,7 @@ export class DecisionArchive implements EndedAgreements {
     if (!keepsDecisions) return undefined;
     const recent = this.#tail.get(keyOf(subject));
     if (recent !== undefined) return recent.decision;
-    const key = topicKey(sha256, subject.topic);
+    const key = this.#keyOf(subject.topic);
     const row = this.#allRows()
       .find(key)
       .find(({ form }) => form === subject.form);

@@ -1,6 +1,9 @@
 // The rules of one member for topics that have ended, with the log's real index and archive.
+import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { Committee } from '../../../src/base/committee/committee.ts';
+import { DecisionArchive } from '../../../src/node/log/decision-archive.ts';
+import { PAGE_ROWS } from '../../../src/node/log/decision-rows.ts';
 import { LogIndex } from '../../../src/node/log/log-index.ts';
 import { Agreements } from '../../../src/protocol/member/agreements/agreements.ts';
 import { Announcements } from '../../../src/protocol/member/agreements/announcements.ts';
@@ -96,4 +99,37 @@ test('the peers take turns in having their announcements followed up', () => {
   for (const topic of ['a', 'b', 'c']) announcements.add(1, decide(topic));
   announcements.add(2, decide('d'));
   expect([0, 1, 2, 3, 4].map(() => announcements.take()?.topic)).toEqual(['c', 'd', 'b', 'a', undefined]);
+});
+
+test('a closed agreement stays in memory until the archive has it, and no longer', () => {
+  const { member, index, hear, tick } = start(undefined, { wasDecided: () => false });
+  hear([1], proposal('a', 1));
+  const [closed] = member.countForgotten('a', new Set([1, 2, 3])).closed;
+  tick(1);
+  expect(member.isForgotten('a')).toBe(true);
+  index.apply({ ...closed, kind: 'closed' });
+  tick(1);
+  expect(member.isForgotten('a')).toBe(true);
+  index.archive.clear();
+  expect(member.isForgotten('a')).toBe(false);
+});
+
+test('the archive hashes a topic once for all lookups of a proposal', () => {
+  let hashes = 0;
+  const sha256 = (...parts) => {
+    hashes += 1;
+    return createHash('sha256').update(Buffer.concat(parts)).digest();
+  };
+  const archive = new DecisionArchive({ sha256, salt: 1, keepsDecisions: true });
+  const decision = { value: 1, round: 1 };
+  for (let at = 0; at < PAGE_ROWS; at += 1) archive.add({ topic: `old ${at}`, form: 'bit', decision });
+  expect(archive.formsOf('old 0')).toEqual(['bit']);
+  hashes = 0;
+  start(undefined, { archive }).member.propose('new', 1);
+  expect(hashes).toBe(1);
+  expect([archive.formsOf('old 1'), archive.read({ topic: 'old 1', form: 'bit' })]).toEqual([
+    ['bit'],
+    decision,
+  ]);
+  expect(hashes).toBe(2);
 });
