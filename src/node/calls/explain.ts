@@ -140,7 +140,8 @@ function explain(
     lines.push(`Members that report a decision: ${decides.map(context.name).join(', ')}.`);
   if (mayBeLost === true && proposal !== undefined)
     lines.push(
-      'If the members decided this topic and dropped the decision while they ran 0.11.0 or earlier, it waits until the next epoch.',
+      'A topic normally waits only until enough members have proposed in it.',
+      'The exception needs members that made thousands of decisions in this epoch under 0.11.0 or earlier: a topic whose decision they dropped then waits until the next epoch.',
     );
   lines.push(`Nothing has changed for ${durationText(quietMs)}.`);
   return lines.join(' ');

@@ -12,7 +12,8 @@ const [LIAR, ANN, BEN, CLEO] = [0, 1, 2, 3];
 const CORRECT = [ANN, BEN, CLEO];
 const ALL = [LIAR, ...CORRECT];
 const COINS = [{ hasCommonCoin: false }, { hasCommonCoin: true }];
-const WAITS_FOR_EPOCH = /0\.11\.0 or earlier, it waits until the next epoch/;
+const WAITS_FOR_EPOCH =
+  /normally waits only until enough members .* 0\.11\.0 or earlier: .* until the next epoch/;
 
 const all = (count, outcome) => range(count).map(() => outcome);
 
