@@ -63,6 +63,11 @@ export class GivingUp {
     await stored;
   }
 
+  /** Closes this member's standing question, since a group that plays many games has room for only 32 open ones. */
+  withdraw(): void {
+    this.#own?.answer?.(false).catch(() => undefined);
+  }
+
   end(): void {
     this.#over.abort();
   }
