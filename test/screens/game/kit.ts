@@ -66,16 +66,8 @@ export const seal = (group, count, value) => say(group, count, group.members, va
 
 /** A liar enters all standing questions. The returned function answers its own, and resolves once that has closed. */
 export function standing(group) {
-  const questions = new Map();
-  const closed = group.members.map((name) =>
-    ask(group, `give-up/1 1 ${name}`, {
-      from: [name],
-      timeoutMs: UNTIMED_MS,
-      onChange: (question) => void questions.set(name, question),
-    }).catch(() => {}),
-  );
-  return async (value) => {
-    await questions.get(group.name).answer(value);
-    await closed[group.members.indexOf(group.name)];
-  };
+  const askOf = (name, onChange) =>
+    ask(group, `give-up/1 1 ${name}`, { from: [name], timeoutMs: UNTIMED_MS, onChange }).catch(() => {});
+  for (const name of group.members) askOf(name);
+  return (value) => askOf(group.name, ({ answer }) => answer?.(value));
 }
