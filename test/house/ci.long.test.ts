@@ -44,3 +44,20 @@ test('the summary names the checks that could not run: a released one that lacks
     expect.stringMatching(/^NOT RUN: the tests on Node latest, which could not be had/),
   ]);
 });
+
+test('a given plan runs without the planner and without a build, and finds the tools of an earlier call', async () => {
+  const cwd = folderForTest();
+  write(cwd, {
+    'package.json': { scripts: { build: 'false', demo: 'from-earlier' } },
+    'plan/demo': 'demo\n',
+  });
+  mkdirSync(join(cwd, 'tools/usr/bin'), { recursive: true });
+  writeFileSync(join(cwd, 'tools/usr/bin/from-earlier'), '#!/bin/sh\necho 1 passed, 0 failed', {
+    mode: 0o755,
+  });
+  cpSync(join(ROOT, '.ci/run'), join(cwd, '.ci/run'));
+  const args = ['.ci/run', `--plan=${cwd}/plan`, `--tools=${cwd}/tools`];
+  const env = { ...process.env, QUORUMCAST_BUILT: '1' };
+  const { stdout } = await promisify(execFile)('bash', args, { cwd, env });
+  expect(stdout).toMatch(/^== together: \d+ s, \d+ s of processor time\n1 passed, 0 failed\n$/m);
+});
