@@ -1,7 +1,10 @@
 // The suites into which all checks are divided, and the files that each suite reads. A change can break only the suites that read it.
 //
 // A suite reads every tracked file that it does not list as ignored, so a new folder is an input until somebody says otherwise.
-// `test/house/suites.test.ts` fails if a suite imports a file that it ignores.
+// `test/house/suites.test.ts` fails if a suite imports a file that it ignores, and a release runs each suite in a copy without those files.
+// A test that searches a folder would not miss them, so it belongs to the suite `repository`, which ignores nothing.
+//
+// A patch loads this file as the last release had it, so it must import nothing.
 
 /**
  * @typedef {import('./ci/checks.mjs').Check} Check
@@ -20,19 +23,26 @@ const NOTES = [
   '(?:CHANGELOG|CONTRIBUTING|SECURITY)\\.md',
   '\\.github/',
   '\\.ci/costs\\.json',
+  'README\\.md',
+  'api/',
+  'docs/(?:README|clusters|upgrading|upgrading-clusters)\\.md',
   'docs/design/(?!(?:broadcast|laboratory)\\.md)',
+  'docs/reference/(?!(?:cli|deployment|http|limits|formats/signatures)\\.md)',
+  'scripts/(?:release/|generate/|check/(?:ci/|quick|suites\\.mjs))',
+  'test/house/rules/',
   '(?:scripts|src|test)/(?:.*/)?README\\.md',
   'site/',
 ];
 
 const LOBBIES = [
-  'src/lobby\\.ts',
-  'src/group/lobby/',
+  'src/(?:lobby|screens)\\.tsx?',
+  'src/(?:group/lobby|screens)/',
   'src/lab/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
-  'test/group/lobby/',
+  'test/(?:group/lobby|screens)/',
+  'test/system/(?:browser|examples)/(?:dice|screens)',
   'test/released/0\\.(?![1-5]\\.)',
-  'docs/guides/(?:lobby|table)\\.md',
+  'docs/guides/(?:lobby|online|screens|table)\\.md',
 ];
 
 /** `createBroadcaster` is also a name of `quorumcast/protocols`. */
@@ -41,19 +51,21 @@ const GROUPS = [
   'src/group/(?!create-broadcaster\\.ts)',
   'src/lab/(?:rehearse|campaigns/groups)/',
   'test/group/',
-  'docs/guides/(?:groups|ask|rounds|relay)\\.md',
+  'examples/(?:cards|ceremony|sidecar|signing)/',
+  'docs/guides/(?:groups|ask|rounds|relay|rehearse|secrets|signing|transports|unanimous)\\.md',
 ];
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
-  // Every release's data and types are checked with this suite.
+  // In `.ci/run`, every release's data and types are checked with this suite.
   { name: 'short', checks: /^(?:short|demo)$/ },
   {
     name: 'repository',
     checks: anyOf(
       'docs$',
       'test/house/',
-      'test/group/(?:install|package)\\.',
+      'test/group/(?:install|package|types)\\.',
+      'test/system/(?:browser/group-auction|examples/hostile-commands)\\.',
       'test/cli/group-package\\.',
       'test/system/process/(?:samples|examples)\\.',
     ),
@@ -61,19 +73,19 @@ export const SUITES = [
   {
     name: 'proofs',
     checks: /^proofs$/,
-    ignores: anyOf(...NOTES, ...LOBBIES, '(?:deploy|docs|examples|template|web)/', 'README\\.md'),
+    ignores: anyOf(...NOTES, ...LOBBIES, '(?:deploy|docs|examples|template|web)/'),
   },
   {
     name: 'groups',
     checks: anyOf(
-      'test/(?:group|server/relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
+      'test/(?:group|screens|server/relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
       'test/(?:cli/hints|base/codec/lab-fuzz|node/order-recovery)\\.',
       '(?:node24|newest)$',
       'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
       'test/system/(?:deploy/relay|signed-statements)',
-      'test/system/examples/(?:cards|ceremony|dice|relay|sidecar|signing|sore|untimed)',
-      'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|signing|table|websocket)',
-      'test/released/0\\.(?![1-5]\\.)',
+      'test/system/examples/(?:cards|ceremony|dice|relay|screens|sidecar|signing|sore|untimed)',
+      'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|screens|signing|table|websocket)',
+      'test/released/(?:0\\.(?![1-5]\\.)|.*:data$)',
     ),
     ignores: anyOf(...NOTES, 'proofs/'),
   },

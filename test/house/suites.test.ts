@@ -25,8 +25,20 @@ test.each(SUITES.filter(({ ignores }) => ignores !== undefined))(
       ignored.map(([path, importer]) => `${importer} loads ${path}`),
       'correct scripts/check/suites.mjs',
     ).toEqual([]);
+    const imported = [...loaded].filter(([path, importer]) => path.endsWith('.test.ts') && importer);
+    expect(imported, 'the change of a test must affect no other').toEqual([]);
   },
 );
+
+test('the screens belong to the suite of groups', () => {
+  expect(suiteOf({ name: 'test/screens/evening.long.test.ts' }).name).toBe('groups');
+  for (const path of ['src/screens.ts', 'src/screens/page/app.tsx', 'test/screens/kit.ts'])
+    expect(SUITES.filter((suite) => reads(suite, path)).map(({ name }) => name)).toEqual([
+      'short',
+      'repository',
+      'groups',
+    ]);
+});
 
 test('every suite has checks', () => {
   expect(new Set(checks.map(suiteOf))).toEqual(new Set(SUITES));
