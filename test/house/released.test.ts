@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { read, tree } from '../kit/tree.ts';
 import { folderForTest, runNode, tool, write } from '../kit/workshop.ts';
 import { compare } from '../released/compare.mjs';
-import { PREVIOUS, partsOf, RELEASES } from '../released/releases.mjs';
+import { PREVIOUS, partsOf, RELEASES, unrecordedBy } from '../released/releases.mjs';
 import { select } from '../released/selection.mjs';
 
 const EXPECTED = 'sum: 3\nstatus has: a:string b:number\n';
@@ -28,9 +28,14 @@ test('a program may skip its checks only if it ends well', () => {
   expect(judged('skipped: no initdb', 1).failures).toHaveLength(4);
 });
 
-test('every release but the newest is listed, and every recorded result is checked', () => {
+test('a patch needs no record of its own, but that of its minor release', () => {
+  const versions = ['0.10.0', '0.10.12', '0.99.0', '0.99.1'];
+  expect(versions.map(unrecordedBy)).toEqual([undefined, undefined, '0.99.0', '0.99.0']);
+});
+
+test('every minor release but the newest is listed, and every recorded result is checked', () => {
   const numbers = (read('CHANGELOG.md') ?? '').match(/(?<=^## )\d\S+/gm) ?? [];
-  expect(RELEASES.map(({ version }) => version)).toEqual(expect.arrayContaining(numbers.slice(1)));
+  expect(numbers.slice(1).flatMap((number) => unrecordedBy(number) ?? [])).toEqual([]);
   const checked = RELEASES.flatMap(({ version, lanes }) =>
     lanes.flat().map((part) => `test/released/${version}/expected/${part}.txt`),
   );

@@ -170,6 +170,12 @@ export const RELEASES = [
   },
 ];
 
+/** The minor release of a version, if its record is missing. A patch needs none: it adds no name and no format. @param {string} version */
+export function unrecordedBy(version) {
+  const minor = version.replace(/\.\d+$/, '.0');
+  return RELEASES.some((release) => release.version === minor) ? undefined : minor;
+}
+
 /** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
 export const UPGRADE = 'rolling-upgrade';
 
