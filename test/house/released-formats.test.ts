@@ -65,7 +65,11 @@ test.each(RELEASES)('$version has a sample for each of its rows, and no other', 
 test.each(RELEASES)('the samples of $version exist', ({ version, lanes }) => {
   const files = storedFiles(version);
   const programs = lanes.flat().map((part) => `programs/${part}.mjs`);
+  const isStored = (sample: string, contains: string) => {
+    const pattern = new RegExp(`^${sample.replaceAll('.', '\\.').replaceAll('*', '[^/]*')}$`);
+    return [...files].some(([path, content]) => pattern.test(path) && content.includes(contains));
+  };
   const exists = ({ sample, contains = '' }) =>
-    sample === 'wire' || programs.includes(sample) || files.get(sample)?.includes(contains);
+    sample === 'wire' || programs.includes(sample) || isStored(sample, contains);
   expect(samplesOf(version).filter((each) => !exists(each))).toEqual([]);
 });
