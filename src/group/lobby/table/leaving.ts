@@ -4,8 +4,8 @@
  * Invariants:
  * - A leaver may hold the only copy of the sitting without it. So it stays until it sees a later sitting, or until f+1 seats of the new
  *   list have said that they have it. In a unanimous list one is enough, since a liar could stop that list anyway.
- * - After the last sitting, which has no seats, nobody is left to answer. So its holders stay until everybody who has just lost a seat
- *   has that sitting too, or has said that it needs nothing more. That wait is bounded, since such a person may be gone or lying.
+ * - After the last sitting, which has no seats, nobody is left to answer. So those who have it stay until everybody who has just lost a
+ *   seat has that sitting too, or has said that it needs nothing more. That wait is bounded, since such a person may be gone or lying.
  */
 
 import { type Certificate, follows } from './certificate.ts';
@@ -63,7 +63,7 @@ export class Leaving {
     return witnesses.length > (isUnanimous ? 0 : liars);
   }
 
-  /** Those for whom a holder of the last sitting still waits. */
+  /** Those for whom a person with the last sitting still waits. */
   get awaited(): readonly Holder[] {
     const hasEnded = this.#context.store.latest?.seats.length === 0;
     return hasEnded ? this.#stragglers.filter((one) => this.#isBehind(one)) : [];
