@@ -51,7 +51,8 @@ function overview(command, scripts, fallback) {
   ].join('\n\n');
 }
 
-function openingComment(script) {
+/** @param {URL} script */
+export function openingComment(script) {
   const [comment = ''] = /^(?:\/\/.*\n)+|^\/\*\*[\s\S]*?\*\//m.exec(readFileSync(script, 'utf8')) ?? [];
   return comment.replace(/^\/\*\*|\*\/$|^(?:\/\/| \*(?!\/)) ?/gm, '').trim();
 }

@@ -1,5 +1,5 @@
-# .ci/run for each change. Once a week, .ci/run all and the tests at full size. All logic is in .ci/run.
-# This file passes actionlint, but has not run on GitHub yet.
+# .ci/run for each change. Once a week, .ci/run all and the tests at full size, in shards. All logic is in those two commands.
+# This file has not run on GitHub yet.
 name: CI
 
 on:
@@ -45,7 +45,11 @@ jobs:
   full-size:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -59,5 +63,7 @@ jobs:
         with:
           go-version: '1.26'
           cache-dependency-path: test/**/go.sum
-      - run: npm ci
-      - run: npm run test:long
+      - uses: mamba-org/setup-micromamba@v2
+      - run: npm run test:weekly -- --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+      - if: failure()
+        run: tail -n 300 .checks/logs/*.log

@@ -132,4 +132,5 @@ test('the hosted workflow runs everything once a week', () => {
   expect(read('.github/workflows/ci.yml')).toMatch(
     /if: github.event_name == 'schedule'.*\n +run: \.ci\/run all\n/,
   );
+  expect(read('.github/workflows/ci.yml')).toMatch(/run: npm run test:weekly -- --shard .*matrix\.shard/);
 });

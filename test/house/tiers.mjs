@@ -46,6 +46,9 @@ export const loadsMutants = (file) => /mutant/i.test(file + textOf(file));
 /** @type {Trait} */
 const hasRandomLoops = (file) => textOf(file).includes("/kit/runs.ts'");
 
+/** Whether a file does more at full size than in CI. @type {Trait} */
+export const scalesWithLoops = (file) => hasRandomLoops(file) || /\benv\W+RUNS_FACTOR/.test(textOf(file));
+
 /** What depends most on the version of Node, without the endings of the names. */
 const RUNTIME = [
   'cluster/epochs/handover-signatures',

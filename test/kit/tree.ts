@@ -9,6 +9,7 @@ const NOT_OURS = new Set([
   'node_modules',
   'dist',
   'coverage',
+  '.checks',
   '.git',
   '.quorumcast',
   '.lake',

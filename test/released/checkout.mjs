@@ -58,7 +58,7 @@ function isStale(path) {
 }
 
 /** Takes a lock, which is a link to the id of its process, and returns whether it was free. @param {string} path */
-function tryLock(path) {
+export function tryLock(path) {
   try {
     symlinkSync(`${process.pid}`, path);
     return true;

@@ -6,7 +6,12 @@ import { reads, suiteOf } from '../suites.mjs';
 
 /** @param {string} root @param {string[]} args */
 export const git = (root, ...args) =>
-  execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] }).trimEnd();
+  execFileSync('git', args, {
+    cwd: root,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+    maxBuffer: 2 ** 26,
+  }).trimEnd();
 
 /** The files that differ from where this checkout left `revision`, committed or not. @param {string} root @param {string} revision */
 export function changedFiles(root, revision) {

@@ -72,17 +72,21 @@ export const secondsOf = (checks, costs) =>
   checks.reduce((sum, { name }) => sum + (costs[name] ?? UNMEASURED_SECONDS), 0);
 
 /**
- * Divides the checks that do not always run into turns of about equal cost: the most expensive check that is left goes to the
- * cheapest turn.
+ * Divides checks into parts of about equal cost: the most expensive check that is left goes to the cheapest part.
  *
- * @param {readonly Check[]} checks @param {Record<string, number>} costs @returns {Check[][]}
+ * @template Item @param {readonly Item[]} checks @param {number} count @param {(some: Item[]) => number} costOf @returns {Item[][]}
  */
-export function turnsOf(checks, costs) {
-  const turns = Array.from({ length: TURN_COUNT }, () => /** @type {Check[]} */ ([]));
-  const rest = checks.filter((check) => !runsAlways(check));
-  for (const check of rest.sort((a, b) => secondsOf([b], costs) - secondsOf([a], costs))) {
-    const seconds = turns.map((turn) => secondsOf(turn, costs));
-    turns[seconds.indexOf(Math.min(...seconds))].push(check);
+export function balanced(checks, count, costOf) {
+  const parts = Array.from({ length: count }, () => /** @type {Item[]} */ ([]));
+  for (const check of checks.toSorted((a, b) => costOf([b]) - costOf([a]))) {
+    const costs = parts.map((part) => costOf(part));
+    parts[costs.indexOf(Math.min(...costs))].push(check);
   }
-  return turns;
+  return parts;
+}
+
+/** The checks that do not always run, by turn. @param {readonly Check[]} checks @param {Record<string, number>} costs */
+export function turnsOf(checks, costs) {
+  const rest = checks.filter((check) => !runsAlways(check));
+  return balanced(rest, TURN_COUNT, (some) => secondsOf(some, costs));
 }

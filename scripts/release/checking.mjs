@@ -1,0 +1,135 @@
+// Lists the checks that are due, or has `.ci/run` run them in clean clones.
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { runsOf, secondsIn } from './checks.mjs';
+import { cloneOf, copyFor } from './clones.mjs';
+import { duration, progress, Stop } from './command.mjs';
+import { savePass } from './passes.mjs';
+
+/**
+ * @typedef {import('./passes.mjs').Judged} Judged
+ * @typedef {import('./checks.mjs').Run} Run
+ * @typedef {import('./sitting.mjs').Sitting} Sitting
+ */
+
+/** A missing tool must fail a test, and not skip it. */
+const STRICT = { QUORUMCAST_BUILT: '1', QUORUMCAST_GO: 'required', QUORUMCAST_SERVERS: 'required' };
+
+/** The kinds that run side by side are those that do so in `.ci/run all`. */
+const BACKGROUND = ['simulations', 'proofs'];
+const FIRST = ['short', 'demo', 'processes', 'full-size'];
+const THEN = [['released'], ['browser', 'node24', 'newest'], ['docs']];
+
+/** @param {readonly Judged[]} checks */
+const dueOf = (checks) => checks.filter(({ state }) => state === 'due');
+
+/** The checks whose suite or kind is one of these words, or whose name begins with one. @param {Judged[]} checks @param {string[]} [words] */
+export function selected(checks, words) {
+  if (words === undefined) return checks;
+  const matches = (/** @type {Judged} */ { suite, kind, name }, /** @type {string} */ word) =>
+    word === suite.name || word === kind || (word.startsWith('test/') && name.startsWith(word));
+  const unknown = words.find((word) => !checks.some((check) => matches(check, word)));
+  if (unknown !== undefined) throw new Stop('usage', `No check has the suite, kind or path "${unknown}".`);
+  return checks.filter((check) => words.some((word) => matches(check, word)));
+}
+
+/** @param {readonly Judged[]} checks */
+function overview(checks) {
+  const lines = [...new Set(checks.map(({ suite }) => suite))].map((suite) => {
+    const own = checks.filter((check) => check.suite === suite);
+    const counts = ['due', 'passed', 'as released']
+      .map((state) => [own.filter((check) => check.state === state).length, state])
+      .filter(([count]) => count > 0);
+    const [first] = dueOf(own);
+    const why = first === undefined ? '' : ` (${first.name}: ${first.reason})`;
+    return `${suite.name}: ${counts.map((count) => count.join(' ')).join(', ')}${why}`;
+  });
+  return [...lines, `Due: about ${duration(secondsIn(dueOf(checks)))} of processor time.`].join('\n');
+}
+
+/** The result of `--list`. @param {readonly Judged[]} checks */
+export function listing(checks) {
+  const lines = runsOf(dueOf(checks)).map(
+    (run) => `${String(secondsIn(run.checks)).padStart(6)} s  ${run.name} (${run.checks.length})`,
+  );
+  return {
+    status: 'listed',
+    text: [...lines, overview(checks)].join('\n'),
+    checks: checks.map(({ args: _, ...check }) => ({ ...check, suite: check.suite.name })),
+  };
+}
+
+/** The command that runs steps of `.ci/run`. @param {Sitting} sitting @param {Record<string, readonly string[]>} steps with their arguments */
+function commandFor(sitting, steps) {
+  const plan = mkdtempSync(join(sitting.folder, 'plan-'));
+  for (const [kind, args] of Object.entries(steps)) writeFileSync(join(plan, kind), `${args.join('\n')}\n`);
+  const tools = join(sitting.folder, 'tools');
+  mkdirSync(tools, { recursive: true });
+  return ['.ci/run', `--plan=${plan}`, `--tools=${tools}`];
+}
+
+/** @param {Sitting} sitting @param {string} cwd @param {Run} run */
+async function perform(sitting, cwd, { name, kind, checks }) {
+  const startedMs = performance.now();
+  const command = commandFor(sitting, { [kind]: checks.flatMap(({ args }) => args) });
+  const { code, log, text } = await sitting.run(name, cwd, command, STRICT);
+  const problems = [...new Set(text.match(/^(?:NOT RUN|failed): .*/gm))];
+  return {
+    name,
+    hasPassed: code === 0 && !/^NOT RUN: /m.test(text),
+    seconds: Math.round((performance.now() - startedMs) / 1_000),
+    processorSeconds: Number(/^== together: \d+ s, (\d+) s of processor/m.exec(text)?.[1] ?? 0),
+    problems,
+    log,
+  };
+}
+
+/** @param {Awaited<ReturnType<typeof perform>>} outcome */
+function described({ name, hasPassed, seconds, processorSeconds, problems, log }) {
+  if (hasPassed) return `passed: ${name}, in ${duration(seconds)}, ${processorSeconds} s of processor time`;
+  return [`FAILED: ${name}. See ${log}`, ...problems.slice(0, 10)].join('\n  ');
+}
+
+/**
+ * Runs the checks that are due, and remembers each run that passes. A failure does not stop the others.
+ * @param {Sitting} sitting @param {readonly Judged[]} checks @param {string} commit
+ */
+export async function check(sitting, checks, commit) {
+  progress(overview(checks));
+  const runs = runsOf(dueOf(checks));
+  const outcomes = [];
+  const copies = new Map();
+  if (runs.length > 0) {
+    progress(`cloning, installing and building ${commit.slice(0, 8)}`);
+    const built = await cloneOf(sitting, 'built', commit);
+    // Two runs side by side could not both install packages of the system.
+    const needsServers = runs.some(({ kind }) => ['released', 'browser'].includes(kind));
+    await sitting.step('install', built, commandFor(sitting, needsServers ? { servers: [] } : {}));
+    for (const suite of new Set(runs.map((run) => run.suite)))
+      copies.set(suite, await copyFor(sitting, built, suite));
+  }
+
+  /** @param {readonly string[]} kinds */
+  async function lane(kinds) {
+    for (const run of runs.filter(({ kind }) => kinds.includes(kind))) {
+      progress(`[${outcomes.length}/${runs.length}] running: ${run.name}`);
+      const outcome = await perform(sitting, copies.get(run.suite), run);
+      if (outcome.hasPassed) savePass(run, commit);
+      outcomes.push(outcome);
+      progress(`[${outcomes.length}/${runs.length}] ${described(outcome)}`);
+    }
+  }
+
+  await Promise.all([lane(BACKGROUND), lane(FIRST).then(() => Promise.all(THEN.map(lane)))]);
+  const missed = runs.find(({ name }) => !outcomes.some((outcome) => outcome.name === name));
+  if (missed !== undefined) throw new Error(`no lane runs the kind ${missed.kind}`);
+  const failed = outcomes.filter(({ hasPassed }) => !hasPassed);
+  const processorSeconds = outcomes.reduce((sum, outcome) => sum + outcome.processorSeconds, 0);
+  const totals = `Runs: ${runs.length - failed.length} passed, ${failed.length} failed, ${processorSeconds} s of processor time.`;
+  const advice = 'Run the same command again to repeat only those that have failed.';
+  return {
+    status: failed.length === 0 ? 'checked' : 'failed',
+    text: failed.length === 0 ? totals : [...failed.map(described), totals, advice].join('\n'),
+    runs: outcomes,
+  };
+}

@@ -1,0 +1,57 @@
+// What the commands of this folder share: their arguments, their output and their exit codes.
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { openingComment } from '../subcommands.mjs';
+
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+const EXIT_CODES = { failed: 1, usage: 64, refused: 65, interrupted: 130 };
+
+/** Ends a command with a message and no stack. */
+export class Stop extends Error {
+  /** @param {keyof typeof EXIT_CODES} status @param {string} message */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** Progress goes to standard error, so that standard output has only the result. @param {string} line */
+export const progress = (line) => console.error(line);
+
+/** @param {number} seconds */
+export const duration = (seconds) =>
+  seconds < 100 ? `${Math.round(seconds)} s` : `${Math.round(seconds / 60)} min`;
+
+/**
+ * @typedef {{ status: string, text: string } & Record<string, unknown>} Result `text` is for people, and the rest for `--json`
+ *
+ * @param {string} script the URL of the command, whose opening comment is its help
+ * @param {import('node:util').ParseArgsConfig['options']} ownOptions
+ * @param {(words: string[], flags: Record<string, any>) => Promise<Result>} main
+ */
+export async function runCommand(script, ownOptions, main) {
+  const options = {
+    help: { type: 'boolean', short: 'h' },
+    json: { type: 'boolean' },
+    list: { type: 'boolean' },
+    only: { type: 'string', multiple: true },
+    ...ownOptions,
+  };
+  let result;
+  try {
+    const { positionals, values } = parseArgs({ options, allowPositionals: true });
+    if (values.help) return console.log(openingComment(new URL(script)));
+    result = await main(positionals, values);
+  } catch (error) {
+    const isUsage = String(error.code).startsWith('ERR_PARSE_ARGS_');
+    const status = error instanceof Stop ? error.status : isUsage ? 'usage' : 'failed';
+    const text = error instanceof Stop || isUsage ? error.message : error.stack;
+    result = { status, text, error: text };
+  }
+  const { text, ...fields } = result;
+  process.exitCode = EXIT_CODES[result.status] ?? 0;
+  if (process.argv.includes('--json')) console.log(JSON.stringify(fields));
+  else if (result.error === undefined) console.log(text);
+  else console.error(result.status === 'usage' ? `${text}\nSee --help.` : text);
+}

@@ -1,0 +1,211 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { allChecks } from '../../scripts/check/ci/checks.mjs';
+import { planOf } from '../../scripts/check/ci/plan.mjs';
+import { releaseChecks, runsOf, weeklyChecks } from '../../scripts/release/checks.mjs';
+import { ROOT, read } from '../kit/tree.ts';
+import { run, write } from '../kit/workshop.ts';
+import { changelog, OF_CLUSTERS, OF_GROUPS, project } from './release-project.ts';
+
+const textOf = (...path: string[]) => readFileSync(join(...path), 'utf8');
+/** A test that waits while the file `hold` exists, after it has written its process id. */
+const HELD = '[ ! -f "$OUTSIDE/hold" ] || { echo $$ >"$OUTSIDE/pid"; exec sleep 300; }';
+const isRunning = (pid: string) => /^[^Z\s]/.test(run(ROOT, 'ps', ['-o', 'stat=', '-p', pid]).text.trim());
+
+test('a release runs what `.ci/run all` runs, each check once', () => {
+  const { checks, released } = planOf(['all'], ROOT, allChecks(), {});
+  const others = checks.filter(({ kind }) => kind !== 'released').map(({ name }) => name);
+  const planned = runsOf(releaseChecks()).flatMap((each) => each.checks.flatMap(({ args }) => args));
+  expect(planned.sort()).toEqual([...others, ...released].sort());
+});
+
+test('a release checks, numbers, tags and packs, and its commit gives the same bytes in another folder with another umask', async () => {
+  const { cwd, outside, temporary, git, release } = project({ [OF_GROUPS]: '[ ! -e untracked ]' });
+  write(cwd, { untracked: '' });
+  git('init', '--bare', '../remote');
+  git('remote', 'add', 'origin', '../remote');
+  const first = await release('minor', { umask: '077' });
+  expect(first).toMatchObject({
+    code: 0,
+    status: 'released',
+    version: '0.12.0',
+    commit: git('rev-parse', 'HEAD'),
+  });
+  expect(first.ran).toEqual(
+    expect.arrayContaining(['short', 'proofs', '0.1.0:data', OF_GROUPS, OF_CLUSTERS]),
+  );
+  expect(new Set(first.ran).size).toBe(first.ran.length);
+  expect(first.progress).toMatch(/^\[\d+\/\d+\] passed: groups: processes/m);
+  expect([git('log', '-1', '--format=%an %s'), git('describe')]).toEqual(['Anna release: 0.12.0', 'v0.12.0']);
+  expect([git('status', '--porcelain'), git('ls-remote', 'origin'), readdirSync(temporary)]).toEqual([
+    '',
+    '',
+    expect.not.arrayContaining([expect.stringMatching(/^checks/)]),
+  ]);
+  expect(first.packages).toEqual(
+    ['quorumcast-0.12.0.tgz', 'quorumcast-group-0.12.0.tgz'].map((file) => ({
+      file,
+      sha256: createHash('sha256')
+        .update(readFileSync(join(cwd, file)))
+        .digest('hex'),
+    })),
+  );
+
+  git('clone', '.', '../another folder');
+  const second = await release('minor', { folder: join(outside, 'another folder'), umask: '002' });
+  expect(second).toMatchObject({ code: 0, ran: [], commit: first.commit, packages: first.packages });
+});
+
+test.each([
+  ['a failure', 'exit 1'],
+  ['a check that could not run', "echo 'NOT RUN: the tests with NATS'"],
+])('%s stops a release, and only its run is repeated', async (_, fault) => {
+  const { cwd, git, commit, release, due } = project({ [OF_GROUPS]: fault });
+  const head = git('rev-parse', 'HEAD');
+  const { code, runs } = await release('minor');
+  expect([code, git('rev-parse', 'HEAD'), git('tag')]).toEqual([1, head, '']);
+  const failed = runs.filter(({ hasPassed }) => !hasPassed);
+  expect(failed.map(({ name, log }) => [name, existsSync(log)])).toEqual([['groups: processes', true]]);
+  expect(await due('minor')).toEqual([OF_GROUPS]);
+  commit({ [OF_GROUPS]: '' });
+  expect(await due('minor')).toEqual(['short', 'docs', OF_GROUPS]);
+  expect(readdirSync(cwd).filter((name) => name.endsWith('.tgz'))).toEqual([]);
+});
+
+test.each([
+  ['SIGKILL', null],
+  ['SIGINT', 130],
+])('after %s no test goes on running, and the next command resumes', async (signal, exitCode) => {
+  const { outside, temporary, start, release } = project({ [OF_CLUSTERS]: HELD });
+  write(outside, { hold: '', pid: '' });
+  const line = 'minor --only processes';
+  const { child, ended } = start(line);
+  await expect.poll(() => textOf(outside, 'pid')).toMatch(/\n/);
+  expect(await release(line)).toMatchObject({
+    code: 65,
+    error: expect.stringContaining(`Process ${child.pid}`),
+  });
+  child.kill(signal);
+  expect((await ended).code).toBe(exitCode);
+  await expect.poll(() => isRunning(textOf(outside, 'pid').trim())).toBe(false);
+  expect(readdirSync(temporary)).toHaveLength(signal === 'SIGKILL' ? 1 : 0);
+
+  rmSync(join(outside, 'hold'));
+  const { code, status, ran } = await release(line);
+  expect([code, status, ran.includes(OF_GROUPS), ran.includes(OF_CLUSTERS)]).toEqual([
+    0,
+    'checked',
+    false,
+    true,
+  ]);
+  expect(readdirSync(temporary)).toEqual([]);
+});
+
+test('a commit during the checks is not released unchecked', async () => {
+  const { git, release } = project({
+    [OF_GROUPS]: 'git -C "$OUTSIDE/checkout" commit --allow-empty -m later',
+  });
+  expect(await release('minor')).toMatchObject({ code: 65, error: expect.stringContaining('a new commit') });
+  expect([git('log', '-1', '--format=%s'), git('tag')]).toEqual(['later', '']);
+});
+
+test('a pass lasts until a file changes that its check reads', async () => {
+  const { cwd, git, commit, release, due } = project();
+  await release('minor --only groups --only clusters --only proofs');
+  write(cwd, { '.checks/passed/damaged.json': '{"format":1,' });
+  const voidedBy = async (path: string) => {
+    commit({ [path]: `${existsSync(join(cwd, path)) ? textOf(cwd, path) : ''}\n` });
+    const names = await due('minor');
+    git('reset', '--hard', 'HEAD~1');
+    return [OF_GROUPS, OF_CLUSTERS, 'proofs'].filter((name) => names.includes(name));
+  };
+  const expected = {
+    'docs/upgrading.md': [],
+    'scripts/check/suites.mjs': [],
+    [OF_CLUSTERS]: [OF_CLUSTERS],
+    'src/screens/page/app.tsx': [OF_GROUPS],
+    'src/base/bytes.ts': [OF_GROUPS, OF_CLUSTERS, 'proofs'],
+  };
+  for (const [path, voided] of Object.entries(expected)) expect(await voidedBy(path), path).toEqual(voided);
+});
+
+test.each(['src/group/lobby/host.ts', 'dist/group/lobby/host.js', 'dist/bundled/lobby.mjs'])(
+  'a test fails if it reads %s, which its suite ignores',
+  async (path) => {
+    const { release } = project({ [OF_GROUPS]: `cat ${path}`, [OF_CLUSTERS]: `cat ${path}` });
+    const { runs } = await release('minor --only processes');
+    expect(runs.map(({ name, hasPassed }) => [name, hasPassed])).toEqual([
+      ['groups: processes', true],
+      ['clusters: processes', false],
+    ]);
+  },
+);
+
+describe('a patch', () => {
+  const FIX = { 'src/group/lobby/host.ts': '// mended' };
+
+  test("skips the suites whose inputs are the last release's, but no release's data", async () => {
+    const { cwd, commit, release, due } = project(FIX);
+    const list = 'test/released/releases.mjs';
+    commit({ [list]: `${textOf(cwd, list)}// The record.\n` });
+    expect(await due('minor')).toEqual(expect.arrayContaining([OF_CLUSTERS, 'proofs']));
+    const { version, ran } = await release('patch');
+    expect(version).toBe('0.11.1');
+    expect(ran).toEqual(expect.arrayContaining(['short', OF_GROUPS, '0.1.0:data', '0.1.0:types']));
+    expect(ran.filter((name) => [OF_CLUSTERS, 'proofs', '0.1.0:cli'].includes(name))).toEqual([]);
+
+    commit({ 'CHANGELOG.md': changelog('Another.'), 'src/base/bytes.ts': '// mended' });
+    expect(await due('patch')).toEqual(await due('minor'));
+  });
+
+  test('skips no suite that ignores more than the last release has tried', async () => {
+    const path = 'scripts/check/suites.mjs';
+    const wider = read(path).replace('const GROUPS = [', "const GROUPS = ['src/base/',");
+    const { due } = project({ [path]: wider, 'src/base/bytes.ts': '// mended' });
+    expect(await due('patch')).toContain(OF_CLUSTERS);
+  });
+
+  test.each([
+    ['api/index.d.ts', 'export {};', 65],
+    ['docs/reference/formats.md', 'Formats.\n\n| log | 1 |\n| | 2 |\n', 65],
+    ['docs/reference/formats.md', 'All formats.\n\n| log | 1 |\n', 0],
+  ])('is refused only if the API or a format has changed: %s as %j', async (path, content, code) => {
+    const { release } = project({ [path]: content });
+    expect([(await release('patch --list')).code, (await release('minor --list')).code]).toEqual([code, 0]);
+  });
+});
+
+test('what cannot be released is refused before any check', async () => {
+  const { cwd, git, commit, release } = project();
+  const refused = (code: number, words: string) => ({ code, ran: [], error: expect.stringContaining(words) });
+  expect(await release('major')).toMatchObject(refused(64, '`patch` or `minor`'));
+  expect(await release('minor --lsit')).toMatchObject(refused(64, '--lsit'));
+  expect(await release('minor --only gruops')).toMatchObject(refused(64, 'gruops'));
+  git('tag', 'v0.12.0');
+  expect(await release('minor')).toMatchObject(refused(65, 'v0.12.0 exists'));
+  write(cwd, { 'CHANGELOG.md': '## Unreleased\n' });
+  expect(await release('patch')).toMatchObject(refused(65, 'M CHANGELOG.md'));
+  commit({});
+  expect(await release('patch')).toMatchObject(refused(65, 'lists nothing'));
+});
+
+describe('the weekly run', () => {
+  test('has the files that read the size of loops, short or long, and no others', () => {
+    const names = weeklyChecks().map(({ name }) => name);
+    const growing = ['test/base/codec/fuzz.test.ts', 'test/cluster/epochs/quorum.long.test.ts'];
+    expect(names).toEqual(expect.arrayContaining(growing));
+    expect(names).not.toContain('test/house/ci.long.test.ts');
+  });
+
+  test('runs each of them in one shard, and a second time only if it has failed', async () => {
+    const loops = `# import '../kit/${'runs'}.ts'\n`;
+    const { release } = project({ [OF_GROUPS]: loops, [OF_CLUSTERS]: `${loops}exit 1` });
+    const weekly = (line: string) => release(line, { script: 'weekly' });
+    expect(await weekly('--shard 1/2')).toMatchObject({ code: 1, ran: [OF_CLUSTERS] });
+    expect(await weekly('--shard 2/2')).toMatchObject({ code: 0, ran: [OF_GROUPS] });
+    expect(await weekly('')).toMatchObject({ code: 1, ran: [OF_CLUSTERS] });
+    expect(await weekly('--shard 3/2')).toMatchObject({ code: 64, ran: [] });
+  });
+});
