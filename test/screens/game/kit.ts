@@ -68,6 +68,6 @@ export const seal = (group, count, value) => say(group, count, group.members, va
 export function standing(group) {
   const askOf = (name, onChange) =>
     ask(group, `give-up/1 1 ${name}`, { from: [name], timeoutMs: UNTIMED_MS, onChange }).catch(() => {});
-  for (const name of group.members) askOf(name);
+  for (const name of group.members) void askOf(name);
   return (value) => askOf(group.name, ({ answer }) => answer?.(value));
 }
