@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { ask, createMemoryRelay, generateKey, joinGroup } from 'quorumcast/group';
 import { rehearse } from 'quorumcast/rehearse';
+import { runGame } from 'quorumcast/screens';
 
 const { trial, turns, seed } = JSON.parse(process.argv[2]);
 const NAMES = ['anna', 'ben', 'cleo', 'dan'];
@@ -50,16 +51,8 @@ async function diceRules() {
     (_, name) => ` from "${import.meta.resolve(name)}";`,
   );
   const { playDice } = await import(`data:text/javascript,${encodeURIComponent(code)}`);
-  return (group) => {
-    let pot = 0;
-    return playDice(group, 1, NAMES, {
-      turnMs: 30_000,
-      show: ({ turn }) => {
-        pot = turn?.pot;
-      },
-      onMove: ({ answer }) => answer?.(pot === 0 ? 'roll' : 'hold'),
-    });
-  };
+  const person = ({ view, move }) => move?.answer?.(view.turn.pot === 0 ? 'roll' : 'hold');
+  return (group) => runGame(group, { number: 1, players: NAMES }, playDice, person);
 }
 
 // A time-out is measured in a cold process. The others warm up first.

@@ -17,6 +17,7 @@ const { outputFiles } = await build({
 });
 const { playDice, TURNS } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
 const { ASK } = await importBuilt(ROOT, 'group/ask/ask.js');
+const { runGame } = await importBuilt(ROOT, 'screens/game/run-game.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
 
 const world = new GroupWorld(n, seed);
@@ -39,19 +40,13 @@ const players = world.names.slice(0, 4);
 function play({ group }) {
   const ask = async (topic, options) => ({ ...(await group[ASK](topic, options)), random: SIX });
   const gather = isChecked ? group.gather : async () => ({ contributions: [] });
-  return playDice({ ...group, [ASK]: ask, gather }, 1, players, {
-    turnMs: 30_000,
-    show() {},
-    onMove: ({ topic, answer }) => answer?.(topic.endsWith(' 1') ? 'roll' : 'hold'),
-    onDisagreement(error) {
-      throw error;
-    },
-  });
+  const person = ({ view, move }) => move?.answer?.(view.turn.pot === 0 ? 'roll' : 'hold');
+  return runGame({ ...group, [ASK]: ask, gather }, { number: 1, players }, playDice, person);
 }
 
 const leftBytes = () => members[0].group.status().quota.leftBytes;
 const [startMs, bytesBefore, turns] = [world.nowMs, leftBytes(), TURNS * players.length];
-const [scores] = await world.wait(Promise.all(members.map(play)), 600_000);
+const [{ scores }] = await world.wait(Promise.all(members.map(play)), 600_000);
 if ([...scores.values()].some((score) => score !== 6 * TURNS)) throw new Error('a player has missed a move');
 console.log(
   JSON.stringify({

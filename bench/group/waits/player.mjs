@@ -1,8 +1,9 @@
 // A player of the dice template, without its page. It is bundled with the library and the rules of a checkout, and runs in
 // Chromium or in virtual time.
-import { playDice } from 'dice-rules';
+
 import { ask } from 'quorumcast/group';
 import { createInvitation, joinLobby } from 'quorumcast/lobby';
+import { runDice } from 'run-dice';
 
 const storage = 'indexeddb';
 export const SETTINGS = { storage, unanimousUpTo: 3, group: { payloadBytes: 3_000 } };
@@ -42,8 +43,7 @@ export async function playMatches(group, { first = 1, last, thinkMs }) {
   const waits = { roll: [], hold: [] };
   let asked;
   let click;
-  const view = {
-    turnMs: 30_000,
+  const page = {
     show() {
       if (click !== undefined) waits[click.move].push(performance.now() - click.ms);
       click = undefined;
@@ -56,10 +56,7 @@ export async function playMatches(group, { first = 1, last, thinkMs }) {
       click = { move: topic.endsWith(' 3') ? 'hold' : 'roll', ms: performance.now() };
       await answer(click.move);
     },
-    onDisagreement(error) {
-      throw error;
-    },
   };
-  for (let match = first; match <= last; match += 1) await playDice(group, match, [...group.members], view);
+  for (let match = first; match <= last; match += 1) await runDice(group, match, page);
   return waits;
 }

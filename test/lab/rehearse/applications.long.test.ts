@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import * as library from '../../../src/group.ts';
 import { rehearse } from '../../../src/rehearse.ts';
+import { startGame } from '../../../src/screens/game/run-game.ts';
 import { playDice } from '../../../template-group/game.ts';
 import { FULL_SIZE, runs } from '../../kit/runs.ts';
 import { read } from '../../kit/tree.ts';
@@ -25,23 +26,23 @@ test.each(FIRST_SEEDS.map((seed, at) => [seed, TABLES[at % TABLES.length]]))(
   async (seed, n) => {
     let dice = 0;
     function rules(group) {
-      let turn = { lap: 0, pot: 0 };
-      return playDice(group, 1, group.members, {
-        turnMs: 6_000,
-        show(game) {
-          turn = game.turn;
-          if (game.last?.die !== undefined) dice += 1;
-        },
-        onMove: ({ answer }) =>
-          answer?.(turn.lap === 1 + (numberOf(group) % 3) && turn.pot < 4 ? 'roll' : 'hold'),
-        onDisagreement: (error) => expect.fail(error.message),
+      const running = startGame(group, { number: 1, players: group.members }, playDice, (progress) => {
+        const { view, move, isDisputed } = progress;
+        expect(isDisputed).toBe(false);
+        if (view?.last?.die !== undefined) dice += 1;
+        return move?.answer?.(
+          view.turn.lap === 1 + (numberOf(group) % 3) && view.turn.pot < 4 ? 'roll' : 'hold',
+        );
       });
+      return running.result;
     }
     await rehearse(rules, {
       members: namesOf(n),
       group: { payloadBytes: 3_000, unanimous: n < 4 },
       seed,
       seeds: SEEDS_IN_A_TEST,
+      // Without it, a run may miss a move that has no time limit.
+      spread: n < 4,
     });
     expect(dice).toBeGreaterThan(0);
   },

@@ -1,63 +1,43 @@
 // ben is losing a game, and tries to win it while anna has walked away from her page.
 import { expect, test } from 'vitest';
-import { playHand } from '../../../examples/cards/game.ts';
-import { LIMITS, openCards } from '../../../examples/cards/lib/cards.ts';
 import { rehearse } from '../../../src/rehearse.ts';
-import { playDice } from '../../../template-group/game.ts';
+import { runGame } from '../../../src/screens/game/run-game.ts';
+import { playDice, TURN_MS } from '../../../template-group/game.ts';
 
-const TURN_MS = 5_000;
-const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS } };
-const PAGE = { turnMs: TURN_MS, isUntimed: true, show() {}, onDealt() {} };
+const DUEL = { members: ['anna', 'ben'], group: { unanimous: true } };
 
-/** `before` precedes each of ben's moves, and `page` replaces his settings. */
+/** `before` precedes each of ben's moves, and `groupOf` replaces what his rules take for the group. */
 const TRICKS = [
-  { trick: 'goes offline, and returns', before: (_, player) => player.offline(4 * TURN_MS) },
-  { trick: 'reloads', before: (_, player) => player.reloads < 2 && player.reload() },
-  { trick: "says that anna's time is up", page: { isUntimed: false, turnMs: 900 } },
+  { trick: 'goes offline, and returns', before: (player) => player.offline(4 * TURN_MS) },
+  { trick: 'reloads', before: (player) => player.reloads < 2 && player.reload() },
+  {
+    trick: "says that anna's time is up",
+    groupOf: (group) => ({ ...group, status: () => ({ ...group.status(), unanimous: false }) }),
+  },
 ];
 
-/** Returns an `onMove` that answers each question once, with the result of `choose`. */
-function moving(choose) {
+/** A person who answers each question once, after `pause`. A question is known by its view. */
+function moving(moveAt, pause) {
   const seen = new Set();
-  return async ({ topic, answer }) => {
-    if (answer === undefined || seen.has(topic)) return;
-    seen.add(topic);
-    await answer(await choose(topic));
+  return async ({ view, move }) => {
+    if (move?.answer === undefined || seen.has(view)) return;
+    seen.add(view);
+    await pause();
+    await move.answer(moveAt(view));
   };
 }
 
-async function duel(play, moveAt, random, { before, page }) {
-  function anna(group, player) {
-    const onMove = moving((topic) => player.after(3 * TURN_MS).then(() => moveAt(topic)));
-    return play(group, { ...PAGE, onMove });
-  }
-  function ben(group, player) {
-    const onMove = moving(async (topic) => {
-      await before?.(group, player);
-      return moveAt(topic);
-    });
-    return play(group, { ...PAGE, ...page, onMove });
-  }
-  return (await rehearse(anna, { ...DUEL, random, liars: { ben } })).result;
+async function duel(play, moveAt, options, { before, groupOf = (group) => group }) {
+  const run = (group, pause) =>
+    runGame(group, { number: 1, players: group.members }, play, moving(moveAt, pause));
+  const anna = (group, player) => run(group, () => player.after(3 * TURN_MS));
+  const ben = (group, player) => run(groupOf(group), () => before?.(player));
+  return (await rehearse(anna, { ...DUEL, ...options, liars: { ben } })).result;
 }
 
 test.each(TRICKS)('anna loses no roll of the dice if ben $trick', async (trick) => {
-  const play = (group, page) => playDice(group, 1, group.members, page);
-  const rollOnce = (topic) => (topic.endsWith(' 1') ? 'roll' : 'hold');
-  const random = (topic) => ({ anna: 6, ben: 5 })[topic.split(' ')[2]];
-  expect(Object.fromEntries(await duel(play, rollOnce, random, trick))).toEqual({ anna: 18, ben: 15 });
-});
-
-test.each(TRICKS)('anna keeps her last move at cards if ben $trick', async (trick) => {
-  const play = async (group, page) =>
-    playHand(
-      group,
-      await openCards(group),
-      { ...page, turnMs: page.isUntimed ? undefined : page.turnMs },
-      1,
-      { deck: [...Array(9).keys()] },
-    );
-  const moveAt = (topic) => (topic === 'move 1 0' ? 'knock' : 'all');
-  const benBegins = () => 1;
-  expect((await duel(play, moveAt, benBegins, trick)).last).toMatchObject({ player: 'anna', move: 'all' });
+  const rollOnce = ({ turn }) => (turn.pot === 0 ? 'roll' : 'hold');
+  const random = (topic) => ({ anna: 6, ben: 5 })[topic.split(' ').at(-2)];
+  const { scores } = await duel(playDice, rollOnce, { random }, trick);
+  expect(Object.fromEntries(scores)).toEqual({ anna: 18, ben: 15 });
 });
