@@ -1,7 +1,7 @@
 // The project of `quorumcast new --template group`, outside the checkout, and its npm scripts.
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
@@ -34,6 +34,14 @@ export async function createDice(project: string): Promise<void> {
     mkdirSync(dirname(link), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules', name), link);
   }
+}
+
+/** Names the project's relays until the test ends. */
+export function nameRelays(project: string, relays: { relay?: string; relays?: string[] }): void {
+  const file = join(project, 'page/relays.ts');
+  const before = readFileSync(file, 'utf8');
+  writeFileSync(file, before.replace(/= \{\n[\s\S]*/, `= ${JSON.stringify(relays)};\n`));
+  onTestFinished(() => writeFileSync(file, before));
 }
 
 /** Runs npm in the project to its end. Rejects unless it exits with 0. */

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { findBrowser } from './find-browser.mjs';
+import { QUERY_ALL } from './query-all.ts';
 
 export const ENGINES = ['chromium', 'firefox', 'webkit'] as const;
 export type Engine = (typeof ENGINES)[number];
@@ -200,7 +201,7 @@ export async function openIn(
   /** Runs an expression, or a function with arguments, in the page. Arguments and the awaited result travel as JSON. */
   async function evaluate(code: string | ((...args: never[]) => unknown), ...args: unknown[]) {
     const expression = typeof code === 'string' ? code : `(${code})(...${JSON.stringify(args)})`;
-    const answer = await driver.run(`(async () => (${expression}))().then(
+    const answer = await driver.run(`(async () => { ${QUERY_ALL}; return (${expression}); })().then(
       (value) => JSON.stringify({ value }), (error) => JSON.stringify({ error: (error?.code ?? '') + ' ' + error }))`);
     const { value, error } = JSON.parse(answer ?? '{ "error": "a syntax error" }');
     if (error !== undefined) throw new Error(`${engine}: ${error.trim()}, in ${expression.slice(0, 300)}`);
@@ -228,8 +229,9 @@ export async function openIn(
 
   /** Waits for a visible and enabled element, and applies `action` to it. */
   const act = (selector: string, text: string, action: string) =>
-    waitFor(`[...document.querySelectorAll(${JSON.stringify(selector)})]
+    waitFor(`queryAll(${JSON.stringify(selector)})
       .filter((element) => element.getClientRects().length > 0 && !element.disabled && element.ariaDisabled !== 'true')
+      .filter((element) => !element.closest('details:not([open]) > :not(summary)'))
       .filter((element) => element.textContent.includes(${JSON.stringify(text)}))
       .some((element) => { ${action}; return true; })`);
 
@@ -254,8 +256,13 @@ export async function openIn(
       ),
     /** Waits for such an element that contains `text`. */
     see: (selector: string, text = '') => act(selector, text, ''),
-    text: (selector = 'body'): Promise<string> =>
-      evaluate(`document.querySelector(${JSON.stringify(selector)})?.innerText ?? ''`),
+    /** The text of the first such element; without a selector, that of the page and of a table's screens. */
+    text: (selector?: string): Promise<string> =>
+      evaluate(
+        selector === undefined
+          ? `queryAll('.frame, body').map((element) => element.innerText).join('\\n')`
+          : `queryAll(${JSON.stringify(selector)})[0]?.innerText ?? ''`,
+      ),
     screenshot: async (path: string) => writeFileSync(path, await driver.screenshot(), 'base64'),
   };
 }

@@ -1,26 +1,46 @@
-// Players of the dice template or of the cards page, in this process.
+// Seats of the screens without a page, in this process. A `game` has `version` and `play`, and `place` has the relay and the storage.
 import { onTestFinished } from 'vitest';
+import { invite as inviteTo, takeSeat } from '../../dist/screens/table/seat.js';
 import { until } from './until.ts';
 
 export const NAMES = ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve', 'Fay'];
 
-/** Opens the link, and types the name unless it is stored. `act` is called with the table after each change. */
-export async function sitDown({ openTable }, settings, invitation: string, name: string, act) {
+const setupOf = ({ version, play, seatsMax = 12 }, place) => ({
+  terms: { version, playersMin: 2, playersMax: seatsMax },
+  place,
+  play,
+});
+
+/** The dice game of this `game.ts`. Its players let the others think for ten minutes, since test machines can be slow. */
+export const diceOf = ({ VERSION, playDice }) => ({
+  version: VERSION,
+  play: (group, game) =>
+    playDice(group, {
+      ...game,
+      askMove: (topic, player, options) => game.askMove(topic, player, { ...options, timeoutMs: 600_000 }),
+    }),
+});
+
+export const invite = (game, place, rows = undefined): Promise<string> =>
+  inviteTo(setupOf(game, place), rows);
+
+/** Opens the link, and types the name unless it is stored. `act` is called with the seat after each change. */
+export async function sitDown(game, place, invitation: string, name: string, act) {
   let onChange = () => {};
-  const table = await openTable({ profile: name, ...settings }, invitation, () => onChange());
-  onChange = () => act(table);
-  onTestFinished(table.close);
-  if (table.status().state === 'unnamed') await table.setName(name);
-  act(table);
-  return table;
+  const seat = await takeSeat(setupOf(game, { profile: name, ...place }), invitation, () => onChange());
+  onChange = () => act(seat);
+  onTestFinished(seat.close);
+  if (seat.status().state === 'unnamed') await seat.setName(name);
+  act(seat);
+  return seat;
 }
 
-/** `game` has the exports of a game's game.ts, seat.ts and table.ts. The first player is the host. */
-export async function seatAll(game, settings, names: string[], act) {
-  const invitation = await game.invite({ profile: names[0], ...settings }, game.TERMS);
-  const tables = [];
-  for (const name of names) tables.push(await sitDown(game, settings, invitation, name, act));
-  return tables;
+/** The first player is the host. */
+export async function seatAll(game, place, names: string[], act) {
+  const invitation = await invite(game, { profile: names[0], ...place });
+  const seats = [];
+  for (const name of names) seats.push(await sitDown(game, place, invitation, name, act));
+  return seats;
 }
 
 export async function start(host, seats: number, options = {}): Promise<void> {
@@ -30,8 +50,8 @@ export async function start(host, seats: number, options = {}): Promise<void> {
 
 export const accept = ({ state }): void => state.check?.answer(true);
 
-export const acceptAndAnswer = (move) => (table) => {
-  accept(table);
+export const acceptAndAnswer = (move) => (seat) => {
+  accept(seat);
   // A question can outlive its group.
-  table.state.move?.answer?.(move).catch(() => {});
+  seat.state.move?.answer?.(move).catch(() => {});
 };

@@ -1,61 +1,69 @@
 // The ways out of a game and of a table.
-import type { Seat } from '../seat.ts';
-import { removableAt, Settled } from './break.tsx';
-import { Action, useHasLasted } from './parts.tsx';
-import { presenceAt } from './presence.ts';
-import { listOf, sentence } from './words.ts';
+import type { ComponentChild } from 'preact';
+import { isGameOn, presenceAt } from '../table/presence.ts';
+import type { Seat } from '../table/seat.ts';
+import { removableAt } from './break.tsx';
+import { Action, Fold, type SeatProps, Settled, useHasLasted } from './parts.tsx';
+import { LastWinners } from './result.tsx';
+import { fewOf, listOf, winsAt } from './words.ts';
 
 /** An ordinary farewell takes less than this. */
 const FAREWELL_MS = 4_000;
 
 function warningAt(seat: Seat): string | undefined {
-  const { state, unanimous } = seat.status();
-  const isPlayer = state === 'playing' && seat.state.giveUp?.answer !== undefined;
-  if (unanimous && isPlayer) return 'Give up this game, and leave the table?';
-  if (seat.state.hasSat) return 'Leave this table? To come back, you must ask the others to let you in.';
-  return seat.isHost && state === 'seated' ? 'Leave, and close this table for everybody?' : undefined;
+  const { state } = seat.status();
+  const back = 'To come back, you must ask the others to let you in.';
+  if (state === 'playing')
+    return `${seat.state.giveUp ? 'You give up this game, and' : 'You'} leave when the game has ended. ${back}`;
+  if (seat.state.hasSat) return back;
+  return seat.isHost && state === 'seated' ? 'This closes the table for everybody.' : undefined;
 }
 
-export function Exits({ seat }: { seat: Seat }) {
+/** These ask in the page. The browser's own dialog would stop the page, which the others need, and is not translated. */
+export function Exits({ seat }: SeatProps): ComponentChild {
   const { giveUp, error } = seat.state;
-  const mayGiveUp = seat.status().state === 'playing' && giveUp?.answer !== undefined && !error;
-  function leave(): Promise<void> | undefined {
-    const warning = warningAt(seat);
-    return warning === undefined || confirm(warning) ? seat.leave() : undefined;
-  }
+  const warning = warningAt(seat);
   return (
-    <div className="row exits">
-      {mayGiveUp && (
-        <Action
-          look="quiet"
-          run={() => confirm('Give up this game? You keep your seat.') && giveUp.answer?.(true)}
-        >
-          Give up
-        </Action>
+    <>
+      {seat.status().state === 'playing' && giveUp !== undefined && !error && (
+        <Fold title="Give up">
+          <section>
+            <p>You drop out of this game, and keep your seat.</p>
+            <Action run={giveUp}>Yes, give up</Action>
+          </section>
+        </Fold>
       )}
-      <Action look="quiet" run={leave}>
-        Leave
-      </Action>
-    </div>
+      {warning === undefined ? (
+        <Action look="quiet" run={() => seat.leave()}>
+          Leave
+        </Action>
+      ) : (
+        <Fold title="Leave">
+          <section>
+            <p>{warning}</p>
+            <Action run={() => seat.leave()}>Yes, leave</Action>
+          </section>
+        </Fold>
+      )}
+    </>
   );
 }
 
 /** A player who is connected can hold up every game and every farewell too. Enough votes of the others free that seat. */
-export function VoteOut({ seat }: { seat: Seat }) {
-  const { state, seats, member = '' } = seat.status();
+export function VoteOut({ seat }: SeatProps): ComponentChild {
+  const { state, seats, member } = seat.status();
   const { away, spare } = presenceAt(seat);
-  const connected = seats.filter(
-    (one) => one.member !== member && (one.isConfirming || !away.includes(one.member)),
-  );
-  if ((state !== 'break' && state !== 'leaving') || spare === 0 || away.length > spare) return null;
+  const removable = removableAt(seat);
+  const others = seats.filter((one) => one.member !== member && !removable.includes(one.member));
+  const isBreak = state === 'break' || (state === 'leaving' && !isGameOn(seat));
+  if (!isBreak || member === undefined || spare === 0 || away.length > spare) return null;
   return (
-    <details>
-      <summary>Vote somebody out</summary>
+    <Fold title="Vote somebody out">
       <section>
         <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
-        {connected.map((one) => (
+        {others.map((one, at) => (
           <Settled
-            key={`${one.member} of ${connected.length}`}
+            key={`${one.member} is ${at} of ${others.length}`}
             disabled={one.against.includes(member)}
             run={() => seat.remove(one.member)}
           >
@@ -63,15 +71,22 @@ export function VoteOut({ seat }: { seat: Seat }) {
           </Settled>
         ))}
       </section>
-    </details>
+    </Fold>
   );
 }
 
+function delayOfLeaving(seat: Seat): string {
+  const { away, halt } = presenceAt(seat);
+  if (isGameOn(seat) && halt === undefined) return 'Your seat becomes free when this game has ended.';
+  if (seat.status().waitingFor === 'relay') return 'There is no connection to the relay.';
+  return away.length > 0 ? `No connection to ${fewOf(seat, away)}.` : 'The others have not yet answered.';
+}
+
 /** A seat becomes free only in a break in which enough others answer. */
-export function Leaving({ seat }: { seat: Seat }) {
-  const { reason, unanimous } = seat.status();
-  const absent = removableAt(seat);
+export function Leaving({ seat }: SeatProps): ComponentChild {
+  const absent = isGameOn(seat) ? [] : removableAt(seat);
   const isSlow = useHasLasted(true, FAREWELL_MS);
+  const harm = seat.status().unanimous ? 'ends' : 'can stop';
   async function freeSeats(): Promise<void> {
     for (const member of absent) await seat.remove(member);
   }
@@ -79,21 +94,36 @@ export function Leaving({ seat }: { seat: Seat }) {
     <section id="leaving">
       <h2>Leaving the table…</h2>
       <p>Keep this page open until your seat is free. The others need it until then.</p>
+      <p role="status" className="note">
+        {isSlow || isGameOn(seat) ? delayOfLeaving(seat) : ''}
+      </p>
+      {isSlow && absent.length > 0 && (
+        <Settled key={absent.join()} run={freeSeats}>
+          {`Leave, and free the ${absent.length === 1 ? 'seat' : 'seats'} of ${listOf(seat, absent)}`}
+        </Settled>
+      )}
       {isSlow && (
-        <>
-          <p role="status" className="note">
-            {sentence(reason || 'the others have not yet answered')}
-          </p>
-          {absent.length > 0 && (
-            <Action look="main" run={freeSeats}>
-              {`Leave, and free the ${absent.length === 1 ? 'seat' : 'seats'} of ${listOf(seat, absent)}`}
-            </Action>
-          )}
-          <Action run={() => seat.leave({ force: true })}>Leave anyway</Action>
-          <small>{`Leaving anyway deletes your key at once, which ${unanimous ? 'ends' : 'can stop'} this table for the others.`}</small>
-          <VoteOut seat={seat} />
-        </>
+        <Fold title="Leave anyway">
+          <section>
+            <p>{`This deletes your key at once, which ${harm} this table for the others.`}</p>
+            <Action run={() => seat.leave({ force: true })}>Yes, leave anyway</Action>
+          </section>
+        </Fold>
       )}
     </section>
+  );
+}
+
+/** What somebody who has left still knows of the evening. */
+export function Farewell({ seat }: SeatProps): ComponentChild {
+  const wins = seat.state.hasSat ? winsAt(seat) : '';
+  return (
+    <>
+      {seat.state.hasSat && <LastWinners seat={seat} />}
+      <section id="farewell">
+        <h2>You have left the table</h2>
+        {wins !== '' && <p>{`Wins: ${wins}.`}</p>}
+      </section>
+    </>
   );
 }

@@ -1,31 +1,18 @@
-// Small parts that any game's page needs.
-import { type ReactNode, useEffect, useState } from 'react';
+// Small parts of the screens.
+import type { ComponentChild, ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Seat } from '../table/seat.ts';
 import { sentence } from './words.ts';
 
-/**
- * Draws a text that can change. A browser that translates the page replaces its text nodes, and React would go on updating the old
- * ones. So a changing text is either the only child of its element, or goes through here, where each new text gets a new element.
- *
- * It also sets the names of `listOf` apart, and shortens them. So "Nobody" cannot pose as the page's own word, and no name can fill the screen.
- */
-export function Prose({ text }: { text: string }) {
-  return (
-    <span key={text}>
-      {[...text.split(/(\u2068.*?\u2069)/).entries()].map(([at, part]) =>
-        at % 2 === 0 ? (
-          part
-        ) : (
-          <bdi key={at} className="name" translate="no">
-            {part}
-          </bdi>
-        ),
-      )}
-    </span>
-  );
+/** A button that has just appeared or moved ignores taps for this long, since they were meant for another. */
+const SETTLE_MS = 1_000;
+
+export interface SeatProps {
+  readonly seat: Seat;
 }
 
 /** A token whose colour follows from the name, so that it is the same on every page. */
-export function Avatar({ name }: { name: string }) {
+export function Avatar({ name }: { readonly name: string }): ComponentChild {
   const letters = [...name];
   const hue = letters.reduce((sum, letter) => (37 * sum + letter.charCodeAt(0)) % 359, 0);
   return (
@@ -35,6 +22,22 @@ export function Avatar({ name }: { name: string }) {
       style={{ background: `hsl(${hue} 75% 80%)` }}
       aria-hidden
     />
+  );
+}
+
+interface ChipProps {
+  readonly name: string;
+  readonly notes: readonly (string | false)[];
+}
+
+/** One person in a list of seats. */
+export function Chip({ name, notes }: ChipProps): ComponentChild {
+  return (
+    <li>
+      <Avatar name={name} />
+      <bdi translate={false}>{name}</bdi>
+      <small>{notes.filter(Boolean).join(', ')}</small>
+    </li>
   );
 }
 
@@ -50,25 +53,29 @@ export function useHasLasted(condition: boolean, ms: number): boolean {
 }
 
 /** Players who read the same code have the same list of players, or mean the same device. */
-export function Code({ value = '' }: { value: string | undefined }) {
-  return <code translate="no">{value.replaceAll('-', ' ')}</code>;
+export function Code({ value = '' }: { readonly value: string | undefined }): ComponentChild {
+  return <code translate={false}>{value.replaceAll('-', ' ')}</code>;
 }
 
 /** The errors of quorumcast have a `hint`. */
-export function Problem({ error }: { error: (Error & { hint?: string }) | undefined }) {
+export function Problem({
+  error,
+}: {
+  readonly error: (Error & { hint?: string }) | undefined;
+}): ComponentChild {
   if (error === undefined) return null;
-  return <p role="alert">{`${sentence(error.message)} ${sentence(error.hint ?? '')}`}</p>;
+  return <p role="alert">{`${sentence(`${error.message}`)} ${sentence(`${error.hint ?? ''}`)}`}</p>;
 }
 
 interface ActionProps {
   readonly run: () => unknown;
   readonly look?: 'main' | 'plain' | 'quiet';
   readonly disabled?: boolean;
-  readonly children: ReactNode;
+  readonly children: string;
 }
 
 /** A button that waits for its work, and shows what went wrong. It is never `disabled` in HTML, which would drop the keyboard's focus. */
-export function Action({ run, look = 'plain', disabled = false, children }: ActionProps) {
+export function Action({ run, look = 'plain', disabled = false, children }: ActionProps): ComponentChild {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
   async function onClick(): Promise<void> {
@@ -81,9 +88,36 @@ export function Action({ run, look = 'plain', disabled = false, children }: Acti
   return (
     <>
       <button type="button" className={look} aria-disabled={disabled || isBusy} onClick={onClick}>
-        {typeof children === 'string' ? <Prose text={children} /> : children}
+        {children}
       </button>
       <Problem error={error} />
     </>
+  );
+}
+
+/** An `Action` that others can make appear or move. Give it a `key` that changes when it moves. */
+export function Settled({ run, disabled = false, children }: Omit<ActionProps, 'look'>): ComponentChild {
+  return (
+    <Action disabled={!useHasLasted(true, SETTLE_MS) || disabled} run={run}>
+      {children}
+    </Action>
+  );
+}
+
+interface FoldProps {
+  readonly title: string;
+  readonly children: ComponentChildren;
+}
+
+/** Content that a tap on its title shows. It scrolls into view then, since most folds are at the end of the page. */
+export function Fold({ title, children }: FoldProps): ComponentChild {
+  function reveal({ currentTarget }: { readonly currentTarget: HTMLDetailsElement }): void {
+    if (currentTarget.open) currentTarget.scrollIntoView({ block: 'nearest' });
+  }
+  return (
+    <details onToggle={reveal}>
+      <summary>{title}</summary>
+      {children}
+    </details>
   );
 }

@@ -1,29 +1,46 @@
 // How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relays.
-import { useEffect, useMemo, useState } from 'react';
-import { renderSVG } from 'uqr';
-import type { Seat } from '../seat.ts';
-import { Action, useHasLasted } from './parts.tsx';
-import { relaysOfPage } from './place.ts';
+import type { ComponentChild } from 'preact';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { encode } from 'uqr';
+import { relaysOf } from '../table/seat.ts';
+import { Action, type SeatProps, useHasLasted } from './parts.tsx';
+import { isLocal, linkTo } from './place.ts';
 
 /** A connection that is only slow gets this long before the page offers help. */
 const PATIENCE_MS = 3_000;
 
-const isLocal = (): boolean => /^((.*\.)?localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
+/** It is no `img`, since a Content-Security-Policy may forbid `data:`. */
+function QrCode({ text }: { readonly text: string }): ComponentChild {
+  const { size, path } = useMemo(() => {
+    const { size, data } = encode(text, { border: 4 });
+    return {
+      size,
+      path: data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join(''),
+    };
+  }, [text]);
+  return (
+    <svg className="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label="QR code of the link">
+      <path d={path} />
+    </svg>
+  );
+}
+
+interface AddressProps {
+  readonly id: string;
+  readonly fragment: string;
+  readonly label: string;
+}
 
 /** A link to this page, to scan or to copy. */
-export function Address({ id, fragment, label }: { id: string; fragment: string; label: string }) {
+export function Address({ id, fragment, label }: AddressProps): ComponentChild {
   const [isCopied, setCopied] = useState(false);
-  const link = `${location.origin}${location.pathname}#${fragment}`;
-  const code = useMemo(
-    () => `data:image/svg+xml,${encodeURIComponent(renderSVG(link, { border: 4 }))}`,
-    [link],
-  );
+  const link = linkTo(fragment);
   return (
     <>
       <label htmlFor={id}>{isLocal() ? 'This link works only on this computer' : label}</label>
-      {!isLocal() && <img className="qr" src={code} alt="QR code of the link" />}
+      {!isLocal() && <QrCode text={link} />}
       <div className="row">
-        <input id={id} value={link} readOnly onFocus={(event) => event.target.select()} />
+        <input id={id} value={link} readOnly onFocus={(event) => event.currentTarget.select()} />
         <Action run={() => navigator.clipboard.writeText(link).then(() => setCopied(true))}>
           {isCopied ? 'Copied' : 'Copy'}
         </Action>
@@ -32,18 +49,13 @@ export function Address({ id, fragment, label }: { id: string; fragment: string;
   );
 }
 
-export function Link({ seat, phonesCommand }: { seat: Seat; phonesCommand: string }) {
+export function Link({ seat }: SeatProps): ComponentChild {
   const { invitation } = seat;
   return (
     <section>
       <Address id="link" fragment={invitation} label="Share this only with the players" />
       {isLocal() && (
-        <small>
-          For friends on your network, run <kbd translate="no">{phonesCommand}</kbd>
-        </small>
-      )}
-      {(isLocal() || import.meta.env.DEV) && (
-        <Action look="quiet" run={() => open(`?player=${Date.now()}#${invitation}`, '_blank', 'noopener')}>
+        <Action look="quiet" run={() => open(linkTo(invitation, `${Date.now()}`), '_blank', 'noopener')}>
           Open a tab for another player
         </Action>
       )}
@@ -52,7 +64,7 @@ export function Link({ seat, phonesCommand }: { seat: Seat; phonesCommand: strin
 }
 
 /** One of several relays is enough, so only the loss of all is a warning. */
-export function Relays({ seat }: { seat: Seat }) {
+export function Relays({ seat }: SeatProps): ComponentChild {
   const { transports = [] } = seat.status();
   const down = transports.filter(({ connected }) => !connected).length;
   const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
@@ -70,7 +82,7 @@ export function Relays({ seat }: { seat: Seat }) {
  * Shown while no relay can be reached. iOS is reported to load a page after a warning about its certificate, and still to refuse
  * `wss:`. Only the server of `npm run phones` has a certificate to offer.
  */
-export function NoRelay() {
+export function NoRelay({ seat }: SeatProps): ComponentChild {
   const [help, setHelp] = useState<'certificate' | 'address'>();
   useEffect(() => {
     const timer = setTimeout(async () => {
@@ -82,7 +94,7 @@ export function NoRelay() {
     return () => clearTimeout(timer);
   }, []);
   if (help === undefined) return null;
-  const addresses = relaysOfPage().map((relay) => relay.replace(/\?.*/, ''));
+  const addresses = relaysOf(seat).map((relay) => relay.replace(/\?.*/, ''));
   if (help === 'address') return <p role="alert">{`No relay answers at ${addresses.join(' or ')}.`}</p>;
   return (
     <section id="trust">

@@ -1,30 +1,19 @@
-:root {
-  --page: #f3f1ea;
-  --card: #fff;
-  --ink: #1d2420;
-  --soft: #59635d;
-  --line: #d9d6cb;
-  --accent: #17694a;
-  --alert: #a8261b;
-  color-scheme: light dark;
-  scroll-padding-bottom: 4rem;
-  font:
-    1rem / 1.4 system-ui,
-    sans-serif;
-  color: var(--ink);
-  background: var(--page);
+/** The style sheet of the shadow root. A page may set `--table-accent`. The other names begin with _, since the board inherits them. */
+export const STYLE = `
+:host {
+  display: block;
+  max-width: 28rem;
+  margin: auto;
 }
 
-@media (prefers-color-scheme: dark) {
-  :root {
-    --page: #141816;
-    --card: #1f2522;
-    --ink: #eef1ee;
-    --soft: #a5b0a9;
-    --line: #39423d;
-    --accent: #6fd3a6;
-    --alert: #ff9c92;
-  }
+.frame {
+  --_page: light-dark(#f3f1ea, #141816);
+  --_card: light-dark(#fff, #1f2522);
+  --_ink: light-dark(#1d2420, #eef1ee);
+  --_soft: light-dark(#59635d, #a5b0a9);
+  --_line: light-dark(#d9d6cb, #39423d);
+  --_accent: var(--table-accent, light-dark(#17694a, #6fd3a6));
+  --_alert: light-dark(#a8261b, #ff9c92);
 }
 
 * {
@@ -32,7 +21,7 @@
   margin: 0;
 }
 
-main,
+.frame,
 section:not([hidden]),
 form {
   display: grid;
@@ -42,36 +31,32 @@ form {
   overflow-wrap: anywhere;
 }
 
-main {
-  max-width: 28rem;
-  padding-top: 0.5rem;
-  margin: auto;
+/* In a grid, nothing could stick to the window beyond its own row. */
+.frame {
+  display: flex;
+  flex-direction: column;
+  padding: 0;
 }
 
 section,
 form {
-  border: 1px solid var(--line);
+  border: 1px solid var(--_line);
   border-radius: 0.75rem;
-  background: var(--card);
+  color: var(--_ink);
+  background: var(--_card);
 }
 
-h1 {
-  font-size: 1.25rem;
-  color: var(--accent);
-}
-
-h1,
 .felt h2 {
   font-family: Georgia, "Times New Roman", serif;
   font-weight: 700;
 }
 
-h2:focus {
+:is(h2, #board):focus {
   outline: none;
 }
 
 :is(a, button, input, summary):focus-visible {
-  outline: 0.2rem solid var(--ink);
+  outline: 0.2rem solid var(--_ink);
   outline-offset: 0.125rem;
 }
 
@@ -86,12 +71,12 @@ h2 {
 }
 
 a {
-  color: var(--accent);
+  color: var(--_accent);
   text-align: center;
 }
 
 small {
-  color: var(--soft);
+  color: var(--_soft);
 }
 
 #relays,
@@ -100,19 +85,14 @@ summary {
 }
 
 summary {
-  padding: 0.125rem 0;
+  padding: 0.2rem 0;
   font-size: 0.9rem;
-  color: var(--soft);
+  color: var(--_soft);
   cursor: pointer;
 }
 
-details > :is(.rules, section, form) {
+details > :is(section, form) {
   margin: 0.75rem 0;
-}
-
-main > .rules {
-  padding: 0 1rem;
-  color: var(--soft);
 }
 
 code {
@@ -124,22 +104,24 @@ code {
 }
 
 [role="alert"] {
-  color: var(--alert);
+  color: var(--_alert);
 }
 
 .note {
   padding: 0.5rem 0.75rem;
   border-radius: 0.5rem;
   font-size: 0.9rem;
-  background: var(--page);
+  background: var(--_page);
 }
 
 #notices {
-  border-color: var(--alert);
+  border-color: var(--_alert);
 }
 
-p:empty {
-  margin-top: -0.75rem;
+/* An empty status stays in the page, or screen readers would not announce its next text. */
+:is(p, small)[role="status"]:empty {
+  position: absolute;
+  padding: 0;
 }
 
 ul {
@@ -167,7 +149,7 @@ ul li {
 }
 
 ul li + li {
-  border-top: 1px solid var(--line);
+  border-top: 1px solid var(--_line);
 }
 
 li small {
@@ -183,18 +165,18 @@ li b {
 
 li[aria-current="true"] {
   font-weight: 600;
-  color: var(--accent);
+  color: var(--_accent);
 }
 
 button,
 input {
   min-height: 2.75rem;
   padding: 0 1rem;
-  border: 1px solid var(--soft);
+  border: 1px solid var(--_soft);
   border-radius: 0.5rem;
   font: inherit;
-  color: inherit;
-  background: var(--card);
+  color: var(--_ink);
+  background: var(--_card);
 }
 
 .row > :is(input, p) {
@@ -208,24 +190,24 @@ button {
 }
 
 button.main {
-  border-color: var(--accent);
+  border-color: var(--_accent);
   font-weight: 600;
-  color: var(--card);
-  background: var(--accent);
+  color: var(--_card);
+  background: var(--_accent);
 }
 
 button[aria-disabled="true"] {
-  border-color: var(--line);
-  color: var(--soft);
-  background: var(--page);
+  border-color: var(--_line);
+  color: var(--_soft);
+  background: var(--_page);
   cursor: default;
 }
 
 /* The main button of a screen stays in view, however long the list above it is. */
-main > button.main {
+.frame > button.main {
   position: sticky;
   bottom: 0.5rem;
-  box-shadow: 0 0 0 0.5rem var(--page);
+  box-shadow: 0 0 0 0.5rem var(--_page);
 }
 
 button.quiet {
@@ -234,7 +216,7 @@ button.quiet {
   border: 0;
   font-size: 0.9rem;
   text-decoration: underline;
-  color: var(--soft);
+  color: var(--_soft);
   background: none;
 }
 
@@ -243,25 +225,48 @@ button.quiet {
   max-width: 100%;
   margin: auto;
   border-radius: 0.5rem;
+  background: #fff;
 }
 
-kbd {
-  white-space: nowrap;
-}
-
-.turn,
+.dock,
 .aside,
+.knock,
 #fingerprint {
   text-align: center;
 }
 
-div.turn {
-  display: grid;
-  grid-template-columns: minmax(0, 1fr);
-  gap: 0.625rem;
+/* These stay in view, however tall the board is. */
+.dock,
+#callers {
+  position: sticky;
+  z-index: 1;
+  bottom: 0;
 }
 
-.turn .row button {
+#callers summary {
+  padding: 0.375rem;
+  border: 1px solid var(--_accent);
+  border-radius: 0.5rem;
+  font-weight: 600;
+  color: var(--_ink);
+  background: var(--_card);
+}
+
+#callers:has([open]) {
+  position: static;
+}
+
+.dock {
+  padding: 0.5rem;
+  border: 1px solid var(--_line);
+  border-radius: 0.75rem;
+  background: var(--_card);
+  display: grid;
+  grid-template-columns: minmax(0, 1fr);
+  gap: 0.375rem;
+}
+
+.dock .row button {
   flex: 1;
   min-height: 3rem;
   padding: 0;
@@ -272,12 +277,11 @@ div.turn {
 section.knock {
   gap: 0.5rem;
   padding: 0.75rem;
-  border-color: var(--accent);
+  border-color: var(--_accent);
 }
 
-.exits {
-  justify-content: center;
-  gap: 2rem;
+.whole {
+  white-space: nowrap;
 }
 
 button .name {
@@ -285,13 +289,12 @@ button .name {
   font-weight: 600;
 }
 
-div.felt,
 section.felt:not([hidden]) {
-  --ink: #fff;
-  --alert: #ffd0ca;
-  --gold: #ffd977;
-  --soft: #d2e8dc;
-  --line: #ffffff26;
+  --_ink: #fff;
+  --_alert: #ffd0ca;
+  --_gold: #ffd977;
+  --_soft: #d2e8dc;
+  --_line: #ffffff26;
   display: grid;
   gap: 0.5rem;
   padding: 0.75rem 0.5rem;
@@ -299,14 +302,8 @@ section.felt:not([hidden]) {
   border-radius: 1.5rem;
   text-align: center;
   color: #fff;
-  background: #14563c radial-gradient(ellipse at 50% 40%, #1b714e, #0e422e);
+  background: #14563c radial-gradient(ellipse at 50% 40%, #fff1, #0004);
   box-shadow: inset 0 0 1.25rem #0007;
-}
-
-section.felt.stopped:not([hidden]) {
-  --soft: #e3e6e4;
-  border-color: #4a4540;
-  background: #4b524e;
 }
 
 .felt h2 {
@@ -314,32 +311,17 @@ section.felt.stopped:not([hidden]) {
 }
 
 .felt :is(p b, .name) {
-  color: var(--gold);
+  color: var(--_gold);
 }
 
 .felt [role="status"] {
   font-size: 0.9rem;
 }
 
-.felt.own-turn,
-.own-turn > .felt {
-  outline: 0.2rem solid #e6b422;
-}
-
 .felt,
-.turn small,
+.dock small,
 .knock {
   text-wrap: balance;
-}
-
-.stage > :last-child {
-  margin-bottom: 0.75rem;
-}
-
-/* Room for two lines, so that the buttons below stay in place. */
-.news {
-  align-content: center;
-  min-height: 2.8em;
 }
 
 .name {
@@ -385,7 +367,7 @@ ul.seats li {
   overflow: hidden;
   border: 0;
   border-radius: 1rem;
-  background: var(--page);
+  background: var(--_page);
 }
 
 .felt .seats li {
@@ -397,12 +379,48 @@ ul.seats li {
   gap: 0.5rem;
 }
 
-/* Only for screen readers. */
-.spoken {
-  position: absolute;
-  width: 1px;
-  height: 1px;
-  overflow: hidden;
-  clip-path: inset(50%);
-  white-space: nowrap;
+.cup {
+  width: 3rem;
+  margin: auto;
+  fill: var(--_gold);
+  filter: drop-shadow(0 0 1rem #ffd97788);
 }
+
+/* Many can tie. The standings mark them all. */
+#result h2 {
+  display: -webkit-box;
+  -webkit-box-orient: vertical;
+  -webkit-line-clamp: 3;
+  overflow: hidden;
+}
+
+section.felt.brief:not([hidden]) {
+  padding: 0.125rem;
+  border-width: 0.15rem;
+  font-weight: 600;
+}
+
+/* A name of any length leaves room for the rest of its line. */
+.brief p {
+  overflow: hidden;
+  white-space: nowrap;
+  text-overflow: ellipsis;
+}
+
+#standings bdi {
+  overflow: hidden;
+  white-space: nowrap;
+  text-overflow: ellipsis;
+}
+
+.wins {
+  flex: none;
+  padding: 0 0.5em;
+  border-radius: 1em;
+  font-size: 0.85em;
+  font-style: normal;
+  font-weight: 600;
+  color: #2b2100;
+  background: #ffd977;
+}
+`;

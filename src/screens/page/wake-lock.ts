@@ -1,6 +1,6 @@
-import { useEffect } from 'react';
-import type { Seat } from '../seat.ts';
-import { presenceAt } from './presence.ts';
+import { useEffect } from 'preact/hooks';
+import { presenceAt } from '../table/presence.ts';
+import type { Seat } from '../table/seat.ts';
 
 /** Absences count only between games: a liar could go away during one, and return when this phone has locked. */
 export function needsScreen(seat: Seat): boolean {
@@ -16,7 +16,7 @@ export function useWakeLock(isWanted: boolean): void {
     const listening = new AbortController();
     const { signal } = listening;
     let held: WakeLockSentinel | undefined;
-    const isNeeded = () => !signal.aborted && (held === undefined || held.released);
+    const isNeeded = (): boolean => !signal.aborted && (held === undefined || held.released);
     async function request(): Promise<void> {
       if (!isNeeded() || document.hidden) return;
       // A browser may lack the lock, or refuse it to save power.

@@ -1,86 +1,136 @@
 // For people without a seat: the link that a player gives them, and the page that it opens.
-import { useEffect, useState } from 'react';
-import type { Table } from '../table.ts';
-import { createCode, publish, watch } from '../watch.ts';
-import { Felt, Scores } from './felt.tsx';
-import { Action, Problem } from './parts.tsx';
-import { relaysOfPage } from './place.ts';
-import { SCENE, type Scene, sceneOf } from './scene.ts';
+import type { ComponentChild } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { publicBoardOf } from '../table/board.ts';
+import { relaysOf, type Seat, type Setup } from '../table/seat.ts';
+import type { Watchers } from '../table/types.ts';
+import { publish, watch } from '../watch/channel.ts';
+import { createLink, type WatchLink } from '../watch/link.ts';
+import { Action, Fold, Problem, type SeatProps } from './parts.tsx';
 import { Address } from './share.tsx';
 import { useWakeLock } from './wake-lock.ts';
 
-/** Several repetitions of the view are missing by then. */
+/** Several repetitions of the scene are missing by then. */
 const SILENCE_MS = 10_000;
-const SILENT = { headline: 'No signal', news: 'These are the last scores that came.', isStopped: true };
 
-/** Sends the scene once this player has asked for a link. The link outlasts games and reloads, and ends when the player leaves. */
-export function Watchers({ table }: { table: Table }) {
-  const { state } = table;
-  const [item] = useState(`watch ${table.status().member}`);
-  const [code, setCode] = useState<string | null>(null);
-  const [sender, setSender] = useState<{ show?: (scene: Scene) => void; error?: Error }>({});
+/** One player's link for watching. */
+export interface Sharing {
+  readonly link: WatchLink | undefined;
+  readonly error: Error | undefined;
+  toggle(): Promise<void>;
+}
+
+function storedLink(item: string | undefined): WatchLink | undefined {
+  try {
+    return (item && JSON.parse(localStorage.getItem(item) ?? 'null')) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Sends the scene once this player has asked for a link. The link outlasts games and reloads, and ends when the player has left. */
+export function useSharing(seat: Seat): Sharing {
+  const { watchers, state } = seat;
+  const [member, setMember] = useState<string>();
+  const item = watchers && member && `quorumcast/watch/2 ${member}`;
+  const [link, setLink] = useState<WatchLink>();
+  const [sender, setSender] = useState<{ show?: (scene: unknown) => void; error?: Error }>({});
+  const seated = state.hasSat ? seat.status().member : undefined;
+  useEffect(() => void (seated && setMember(seated)), [seated]);
   useEffect(() => {
-    setCode(localStorage.getItem(item));
-    return () => {
-      if (state.isLeaving) localStorage.removeItem(item);
-    };
+    setLink(storedLink(item));
+    return () => void (item && state.isLeaving && localStorage.removeItem(item));
   }, [item, state]);
   useEffect(() => {
-    if (code === null) return setSender({});
+    setSender({});
+    if (link === undefined || watchers === undefined || seated === undefined) return undefined;
     const sending = new AbortController();
-    publish(relaysOfPage(), code, sending.signal, sessionStorage).then(
+    publish(relaysOf(seat), link, watchers.schema, sending.signal, sessionStorage).then(
       (show) => setSender({ show }),
       (error) => sending.signal.aborted || setSender({ error }),
     );
     return () => sending.abort();
-  }, [code]);
-  useEffect(() => sender.show?.(sceneOf(table)));
+  }, [link, seated]);
+  useEffect(() => {
+    const { show, error } = sender;
+    try {
+      show?.(watchers?.sceneOf(publicBoardOf(seat)));
+      if (show && error) setSender({ show });
+    } catch (thrown) {
+      if (show && !error)
+        setSender({ show, error: thrown instanceof Error ? thrown : new Error(`${thrown}`) });
+      if (!error) reportError(thrown);
+    }
+  });
 
   async function toggle(): Promise<void> {
-    if (code === null) localStorage.setItem(item, await createCode());
+    if (!item) return;
+    if (link === undefined) localStorage.setItem(item, JSON.stringify(await createLink()));
     else localStorage.removeItem(item);
-    setCode(localStorage.getItem(item));
+    setLink(storedLink(item));
   }
+  return { link, error: sender.error, toggle };
+}
+
+export function ShareWithWatchers({
+  seat,
+  sharing,
+}: SeatProps & { readonly sharing: Sharing }): ComponentChild {
+  const { link, error, toggle } = sharing;
+  if (!seat.watchers || !seat.state.hasSat || seat.status().member === undefined) return null;
   return (
-    <details>
-      <summary>Let others watch</summary>
+    <Fold title="Let others watch">
       <section>
-        <Action run={toggle}>{code === null ? 'Create a link for watching' : 'Turn this link off'}</Action>
-        {code !== null && (
-          <Address id="watch-link" fragment={`watch-${code}`} label="Open this on a television or a phone" />
+        <Action run={toggle}>
+          {link === undefined ? 'Create a link for watching' : 'Turn this link off'}
+        </Action>
+        {link !== undefined && (
+          <Address
+            id="watch-link"
+            fragment={`watch-${link.code}`}
+            label="Open this on a television or a phone"
+          />
         )}
-        <Problem error={sender.error} />
+        <Problem error={error} />
         <small>
-          The link gives no seat. Whoever has it can fake what other watchers see, or flood your connection.
+          The link gives no seat. Whoever has it can flood your connection, so choose whom you give it.
         </small>
       </section>
-    </details>
+    </Fold>
   );
 }
 
-export function Screen({ code }: { code: string }) {
-  const [scene, setScene] = useState<Scene>();
-  const [isLive, setLive] = useState(false);
+interface WatchingProps {
+  readonly setup: Setup;
+  readonly watchers: Watchers;
+  readonly code: string;
+}
+
+export function Watching({ setup, watchers, code }: WatchingProps): ComponentChild {
+  const [isLive, setLive] = useState<boolean>();
   const [error, setError] = useState<Error>();
-  useWakeLock(isLive);
+  useWakeLock(isLive === true);
   useEffect(() => {
-    let timer: number | undefined;
-    const watching = watch(relaysOfPage(), code, SCENE, (next) => {
-      setScene(next);
-      setLive(true);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    function show(scene: unknown, isNew = true): void {
+      setLive(isNew);
       clearTimeout(timer);
-      timer = window.setTimeout(() => setLive(false), SILENCE_MS);
-    }).catch(setError);
-    return () => void watching.then((stop) => stop?.());
-  }, [code]);
+      if (isNew) timer = setTimeout(() => show(scene, false), SILENCE_MS);
+      watchers.onChange(scene, isNew);
+    }
+    const watching = watch(relaysOf(setup), code, watchers.schema, show).catch(setError);
+    return () => {
+      clearTimeout(timer);
+      void watching.then((stop) => stop?.());
+    };
+  }, [setup, watchers, code]);
   if (error !== undefined) return <Problem error={error} />;
   return (
-    <div id="screen">
-      {scene && <Felt scene={isLive ? scene : { ...scene, ...SILENT }} />}
-      {scene && <Scores scene={scene} />}
-      <small role="status">
+    <>
+      {isLive !== undefined && <slot />}
+      <small role="status" className="aside">
         {isLive ? "You are watching one player's view." : 'Waiting for the player who made this link…'}
       </small>
-    </div>
+    </>
   );
 }

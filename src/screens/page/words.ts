@@ -1,11 +1,11 @@
-// What any game's page says about people and standings, as plain text for `Prose`.
-import type { Seat } from '../seat.ts';
-import { type Row, readStandings } from '../standings.ts';
-import { presenceAt } from './presence.ts';
+// What the screens say about people and standings, as plain text.
 
-export const STOPPED = 'The game has stopped';
+import { rowsAt } from '../table/board.ts';
+import { isGameOn, presenceAt } from '../table/presence.ts';
+import type { Seat } from '../table/seat.ts';
+import { readWins } from '../table/standings.ts';
 
-/** Isolates a name, so that one in a right-to-left script does not reorder the sentence. */
+/** Marks a name, so that one in a right-to-left script does not reorder the sentence. See `text.ts`. */
 export const isolated = (name: string): string => `\u2068${name}\u2069`;
 
 export const joined = (parts: readonly string[]): string => new Intl.ListFormat('en').format(parts);
@@ -14,45 +14,58 @@ export const joined = (parts: readonly string[]): string => new Intl.ListFormat(
 export const listOf = (seat: Seat, members: readonly string[], viewer?: string): string =>
   joined(members.map((member) => (member === viewer ? 'you' : isolated(seat.nameOf(member)))));
 
-export const winsText = (wins: number): string => `${wins} ${wins === 1 ? 'win' : 'wins'}`;
+/** As `listOf`, where more than three names would push something else off the screen. */
+export const fewOf = (seat: Seat, members: readonly string[]): string =>
+  members.length > 3 ? `${members.length} players` : listOf(seat, members, seat.status().member);
+
+export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 export function sentence(text: string): string {
-  return text.replace(/^./, (first) => first.toUpperCase()).replace(/[^.]$/, '$&.');
+  return text.replace(/^./, (first) => first.toUpperCase()).replace(/[^.!?]$/, '$&.');
+}
+
+/** Such as "Anna 2 and Ben 1"; empty if nobody has won. */
+export function winsAt(seat: Seat): string {
+  const { data, result } = seat.status();
+  return joined(readWins(data, result).map(({ name, wins }) => `${isolated(name)} ${wins}`));
 }
 
 /** Says why the game does not move, if the group knows. */
 export function delayOf(seat: Seat): string | undefined {
   const { awaited, halt } = presenceAt(seat);
-  return awaited.length > 0 && halt === undefined ? `Waiting for ${listOf(seat, awaited)}` : undefined;
+  return awaited.length > 0 && halt === undefined ? `Waiting for ${fewOf(seat, awaited)}` : undefined;
 }
 
 /** What stands beside a member's name. */
-export function noteOn(seat: Seat, member: string | undefined, viewer?: string): string {
-  const { state, seats } = seat.status();
+export function noteOn(seat: Seat, member: string | undefined): string {
+  const { seats, member: viewer } = seat.status();
   const own = seats.find((one) => one.member === member);
   if (own === undefined) return 'has left';
+  const isPlaying = isGameOn(seat);
   const notes = [
     own.isConfirming && 'checking the code',
     presenceAt(seat).away.includes(own.member) && 'away',
     own.isLeaving && 'leaving',
-    (state === 'playing' ? own.plays !== true : own.plays === false) && 'sits out',
-    state === 'break' && own.plays && 'ready',
+    (isPlaying ? own.plays !== true : own.plays === false) && 'sits out',
+    !isPlaying && own.plays && 'ready',
   ];
   return [member === viewer && 'you', notes.find(Boolean)].filter(Boolean).join(', ');
 }
 
-/** The standings as the table has agreed on them, with a row for each seat. A former player has no `member`. */
-export function rowsAt(seat: Seat): (Row & { readonly member?: string })[] {
-  const { data, result, seats } = seat.status();
-  const rows = readStandings(seat.terms.rules, data, result)?.rows ?? [];
-  const newcomers = seats.filter(({ name }) => !rows.some((row) => row.name === name));
-  return [...rows, ...newcomers.map(({ name }) => ({ name, wins: 0 }))]
-    .map((row: Row) => ({ ...row, member: seats.find(({ name }) => name === row.name)?.member }))
-    .filter(({ member, wins }) => member !== undefined || wins > 0);
-}
-
-export function winnersText(winners: readonly { name: string; member?: string }[], viewer?: string): string {
-  if (winners.length === 0) return 'Before the first game';
-  if (viewer !== undefined && winners.every(({ member }) => member === viewer)) return 'You win!';
-  return `${joined(winners.map(({ name }) => isolated(name)))} ${winners.length === 1 ? 'wins' : 'win'}`;
+/** Who has gone or come since the last game; empty if nobody has. After a reload, the standings still tell which players are gone. */
+export function changeOf(seat: Seat): string {
+  const { seats } = seat.status();
+  const before = seat.state.seatsBefore ?? seats;
+  const seatOf = (list: typeof before, name: string): string | undefined =>
+    list.find((one) => one.name === name)?.publicKey;
+  const former = [...before, ...rowsAt(seat).filter(({ last }) => last !== undefined)];
+  const come = seats.filter(({ name, publicKey }) => seatOf(before, name) !== publicKey);
+  function say(people: readonly { readonly name: string }[], what: string): string[] {
+    const names = [...new Set(people.map(({ name }) => isolated(name)))];
+    return names.length === 0 ? [] : [`${joined(names)} ${names.length === 1 ? 'has' : 'have'} ${what}.`];
+  }
+  const gone = former.filter(({ name }) => seatOf(seats, name) === undefined);
+  const fresh = come.filter(({ name }) => seatOf(before, name) === undefined);
+  const moved = come.filter((one) => !fresh.includes(one));
+  return [...say(gone, 'left'), ...say(fresh, 'joined'), ...say(moved, 'changed devices')].join(' ');
 }

@@ -1,5 +1,5 @@
 // Who is away, and whether the table has stopped. Only the page reads this, never the rules. Nothing here depends on the game.
-import type { Seat } from '../seat.ts';
+import type { Seat } from './seat.ts';
 
 /** An ordinary step, or a new connection, takes less than this. */
 const MOMENT_MS = 4_000;
@@ -19,21 +19,28 @@ export interface Presence {
   readonly spare: number;
   /** The members for whose pages the game has waited for some seconds. */
   readonly awaited: readonly string[];
-  /** Why the table has stopped: this page has failed, too many are `away`, or a connected page withholds its part. */
-  readonly halt?: 'error' | 'absence' | 'stall';
+  /** Why the table has stopped: this page has failed, pages ask different questions, too many are `away`, or a connected page withholds its part. */
+  readonly halt: 'error' | 'conflict' | 'absence' | 'stall' | undefined;
 }
 
 interface Memory {
   /** Since when each condition has held. */
   since: Map<string, number>;
   /** The latest list of which enough members were connected. */
-  arrived?: string;
+  arrived?: string | undefined;
 }
 
 const memories = new WeakMap<Seat['state'], Memory>();
 
+/** Whether a game is running. The state `leaving` does not tell. */
+export function isGameOn({ state, status }: Seat): boolean {
+  const { state: step, games } = status();
+  return step === 'playing' || (step === 'leaving' && state.about?.number === games + 1);
+}
+
 /** It measures how long conditions last, so the page calls it whenever it draws. */
-export function presenceAt({ state, status }: Seat): Presence {
+export function presenceAt(seat: Seat): Presence {
+  const { state, status } = seat;
   const { state: step, seats, unanimous, fingerprint, error } = status();
   const memory: Memory = memories.get(state) ?? { since: new Map() };
   memories.set(state, memory);
@@ -45,7 +52,7 @@ export function presenceAt({ state, status }: Seat): Presence {
     return Date.now() - since >= ms;
   }
 
-  const isPlaying = step === 'playing';
+  const isPlaying = isGameOn(seat);
   const absent = seats.filter(({ isPresent }) => !isPresent).map(({ member }) => member);
   const checking = seats.filter(({ isConfirming }) => isConfirming).map(({ member }) => member);
   const spare = unanimous ? 0 : Math.floor((seats.length - 1) / 3);
@@ -55,12 +62,14 @@ export function presenceAt({ state, status }: Seat): Presence {
     memory.arrived = fingerprint;
   const patienceMs = state.isListNew && memory.arrived !== fingerprint ? ARRIVAL_MS : PAUSE_MS;
   const waitingFor = (isPlaying && state.group?.status().waitingFor) || [];
-  const isHeldUp = isPlaying && !isPaused && (state.isFinished || (unanimous && waitingFor.length > 0));
+  const isHeldUp =
+    isPlaying && !isPaused && (state.standings !== undefined || (unanimous && waitingFor.length > 0));
 
   let halt: Presence['halt'];
   if (isHeldUp && hasLasted(`stall ${waitingFor}`, STALL_MS)) halt = 'stall';
   const gone = absent.filter((member) => !checking.includes(member));
   if (gone.length > spare && hasLasted('pause', patienceMs)) halt = 'absence';
+  if (isPlaying && state.isStopped) halt = 'conflict';
   if (error !== undefined || (isPlaying && state.error !== undefined)) halt = 'error';
   return {
     away: absent.filter((member) => hasLasted(`away ${member}`, MOMENT_MS)),

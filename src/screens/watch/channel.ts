@@ -1,34 +1,40 @@
-// Sends one player's view to screens without a seat, through rooms of their own at every relay. Nothing here depends on the game.
-// The link's `code` has nothing to do with the table's secrets. But whoever has it can also send, so a view proves nothing.
-import { webSocketTransport } from 'quorumcast/group';
+// Sends one player's scene to people without a seat, through rooms of their own at every relay. Whoever has the link can send there
+// too, so a watcher believes only what the link's maker has signed. See `docs/reference/formats/screens.md`.
+
 import * as v from 'valibot';
+import { concatBytes, fromHex, toHex } from '../../base/bytes.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { QuorumcastError, type WebSocketTransport, webSocketTransport } from '../../group.ts';
+import type { Schema } from '../game/types.ts';
+import { checkCode, derive, isSigned, signerOf, type WatchLink } from './link.ts';
 
-/** A packet is this version, a nonce, and `{ stamp, view }` as JSON under AES-GCM. */
-const VERSION = Uint8Array.of(1);
+const VERSION = Uint8Array.of(2);
 const NONCE_BYTES = 12;
+const PUBLIC_KEY_BYTES = 65;
+const SIGNED_AT = PUBLIC_KEY_BYTES + 64;
 const PACKET_BYTES_MAX = 16_384;
-/** Screens never ask, so the view is repeated for those that come late. */
+const SCENE_BYTES_MAX = 16_000;
+/** Watchers never ask, so the scene is repeated for those that come late. */
 const REPEAT_MS = 2_000;
-const STAMP_ITEM = 'watch/1 stamp';
+/** A watcher drops packets while it checks this many from the same relay. */
+const CHECKS_MAX = 64;
+const STAMP_ITEM = 'quorumcast/watch/2 stamp';
+const MESSAGE = v.object({ stamp: v.pipe(v.number(), v.safeInteger()), scene: v.unknown() });
 
-const encode = (text: string) => new TextEncoder().encode(text);
-const hexOf = (bytes: Uint8Array) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
-const derive = async (...words: string[]) =>
-  new Uint8Array(await crypto.subtle.digest('SHA-256', encode(`watch/1 ${words.join(' ')}`)));
-const withCheck = async (secret: string) => secret + hexOf(await derive('check', secret)).slice(0, 4);
-const gcm = (iv: BufferSource) => ({ name: 'AES-GCM', iv, additionalData: VERSION });
+interface Channel {
+  readonly key: CryptoKey;
+  readonly transports: readonly WebSocketTransport[];
+}
 
-/** A version, 16 random bytes and a checksum. */
-export const createCode = () => withCheck(`1${hexOf(crypto.getRandomValues(new Uint8Array(16)))}`);
+const gcm = (iv: BufferSource): AesGcmParams => ({ name: 'AES-GCM', iv, additionalData: VERSION });
 
-async function channelOf(relays: readonly string[], code: string) {
-  if (!code.startsWith('1') || code !== (await withCheck(code.slice(0, 33))))
-    throw new Error('This link for watching is damaged. Ask the player for it again.');
-  async function transportTo(relay: string) {
+async function channelOf(relays: readonly string[], code: string): Promise<Channel> {
+  await checkCode(code);
+  async function transportTo(relay: string): Promise<WebSocketTransport> {
     const url = new URL(relay);
     const path = url.pathname.replace(/\/$/, '');
     // The rooms differ, or one relay could fill the room at another.
-    url.pathname = `${path}/${hexOf(await derive('room', code, url.host + path)).slice(0, 32)}`;
+    url.pathname = `${path}/${toHex(await derive('room', code, url.host + path)).slice(0, 32)}`;
     // With `renew`, an address that the browser forbids throws nothing, and counts as a relay that is down.
     return webSocketTransport({ href: url.href, renew: (href) => href });
   }
@@ -37,72 +43,105 @@ async function channelOf(relays: readonly string[], code: string) {
   return { key, transports: await Promise.all(relays.map(transportTo)) };
 }
 
-/** Resolves to a function that shows a view, of up to 16 kB as JSON, until the next one or until `signal` aborts. */
+function validate<Scene>(schema: Schema<Scene>, scene: unknown): { readonly value: Scene } | undefined {
+  const checked = schema['~standard'].validate(scene) as { value: Scene; issues?: unknown };
+  return checked.issues === undefined && 'value' in checked ? checked : undefined;
+}
+
+/** @throws QuorumcastError ERR_USAGE if watchers would drop this scene */
+function encodeScene(schema: Schema<unknown>, json: string | undefined): string {
+  const refusal = (message: string, hint: string): Error =>
+    new QuorumcastError('ERR_USAGE', message, { hint });
+  if (json === undefined || validate(schema, JSON.parse(json)) === undefined)
+    throw refusal(
+      'the scene for watchers does not fit `watchers.schema`',
+      'it travels as JSON, which has no Map or Set, and the schema must be synchronous',
+    );
+  if (encodeUtf8(json).length > SCENE_BYTES_MAX)
+    throw refusal(`the scene for watchers has more than ${SCENE_BYTES_MAX} bytes of JSON`, 'send less');
+  return json;
+}
+
+/**
+ * Resolves to a function that shows a scene until the next one, or until `signal` aborts. That function throws ERR_USAGE for a scene
+ * that watchers would drop.
+ */
 export async function publish(
   relays: readonly string[],
-  code: string,
+  link: WatchLink,
+  schema: Schema<unknown>,
   signal: AbortSignal,
   storage?: Pick<Storage, 'getItem' | 'setItem'>,
-) {
-  const { key, transports } = await channelOf(relays, code);
+): Promise<(scene: unknown) => void> {
+  const sign = await signerOf(link);
+  const { key, transports } = await channelOf(relays, link.code);
   signal.throwIfAborted();
-  // A player reads nothing that arrives here.
-  for (const transport of transports)
-    signal.addEventListener(
-      'abort',
-      transport.listen(() => {}, 'player'),
-    );
+  for (const transport of transports) {
+    // A player reads nothing that arrives here.
+    const stop = transport.listen(() => {}, 'player');
+    signal.addEventListener('abort', stop);
+  }
   let latest: string | undefined;
   let stamp = Number(storage?.getItem(STAMP_ITEM)) || 0;
   async function send(): Promise<void> {
     if (latest === undefined) return;
-    // Screens need growing stamps. The clock covers a new tab, and `storage` a reload after the clock was set back.
+    // Watchers need growing stamps. The clock covers a new tab, and `storage` a reload after the clock was set back.
     stamp = Math.max(stamp + 1, Date.now());
     storage?.setItem(STAMP_ITEM, `${stamp}`);
+    const text = `{"stamp":${stamp},"scene":${latest}}`;
+    const plain = concatBytes(fromHex(link.publicKey) as Uint8Array, await sign(text), encodeUtf8(text));
     const nonce = crypto.getRandomValues(new Uint8Array(NONCE_BYTES));
-    const sealed = await crypto.subtle.encrypt(
-      gcm(nonce),
-      key,
-      encode(`{"stamp":${stamp},"view":${latest}}`),
-    );
-    const packet = Uint8Array.from([...VERSION, ...nonce, ...new Uint8Array(sealed)]);
-    if (packet.length > PACKET_BYTES_MAX)
-      console.warn(`A view for watchers must fit ${PACKET_BYTES_MAX} bytes.`);
-    else for (const transport of transports) transport.send('screens', packet);
+    const sealed = new Uint8Array(await crypto.subtle.encrypt(gcm(nonce), key, plain.slice()));
+    for (const transport of transports) transport.send('screens', concatBytes(VERSION, nonce, sealed));
   }
-  const timer = setInterval(send, REPEAT_MS);
+  const timer = setInterval(() => send().catch(console.warn), REPEAT_MS);
   signal.addEventListener('abort', () => clearInterval(timer));
-  return (view: unknown): void => {
-    const json = JSON.stringify(view);
-    if (json === latest) return;
-    latest = json;
-    void send();
+  return (scene) => {
+    const json = JSON.stringify(scene);
+    if (json === latest && json !== undefined) return;
+    // Watchers must not take an old scene for the present one.
+    latest = undefined;
+    latest = encodeScene(schema, json);
+    send().catch(console.warn);
   };
 }
 
-/** Calls `onView` with each view that fits `schema`, also when it is repeated. Resolves to a function that stops. */
-export async function watch<View>(
+/** Calls `onScene` with each new or repeated scene that fits `schema`. Resolves to a function that stops. */
+export async function watch<Scene>(
   relays: readonly string[],
   code: string,
-  schema: v.GenericSchema<View>,
-  onView: (view: View) => void,
-) {
+  schema: Schema<Scene>,
+  onScene: (scene: Scene) => void,
+): Promise<() => void> {
   const { key, transports } = await channelOf(relays, code);
-  const message = v.object({ stamp: v.pipe(v.number(), v.safeInteger()), view: schema });
   let newest = 0;
-  async function receive(packet: Uint8Array): Promise<void> {
-    if (packet[0] !== VERSION[0] || packet.length > PACKET_BYTES_MAX) return;
-    const opened = await crypto.subtle
-      .decrypt(gcm(packet.slice(1, 1 + NONCE_BYTES)), key, packet.slice(1 + NONCE_BYTES))
-      .then((plain) => v.parse(message, JSON.parse(new TextDecoder().decode(plain))))
-      .catch(() => undefined);
-    // A slow or lying relay brings old views.
-    if (opened === undefined || opened.stamp <= newest) return;
-    newest = opened.stamp;
-    onView(opened.view);
+  /** Rejects for a packet that is no message. */
+  async function open(packet: Uint8Array): Promise<{ readonly value: Scene } | undefined> {
+    const nonce = packet.slice(1, 1 + NONCE_BYTES);
+    const plain = new Uint8Array(await crypto.subtle.decrypt(gcm(nonce), key, packet.slice(1 + NONCE_BYTES)));
+    const text = new TextDecoder().decode(plain.subarray(SIGNED_AT));
+    const [publicKey, signature] = [
+      plain.slice(0, PUBLIC_KEY_BYTES),
+      plain.slice(PUBLIC_KEY_BYTES, SIGNED_AT),
+    ];
+    if (!(await isSigned(code, publicKey, signature, text))) return undefined;
+    const { stamp, scene } = v.parse(MESSAGE, JSON.parse(text));
+    // A slow or lying relay brings old scenes.
+    const checked = stamp > newest ? validate(schema, scene) : undefined;
+    if (checked !== undefined) newest = stamp;
+    return checked;
   }
-  const stops = transports.map((transport) => transport.listen(receive, 'screens'));
-  return (): void => {
+  const stops = transports.map((transport) => {
+    let checks = 0;
+    return transport.listen(async (packet) => {
+      if (packet[0] !== VERSION[0] || packet.length > PACKET_BYTES_MAX || checks >= CHECKS_MAX) return;
+      checks += 1;
+      const checked = await open(packet).catch(() => undefined);
+      checks -= 1;
+      if (checked !== undefined) onScene(checked.value);
+    }, 'screens');
+  });
+  return () => {
     for (const stop of stops) stop();
   };
 }

@@ -16,7 +16,8 @@ const openTab = useBrowser();
 
 // Playwright's pages and the tabs of other engines have only `evaluate` in common.
 const textIn = ([selector]) =>
-  [...document.querySelectorAll(selector)]
+  globalThis
+    .queryAll(selector)
     .map((element) => element.textContent.replace(/[\u2068\u2069]/g, ''))
     .join(' | ');
 const textOf = (tab, selector: string) => tab.evaluate(textIn, [selector]);
@@ -24,12 +25,15 @@ const see = (tab, selector: string, text: string) =>
   expect.poll(() => textOf(tab, selector), PATIENT).toContain(text);
 
 function tapIn([text]) {
-  const button = [...document.querySelectorAll('button:not([aria-disabled=true])')].find(
-    (one) => one.textContent.replace(/[\u2068\u2069]/g, '') === text && !one.closest('details:not([open])'),
-  );
-  globalThis.confirm = () => true;
+  const button = globalThis
+    .queryAll('button:not([aria-disabled=true]), summary')
+    .find(
+      (one) =>
+        one.textContent.replace(/[\u2068\u2069]/g, '') === text &&
+        !one.closest('details:not([open]) > :not(summary)'),
+    );
   button?.click();
-  return button ? 'tapped' : document.querySelector('main')?.innerText;
+  return button ? 'tapped' : globalThis.queryAll('.frame')[0]?.innerText;
 }
 const tap = (tab, text: string) => expect.poll(() => tab.evaluate(tapIn, [text]), PATIENT).toBe('tapped');
 
@@ -41,12 +45,15 @@ async function sit(tab, name: string): Promise<void> {
 
 /** The wins of each name, and who has won the last game. */
 const standingsIn = () =>
-  [...document.querySelectorAll('#scores li')].map((row) => ({
-    name: row.querySelector('bdi').textContent,
-    wins: Number(row.querySelector('.wins')?.textContent ?? 0),
-    hasWon: row.getAttribute('aria-current') === 'true',
-    isSeated: !row.textContent.includes('has left'),
-  }));
+  globalThis
+    .queryAll('#standings li, #screen li')
+    .map((row) => ({
+      name: row.querySelector('bdi').textContent,
+      wins: Number.parseInt(row.querySelector('.wins')?.textContent ?? 0, 10),
+      hasWon: row.getAttribute('aria-current') === 'true',
+      isSeated: !row.textContent.includes('has left'),
+    }))
+    .filter(({ wins, isSeated }) => isSeated || wins > 0);
 
 async function look(page, name: string, selector = 'h2, button.main'): Promise<void> {
   if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
@@ -122,6 +129,7 @@ test('of six, two leave, one closes the tab and one changes phones, and one come
   async function leave(name: string) {
     const tab = takeAway(name);
     await tap(tab, 'Leave');
+    await tap(tab, 'Yes, leave');
     await see(tab, 'button', 'Open a table');
     await playAgain();
     return tab;
@@ -149,6 +157,7 @@ test('of six, two leave, one closes the tab and one changes phones, and one come
   await tap(anna, 'Create a link for watching');
   const screen = await inChromium(await anna.inputValue('#watch-link'));
   await anna.click('text=Let others watch');
+  await seated.get('Ben').reload();
   await playGame();
   await look(anna, 'break-of-6');
 

@@ -15,12 +15,12 @@ import { WebSocket } from 'ws';
 import { freePorts } from '../../../dist/cli/member/ports.js';
 import { createInvitation, joinTable } from '../../../dist/lobby.js';
 import { startRelay } from '../../../dist/relay.js';
-import { TERMS } from '../../../template-group/game.ts';
-import { invite } from '../../../template-group/seat.ts';
+import { VERSION } from '../../../template-group/game.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
-import { createDice, npm, serve } from '../../kit/dice.ts';
+import { createDice, nameRelays, npm, serve } from '../../kit/dice.ts';
 import { findBrowser } from '../../kit/find-browser.mjs';
 import { canMakeNetwork, makeDevice, makeNetwork } from '../../kit/namespaces.ts';
+import { invite } from '../../kit/seats.ts';
 import { isInstalled, startCaddy } from '../../kit/servers.mjs';
 import { read } from '../../kit/tree.ts';
 
@@ -193,17 +193,29 @@ test('a public file is sent again exactly if it has changed, and only hashed fil
 });
 
 test.each([
-  ['.env', 'utf8', 'begins with a byte order mark'],
-  ['.env.production', 'utf16le', 'is in UTF-16'],
-])('the build refuses %s as PowerShell writes it in %s', async (name, encoding, cause) => {
-  writeFileSync(join(project, name), '\ufeffVITE_RELAY=wss://relay.example/\r\n', encoding);
-  onTestFinished(() => rmSync(join(project, name)));
-  await expect(npm(project, ['run', 'build'])).rejects.toThrow(`${name} ${cause}`);
+  ['.env', 'utf8', 'VITE_RELAY'],
+  ['.env.production', 'utf16le', 'VITE_RELAYS'],
+])(
+  'the build warns of a setting in %s, also as PowerShell writes it in %s',
+  async (name, encoding, setting) => {
+    writeFileSync(join(project, name), `\ufeff${setting}=wss://relay.example/\r\n`, encoding);
+    onTestFinished(() => rmSync(join(project, name)));
+    const { stderr } = await npm(project, ['run', 'build', '--', '--outDir', temporaryFolder()]);
+    expect(stderr.match(/VITE_\w+ is set.*/g)).toEqual([
+      expect.stringMatching(`^${setting} .*page/relays.ts`),
+    ]);
+  },
+);
+
+test('the build warns of such a setting in the environment', async () => {
+  const env = { VITE_RELAY: 'wss://relay.example/' };
+  const { stderr } = await npm(project, ['run', 'build', '--', '--outDir', temporaryFolder()], env);
+  expect(stderr).toContain('VITE_RELAY is set, but has no effect');
 });
 
 test('the screen stays on at a table, also after a refusal and a return, until the table closes', async () => {
   const { url } = await serve(project, ['node', 'server/start.js'], ON_LOOPBACK);
-  const invitation = await invite({ storage: 'memory' }, TERMS);
+  const invitation = await invite({ version: VERSION }, { storage: 'memory' });
   const host = await joinTable({
     ...IDLE,
     invitation,
@@ -287,7 +299,7 @@ test('`npm start` serves only the page, warns of a link with %23, and tells its 
   await page.waitForSelector('[role=alert]:has-text("new invitation")');
   await page.click('a');
   await openTable(page);
-  expect(await page.innerText('main')).toContain('works only on this computer');
+  expect(await page.innerText('.frame')).toContain('works only on this computer');
 
   const { port } = new URL(url);
   await expect(npm(project, ['start'], { ...ON_LOOPBACK, PORT: port })).rejects.toThrow(
@@ -335,11 +347,10 @@ test("behind the guide's Caddy, players meet and survive a restart, and each add
   expect(`${(await once(ben.socket, 'message'))[0]}`).toContain('hello');
 });
 
-test('the built page works in a folder of a static host, with the relay of .env, and names a relay that is down', async () => {
+test('the built page works in a folder of a static host, with the relay that it names, and names a relay that is down', async () => {
   const relay = await startRelay();
   onTestFinished(relay.close);
-  writeFileSync(join(project, '.env'), `VITE_RELAY=${relay.url}/\n`);
-  onTestFinished(() => rmSync(join(project, '.env')));
+  nameRelays(project, { relay: `${relay.url}/` });
   const root = temporaryFolder();
   await npm(project, ['run', 'build', '--', '--outDir', join(root, 'games/dice')]);
   const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };

@@ -8,11 +8,18 @@ export async function sit(tab, name: string): Promise<void> {
   await tab.click('button', 'Sit down');
 }
 
+/** Leaves or gives up, and answers the question whether that was meant. */
+export async function exit(tab, way: 'Leave' | 'Give up'): Promise<void> {
+  await tab.click('summary', way);
+  await tab.click('button', `Yes, ${way.toLowerCase()}`);
+}
+
 /** Runs in a page. Whoever is on turn rolls once, and holds. Returns the scores once the game is over. */
 export function playOn() {
-  if (document.querySelector('#break .cup') !== null)
-    return [...document.querySelectorAll('#scores b')].map((score) => score.textContent).join();
-  [...document.querySelectorAll('.own-turn button')]
+  const scores = globalThis.queryAll('#standings b').map((score) => score.textContent);
+  if (scores.some(Boolean)) return scores.join();
+  globalThis
+    .queryAll('.own-turn button')
     .findLast((button) => button.ariaDisabled !== 'true')
     ?.click();
 }

@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream';
 import { createServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { temporaryFolder } from '../../kit/cli.ts';
-import { createDice, npm, serve } from '../../kit/dice.ts';
+import { createDice, nameRelays, npm, serve } from '../../kit/dice.ts';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { finish, playUntil, sit } from './dice-players.ts';
 
@@ -41,7 +41,8 @@ test('three engines finish a game over TLS while each of two relays is killed in
   const { certificateFor } = await import(join(project, 'server/certificate.js'));
   const certificate = await certificateFor(['127.0.0.1'], join(temporaryFolder(), 'certificate.json'));
   const [own, further] = [await hostWith(certificate), await hostWith(certificate)];
-  await npm(project, ['run', 'build'], { VITE_RELAYS: ` wss://${further.address}/relay/, ` });
+  nameRelays(project, { relays: [`wss://${further.address}/relay/`] });
+  await npm(project, ['run', 'build']);
   await own.start();
 
   const tabs = [];
@@ -69,7 +70,7 @@ test('three engines finish a game over TLS while each of two relays is killed in
     await allSee('#relays', '1 of 2 relays is down');
     for (const tab of tabs) expect(await tab.text()).not.toContain('No relay');
     await host.start();
-    for (const tab of tabs) await tab.waitFor("document.querySelector('#relays') === null");
+    for (const tab of tabs) await tab.waitFor("queryAll('#relays').length === 0");
   }
 
   await Promise.all([own.kill(), further.kill()]);

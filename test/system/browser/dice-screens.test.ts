@@ -1,12 +1,14 @@
 // The dice page on a small phone, by keyboard, and for those who watch. With SCREENSHOTS=FOLDER it saves a picture of each screen.
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { openTable } from '../../../template-group/table.ts';
-import { createCode, publish } from '../../../template-group/watch.ts';
+import { publish } from '../../../dist/screens/watch/channel.js';
+import { createLink } from '../../../dist/screens/watch/link.js';
+import * as rules from '../../../template-group/game.ts';
+import { SCENE } from '../../../template-group/page/scene.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
 import { FULL_SIZE, variants } from '../../kit/runs.ts';
-import { accept, sitDown } from '../../kit/seats.ts';
+import { accept, diceOf, sitDown } from '../../kit/seats.ts';
 import { finish, PATIENT, playUntil } from './dice-players.ts';
 import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
@@ -46,12 +48,17 @@ async function open(url: string, device = PHONE) {
   return page;
 }
 
-const focusOf = (page) => page.evaluate('document.activeElement.textContent');
+const focusOf = (page) =>
+  page.evaluate('(document.activeElement.shadowRoot?.activeElement ?? document.activeElement).textContent');
 const scoresOn = async (page) => (await page.locator('#scores b').allTextContents()).join();
 
 /** Waits for an enabled control, reaches it by Tab, and presses Enter. */
 async function press(page, name: string, tabsMax = 30): Promise<void> {
-  await page.locator('button[aria-disabled=false], summary', { hasText: name }).waitFor();
+  await page
+    .locator('button[aria-disabled=false], summary')
+    .getByText(name, { exact: true })
+    .or(page.locator(`#game button[aria-disabled=false]:text-is("${name}")`))
+    .waitFor();
   for (let tabs = 0; (await focusOf(page)) !== name; tabs += 1) {
     expect(tabs, `presses of Tab to reach ${name}`).toBeLessThan(tabsMax);
     await page.keyboard.press('Tab');
@@ -101,8 +108,7 @@ test(
     const pages = await seatPages((await startSite()).url, 2);
     const player = await Promise.any(pages.map((page) => page.waitForSelector('.own-turn').then(() => page)));
     const other = pages.find((page) => page !== player);
-    expect(await focusOf(player)).toBe('Your turn');
-    await press(player, 'Roll');
+    await press(player, 'Roll', 1);
     const news = /rolled a (1\. Your turn\. 0|(\d)\. .* is playing\. \2) at stake/;
     await other.getByRole('status').filter({ hasText: news }).waitFor();
     await player.getByText('rolled a').waitFor();
@@ -116,18 +122,19 @@ test(
     await expect.poll(() => focusOf(player), PATIENT).toBe('You are ready');
     await press(other, 'Play again');
     await player.waitForSelector('#stake');
-    expect(await player.evaluate('document.activeElement.tagName')).toBe('H2');
+    await player.waitForSelector('#board:focus');
 
     const screen = await open(await linkForWatching(player), TELEVISION);
     await other.close();
     await screen.getByRole('heading', { name: 'The game has stopped' }).waitFor();
     await look(player, 'stopped');
     await look(screen, 'watching-stopped', 'main');
-    player.on('dialog', (dialog) => dialog.accept());
     await press(player, 'Leave');
-    await player.getByText('Too few are here').waitFor();
-    await look(player, 'leaving', 'button');
+    await press(player, 'Yes, leave');
+    await player.locator('#leaving').getByText('No connection to').waitFor();
+    await look(player, 'leaving', 'button.main');
     await press(player, 'Leave anyway');
+    await press(player, 'Yes, leave anyway');
     await player.getByText('Open a table').waitFor();
   },
 );
@@ -160,21 +167,27 @@ test.each(variants([2, 6]))(
     await press(host, 'Create a link for watching');
     expect(screen.url()).not.toContain(await host.inputValue('#watch-link'));
     await look(host, 'link-for-watching');
-    host.on('dialog', (dialog) => dialog.accept());
     await press(host, 'Leave');
+    await press(host, 'Yes, leave');
     await host.getByText('Open a table').waitFor();
-    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([expect.stringMatching(/^standings/)]);
+    await look(host, 'farewell');
+    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([expect.stringContaining('standings')]);
   },
 );
 
-test('a screen shows a forged view as text, and names a damaged link', SLOW, async () => {
+test('a screen shows the scene of a liar as text, and names a damaged link', SLOW, async () => {
   const { url, relay } = await startSite();
-  const code = await createCode();
+  const link = await createLink();
+  const { code } = link;
   const sending = new AbortController();
   onTestFinished(() => sending.abort());
   const text = '<img src=x>';
   const player = { name: text, note: text, isMarked: true };
-  (await publish([relay], code, sending.signal))({ headline: text, news: text, players: [player, player] });
+  (await publish([relay], link, SCENE, sending.signal))({
+    headline: text,
+    news: text,
+    players: [player, player],
+  });
   const screen = await open(`${url}#watch-${code}`);
   expect(await screen.textContent('h2')).toBe(text);
   expect(await screen.locator('img').count()).toBe(0);
@@ -195,9 +208,9 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
     if (isChecking) accept(table);
     if (isPlaying) table.state.move?.answer?.('hold').catch(() => {});
   }
-  const settings = { relay, storage: 'memory', turnMs: 600_000 };
+  const settings = { relay, storage: 'memory' };
   for (const name of NAMES.slice(1))
-    others.push(await sitDown({ openTable }, settings, page.url(), name, act));
+    others.push(await sitDown(diceOf(rules), settings, page.url(), name, act));
   await page.waitForSelector('.seats li:nth-child(12)');
   await look(page, 'lobby-of-12');
   await press(page, 'Start', 1);
@@ -211,7 +224,7 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
   await page.waitForSelector('[role=timer]');
   await look(page, 'turn-of-12');
   // Below full size, the tests above look at the ending.
-  if (!FULL_SIZE) return;
+  if (!FULL_SIZE && !process.env.SCREENSHOTS) return;
   isPlaying = true;
   others.forEach(act);
   await finish([page]);

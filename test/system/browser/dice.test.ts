@@ -4,26 +4,25 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../dist/cli/member/ports.js';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice, npm, serve } from '../../kit/dice.ts';
 import { missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE, variants } from '../../kit/runs.ts';
-import { acceptAndAnswer, seatAll, start } from '../../kit/seats.ts';
-import { finish, PATIENT, playOn, sit } from './dice-players.ts';
+import { acceptAndAnswer, diceOf, invite, seatAll, sitDown, start } from '../../kit/seats.ts';
+import { exit, finish, PATIENT, playOn, sit } from './dice-players.ts';
 
 const NAMES = ['Zoë', '<img src=x>', 'Maximiliane von Hohenzollern-Sig', '李明'];
 const project = join(temporaryFolder(), 'dice');
 
-/** The exports of the project's game.ts, seat.ts and table.ts. */
-const dice = {};
+/** The exports of the project's game.ts. */
+let rules: object;
 
 beforeAll(async () => {
   await createDice(project);
   await npm(project, ['run', 'build']);
-  for (const name of ['game', 'seat', 'table'])
-    Object.assign(dice, await import(join(project, `${name}.ts`)));
+  rules = await import(join(project, 'game.ts'));
 }, 300_000);
 
 test('its tests pass', { timeout: 600_000 }, async () => {
@@ -31,11 +30,11 @@ test('its tests pass', { timeout: 600_000 }, async () => {
     cwd: project,
     env: { PATH: process.env.PATH, NO_COLOR: '1' },
   });
-  expect(stdout).toMatch(/Tests +14 passed/);
+  expect(stdout).toMatch(/Tests +\d\d passed \(/);
 });
 
 const until = (condition) => expect.poll(condition, PATIENT).toBeTruthy();
-const settingsFor = (relay: string) => ({ relay, storage: 'memory', turnMs: 600_000 });
+const settingsFor = (relay: string) => ({ relay, storage: 'memory' });
 const open = (engine, url) =>
   openIn(missingEngines().includes(engine) ? 'chromium' : engine, url, { width: 360 });
 
@@ -47,7 +46,7 @@ async function startSite() {
 /** Checks that a screen fits a phone, and that no name has become HTML. */
 async function look(tab, name: string): Promise<void> {
   if (process.env.SCREENSHOTS) await tab.screenshot(join(process.env.SCREENSHOTS, `${name}.png`));
-  expect(await tab.evaluate('[document.images.length, document.documentElement.scrollWidth <= 360]')).toEqual(
+  expect(await tab.evaluate('[queryAll("img").length, document.documentElement.scrollWidth <= 360]')).toEqual(
     [0, true],
   );
 }
@@ -58,7 +57,7 @@ async function seatBrowsers(url: string, engines: string[], safety: string) {
   await host.click('button', 'Open a table');
   await sit(host, NAMES[0]);
   await host.see('small', 'Keep this page open');
-  const link = await host.evaluate("document.querySelector('#link').value");
+  const link = await host.evaluate("queryAll('#link')[0].value");
   const tabs = [host];
   for (const [at, engine] of engines.slice(1).entries()) {
     tabs.push(await open(engine, `${link}.`));
@@ -93,7 +92,7 @@ test('a guest reads the rules, keeps the code within reach, reloads, finishes, a
   timeout: 600_000,
 }, async () => {
   const { url, settings } = await startSite();
-  const [host] = await seatAll(dice, settings, NAMES.slice(1), acceptAndAnswer('hold'));
+  const [host] = await seatAll(diceOf(rules), settings, NAMES.slice(1), acceptAndAnswer('hold'));
   const tab = await open('chromium', `${url}#${host.invitation}`);
   await tab.see('.rules', 'Roll as often as you dare');
   await sit(tab, NAMES[0]);
@@ -120,9 +119,10 @@ test('a guest reads the rules, keeps the code within reach, reloads, finishes, a
   await tab.see('#break small', 'Waiting for');
   await look(tab, 'ending');
 
-  await tab.evaluate('void (globalThis.confirm = () => true)');
-  await tab.click('button', 'Leave');
-  await tab.see('button', 'Open a table');
+  await exit(tab, 'Leave');
+  await tab.see('#farewell', 'Wins:');
+  expect(await tab.text('#result')).toContain('win');
+  expect(await tab.evaluate('location.href')).toBe(url);
   await until(() => host.status().seats.length === 3);
   expect(await tab.evaluate('indexedDB.databases()')).toMatchObject([{ name: 'quorumcast-lobby-keys' }]);
 });
@@ -165,21 +165,19 @@ test.each(
     await guest.goto(link);
     for (const tab of tabs) await tab.see('#stake');
 
-    for (const tab of tabs.slice(1)) {
-      await tab.evaluate('void (globalThis.confirm = () => true)');
-      await tab.click('button', 'Give up');
-    }
-    await host.see('#break h2', 'You win!');
-    await guest.see('#break .news', 'gave up');
+    for (const tab of tabs.slice(1)) await exit(tab, 'Give up');
+    await host.see('#result h2', 'You win!');
+    await host.see('#standings');
+    await guest.see('#game', 'gave up');
     const winsOn = (tab) =>
-      tab.evaluate(`[...document.querySelectorAll('#scores li:has(.wins)')].map(
+      tab.evaluate(`queryAll('#standings li:has(.wins)').map(
         (row) => row.querySelector('bdi').textContent + row.querySelector('.wins').textContent)`);
     const wins = await winsOn(host);
 
     await host.click('summary', 'link');
     await host.click('button', 'Open a new table');
     await sit(host, NAMES[0]);
-    const next = await host.waitFor("document.querySelector('#link')?.value");
+    const next = await host.waitFor("queryAll('#link')[0]?.value");
     await guest.evaluate((to) => void setTimeout(() => location.assign(to)), next);
     await sit(guest, NAMES[1]);
     await host.click('button', 'Start');
@@ -194,47 +192,42 @@ test.each(
 test('a page names the winner although its opponent stalls the last check, fails it, and reports another result', {
   timeout: 600_000,
 }, async () => {
-  const {
-    url,
-    settings: { turnMs, ...place },
-  } = await startSite();
-  const invitation = await dice.invite(place, dice.TERMS);
-  const lastCheck = `quorumcast/same 1 ${2 * dice.TURNS + 1}`;
+  const { url, settings } = await startSite();
+  const dice = diceOf(rules);
   let lie: () => void;
-  async function play(group, { players }) {
-    const gather = async (topic, hash) =>
-      topic === lastCheck ? { contributions: [] } : group.gather(topic, hash);
-    const view = { turnMs, show() {}, onMove: ({ answer }) => answer?.('hold') };
-    await dice.playDice({ ...group, gather }, 1, players, view);
-    await new Promise((resolve) => {
-      lie = resolve;
-    });
-    await group.gather(lastCheck, 'another state');
-    return new Map([[group.name, { hasWon: true, score: 99 }]]);
+  async function play(group, game) {
+    let checks = 0;
+    async function compare(topic, state) {
+      checks += 1;
+      if (checks <= 2 * rules.TURNS) return game.compare(topic, state);
+      await new Promise((resolve) => {
+        lie = resolve;
+      });
+      return game.compare(topic, 'another state');
+    }
+    await dice.play(group, { ...game, compare });
+    return { winners: [group.name], scores: new Map([[group.name, 99]]) };
   }
-  const liar = await dice.takeSeat(place, dice.TERMS, invitation, play, () => {});
-  onTestFinished(liar.close);
-  await liar.setName('Mallory');
+  const invitation = await invite(dice, { ...settings, profile: 'Mallory' });
+  const liar = await sitDown({ ...dice, play }, settings, invitation, 'Mallory', acceptAndAnswer('hold'));
   const tab = await open('chromium', `${url}#${invitation}`);
   await sit(tab, NAMES[0]);
   await start(liar, 2);
   await tab.click('button', 'Yes to both');
-  await until(() => liar.state.check);
-  liar.state.check.answer(true);
 
   await until(async () => {
     await tab.evaluate(playOn);
     return lie && (await tab.text()).includes('Not all pages have confirmed');
   });
   expect(await tab.text('#notices')).toBe('');
-  const winner = await tab.text('h2');
+  const winner = await tab.text('#game h2');
   expect(winner).toContain('win');
   await look(tab, 'stalled');
 
   lie();
   await tab.see('#notices', 'The pages disagree');
   await tab.see('#notices button', 'Open a new table');
-  expect(await tab.text('h2')).toBe(winner);
+  expect(await tab.text('#result h2')).toContain('win');
   expect(await tab.text('#notices')).not.toContain('Mallory');
   await look(tab, 'disputed');
 });

@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import { findBrowser } from '../../kit/find-browser.mjs';
+import { QUERY_ALL } from '../../kit/query-all.ts';
 
 /** Nothing but pages on this machine: no updates, no accounts. */
 const ARGS = [
@@ -39,6 +40,7 @@ export function useBrowser(
     if (browser === undefined) throw new Error('the browser is started before the tests');
     const context = await browser.newContext({ viewport: { width: 1_280, height: 800 }, ...options });
     onTestFinished(() => context.close());
+    await context.addInitScript(QUERY_ALL);
     const page = await context.newPage();
     const complaints: string[] = [];
     const strangers: string[] = [];
