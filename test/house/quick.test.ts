@@ -33,7 +33,7 @@ test('a source stands for its own test, or else for the nearest folder of tests'
 
 test.each([
   ['src/node/log/late-votes.ts', 'protocol/agreement/bracha87/late-phases.test.ts'],
-  ['template-group', 'system/examples/dice-page.test.ts'],
+  ['template-group', 'screens/page.test.ts'],
   ['template-group/game.ts', 'system/examples/dice-rules.test.ts'],
   ['examples/cards', 'system/examples/cards/shuffle.test.ts'],
   ['examples/signing', 'system/examples/signing/sign.test.ts'],

@@ -1,55 +1,27 @@
-// Draws React elements in jsdom twice: as they are, and on a page that the browser translates.
+// Draws a table's screens and a React board in jsdom twice: as they are, and on a page that the browser translates.
 import { createHash } from 'node:crypto';
 // biome-ignore lint/correctness/noUnresolvedImports: Biome does not find this package's entry
 import { JSDOM } from 'jsdom';
+import { h } from 'preact';
+import { act as actInScreens } from 'preact/test-utils';
 import { act, createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { expect, onTestFinished, vi } from 'vitest';
+import { App } from '../../src/screens/page/app.tsx';
+import { draw as drawScreens } from '../../src/screens/page/text.ts';
+import { boardOf } from '../../src/screens/table/board.ts';
+import { dataOf } from '../../src/screens/table/standings.ts';
 import { translate } from './translator.ts';
 
 const textOf = (element): string => element.textContent.replace(/[\u2068\u2069]/g, '');
-
-/** `draw` replaces what is shown. It fails if the translated page then reads differently, and returns the text. */
-export function openScreen() {
-  const [plain, translated] = [0, 1].map(
-    () => new JSDOM('<main></main>', { url: 'https://dice.example/' }).window,
-  );
-  for (const name of ['window', 'document', 'location', 'localStorage', 'AbortController'])
-    vi.stubGlobal(name, plain[name]);
-  vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', true);
-  // Node's digest ends on another thread, so one page could have its result before the other.
-  const digest = vi
-    .spyOn(crypto.subtle, 'digest')
-    .mockImplementation(async (name, data) => new Uint8Array(createHash(name).update(data).digest()).buffer);
-  const mains = [plain, translated].map(({ document }) => document.querySelector('main'));
-  const roots = mains.map((main) => createRoot(main));
-  onTestFinished(async () => {
-    for (const root of roots) await act(async () => root.unmount());
-    digest.mockRestore();
-    vi.unstubAllGlobals();
-  });
-  const [main] = mains;
-  return {
-    main,
-    mains,
-    async draw(element): Promise<string> {
-      for (const root of roots) await act(async () => root.render(element));
-      translate(translated.document);
-      expect(textOf(mains[1]), 'the translated page').toBe(textOf(main));
-      return textOf(main);
-    },
-    /** What a translator would change. */
-    translatable: (): string => Array.from(mains[1].querySelectorAll('font'), textOf).join(' '),
-  };
-}
-
 const idOf = (name: string): string => `id-${name}`;
+const inBoth = (work) => act(() => actInScreens(async () => void work()));
 
 /**
  * What `takeSeat` returns, at Anna's page. `set` replaces its status and state: by default, a break after one game. Each of `names`
  * has the member `id-NAME`, and `seats` adds to those seats by name. `calls` lists what the page has asked of the table.
  */
-export function fakeSeat(terms, names = ['Anna', 'Ben']) {
+function fakeSeat(version: string, names = ['Anna', 'Ben']) {
   const calls = [];
   const methods = ['ready', 'remove', 'approve', 'leave', 'start', 'setName'].map((method) => [
     method,
@@ -66,14 +38,15 @@ export function fakeSeat(terms, names = ['Anna', 'Ben']) {
       member: idOf('Anna'),
       unanimous: names.length < 4 || undefined,
       fingerprint: 'AAAA-BBBB',
-      data: JSON.stringify({ rules: terms.rules, rows: [] }),
-      seatsMax: terms.playersMax,
+      data: dataOf(version),
+      seatsMax: 12,
       knocks: [],
       reason: '',
       ...changes,
       seats: names.map((name) => ({
         member: idOf(name),
         name,
+        publicKey: `key of ${name}`,
         isPresent: true,
         against: [],
         plays,
@@ -82,46 +55,88 @@ export function fakeSeat(terms, names = ['Anna', 'Ben']) {
     };
     const members = names.map(idOf);
     const group = { name: status.member, members, status: () => ({ waitingFor: waitingFor.map(idOf) }) };
+    const about = { number: status.games + (plays ? 1 : 0), players: members, seats: status.seats };
     for (const field of Object.keys(state)) delete state[field];
-    Object.assign(state, { hasSat: true, group, about: { players: members, seats: status.seats } }, own);
+    Object.assign(state, { hasSat: true, group, about }, own);
   }
   set();
-  const table = { ...Object.fromEntries(methods), terms, state, invitation: 'link', nameOf };
-  return { ...table, status: () => status, set, calls };
+  const terms = { version, playersMin: 2, playersMax: 12 };
+  const seat = { ...Object.fromEntries(methods), terms, place: {}, state, invitation: 'link', nameOf };
+  return { ...seat, status: () => status, set, calls };
 }
 
-/** Draws a game's whole page at a `fakeSeat`, with a clock that the test advances. */
-export function openPage(AtTable, app, names?: string[]) {
-  vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
-  const screen = openScreen();
-  const table = fakeSeat(app.terms, names);
-  const draw = () => screen.draw(createElement(AtTable, { app, table }));
+/**
+ * Draws the whole page of a game at a `fakeSeat`, with a clock that the test advances. `Board` is a React component with the property
+ * `board`. jsdom has no slots, so the board's text takes the place of the slot. Drawing fails if the translated page reads differently.
+ */
+export function openPage({ version, Board = () => null }, names?: string[]) {
+  vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
+  const html = '<main><div id="screens"></div><div id="game"></div></main>';
+  const windows = [0, 1].map(() => new JSDOM(html, { url: 'https://dice.example/' }).window);
+  for (const name of ['window', 'document', 'location', 'localStorage', 'AbortController'])
+    vi.stubGlobal(name, windows[0][name]);
+  vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', true);
+  // Node's digest ends on another thread, so one page could have its result before the other.
+  const digest = vi
+    .spyOn(crypto.subtle, 'digest')
+    .mockImplementation(async (name, data) => new Uint8Array(createHash(name).update(data).digest()).buffer);
+  const mains = windows.map(({ document }) => document.querySelector('main'));
+  const boards = mains.map((main) => createRoot(main.lastChild));
+  for (const { Element } of windows) Element.prototype.scrollIntoView = () => {};
+  onTestFinished(async () => {
+    for (const main of mains) await inBoth(() => drawScreens(null, main.firstChild));
+    for (const board of boards) await inBoth(() => board.unmount());
+    digest.mockRestore();
+    vi.unstubAllGlobals();
+    vi.useRealTimers();
+  });
+  const seat = fakeSeat(version, names);
+  const [main] = mains;
+
+  function read({ firstChild: screens, lastChild: board }): string {
+    const copy = screens.cloneNode(true);
+    copy.querySelector('slot:not([name])')?.append(board.textContent);
+    return textOf(copy);
+  }
+  async function draw(): Promise<string> {
+    for (const [at, one] of mains.entries())
+      await inBoth(() => {
+        drawScreens(h(App, { setup: seat, seat }), one.firstChild);
+        boards[at].render(createElement(Board, { board: boardOf(seat) }));
+      });
+    await inBoth(() => {});
+    translate(windows[1].document);
+    expect(read(mains[1]), 'the translated page').toBe(read(main));
+    return read(main);
+  }
+  const controlsIn = (one) => [...one.querySelectorAll('button, summary')];
   const button = (text: string) =>
-    [...screen.main.querySelectorAll('button')].find(
-      (one) => textOf(one) === text && !one.closest('details:not([open])'),
+    controlsIn(main).find(
+      (one) => textOf(one) === text && !one.closest('details:not([open]) > :not(summary)'),
     );
   return {
-    ...screen,
-    table,
+    main,
+    seat,
     button,
-    /** Draws a new status and state. */
+    /** What a translator would change. */
+    translatable: (): string => Array.from(mains[1].querySelectorAll('font'), textOf).join(' '),
+    /** Draws a new status and state, and returns the text of the page. */
     show(status?: object, state?: object): Promise<string> {
-      table.set(status, state);
+      seat.set(status, state);
       return draw();
     },
     async after(seconds: number): Promise<string> {
-      await act(async () => vi.advanceTimersByTime(1_000 * seconds));
+      await inBoth(() => vi.advanceTimersByTime(1_000 * seconds));
       return draw();
     },
-    /** Taps on both pages, and returns the calls that the first has made. */
+    /** Taps a button or opens a fold on both pages, and returns the calls that the first has made. */
     async tap(text: string) {
-      const at = [...screen.main.querySelectorAll('button')].indexOf(button(text));
+      const at = controlsIn(main).indexOf(button(text));
       expect(at, `the button "${text}"`).toBeGreaterThanOrEqual(0);
       const calls = [];
-      for (const main of screen.mains) {
-        await act(async () => main.querySelectorAll('button')[at].click());
-        calls.push(table.calls.splice(0));
+      for (const one of mains) {
+        await inBoth(() => controlsIn(one)[at].click());
+        calls.push(seat.calls.splice(0));
       }
       return calls[0];
     },

@@ -1,23 +1,23 @@
-// What the dice page says and offers in each state of a table. Every screen is also drawn on a translated page, which must read alike.
-import { createElement } from 'react';
+// What the screens say and offer in each state of a table, around the dice game. Each is also drawn on a translated page, which must read alike.
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { rehearse } from '../../../src/rehearse.ts';
-import { playDice, TERMS } from '../../../template-group/game.ts';
-import { AtTable } from '../../../template-group/page/app.tsx';
-import { Board, Rules } from '../../../template-group/page/board.tsx';
-import { Felt } from '../../../template-group/page/felt.tsx';
-import { SCENE, sceneOf } from '../../../template-group/page/scene.ts';
-import { needsScreen } from '../../../template-group/page/wake-lock.ts';
-import { dataOf } from '../../../template-group/standings.ts';
-import { openPage, openScreen } from '../../kit/screens.ts';
+import { needsScreen } from '../../src/screens/page/wake-lock.ts';
+import { publicBoardOf } from '../../src/screens/table/board.ts';
+import { dataOf } from '../../src/screens/table/standings.ts';
+import { VERSION } from '../../template-group/game.ts';
+import { Stage } from '../../template-group/page/board.tsx';
+import { SCENE, sceneOf } from '../../template-group/page/scene.ts';
+import { openPage } from '../kit/screens.ts';
 
 const FOUR = ['Anna', 'Ben', 'Cleo', 'Dan'];
 const AWAY = { isPresent: false };
+const CHECKING = { ...AWAY, isConfirming: true };
 const PLAYING = { state: 'playing' };
 const CODE = 'AAAA-BBBB-CCCC-DDDD';
 const RESULT = {
-  rules: TERMS.rules,
+  standings: 1,
+  version: VERSION,
+  hasWinners: true,
   rows: [
     { name: 'Zoë', wins: 3 },
     { name: 'Ben', wins: 2, last: { hasWon: true, score: 21 } },
@@ -25,19 +25,18 @@ const RESULT = {
   ],
 };
 
-const open = (names?: string[]) =>
-  openPage(AtTable, { terms: TERMS, Board, Rules, phonesCommand: 'phones' }, names);
+const open = (names?: string[]) => openPage({ version: VERSION, Board: Stage }, names);
 const SCORES = new Map([
   ['id-Anna', 7],
   ['id-Ben', 21],
 ]);
 const turnOf = (name: string, pot = 0, last = undefined) => ({
-  match: 2,
+  players: [...SCORES.keys()],
   scores: SCORES,
   last,
   turn: { lap: 1, player: `id-${name}`, pot },
 });
-const watched = ({ table }) => v.parse(SCENE, sceneOf(table));
+const watched = ({ seat }) => v.parse(SCENE, sceneOf(publicBoardOf(seat)));
 
 test('a translated page shows each move, and translates no name', async () => {
   const { show, after, translatable } = open(FOUR);
@@ -52,7 +51,7 @@ test('a translated page shows each move, and translates no name', async () => {
     [lastOf({}), 'Ben ran out of time, and keeps 2.'],
     [lastOf({ hasGivenUp: true }), 'Ben gave up.'],
   ]) {
-    expect(await show(PLAYING, { game: turnOf('Ben', news.length, last), move })).toContain(news);
+    expect(await show(PLAYING, { view: turnOf('Ben', news.length, last), move })).toContain(news);
     expect(translatable()).not.toContain('Ben');
     await after(1);
   }
@@ -60,48 +59,54 @@ test('a translated page shows each move, and translates no name', async () => {
 });
 
 test('a translated page follows a person from the name to a seat', async () => {
-  const { show, table } = open();
+  const { show, seat } = open();
   const outside = { hasSat: false };
   expect(await show({ state: 'unnamed' }, outside)).toContain('Your name');
   expect(await show({ state: 'joining' }, outside)).toContain('Asking the host');
-  table.isHost = true;
+  seat.isHost = true;
   expect(await show({ state: 'seated' }, outside)).toContain('Keep this page open');
   expect(await show({ state: 'knocking', code: CODE }, outside)).toContain('AAAA BBBB CCCC DDDD');
-  const check = { isFirst: true, roster: { ...table.status(), fingerprint: 'EEEE-FFFF' } };
+  const check = { isFirst: true, roster: { ...seat.status(), fingerprint: 'EEEE-FFFF' } };
   expect(await show({ state: 'confirming' }, { ...outside, check })).toMatch(
     /Is the other player.*EEEE FFFF/,
   );
-  expect(await show({ games: 0 }, { isListNew: true })).toMatch(
-    /Before the first game.*must read this code:AAAA/,
+  const checking = { games: 0, seats: { Ben: CHECKING } };
+  expect(await show(checking, { isListNew: true })).toMatch(
+    /Before the first game.*Ben is checking.*this code:AAAA/,
   );
+  expect(await show({ games: 0 }, { isListNew: true })).not.toContain('checking');
 });
 
 test('nobody reads "Your turn" together with "Waiting for"', async () => {
   const { show, after } = open();
   const status = { ...PLAYING, waitingFor: ['Ben'] };
-  const game = turnOf('Anna', 7);
-  expect(await show(status, { game })).toContain('Your turn');
+  const view = turnOf('Anna', 7);
+  expect(await show(status, { view })).toContain('Your turn');
   expect(await after(1)).not.toContain('Waiting for');
   expect(await after(9)).toMatch(/One moment.*7 at stake.*Waiting for Ben/);
   expect(await after(0)).not.toContain('Your turn');
-  expect(await show(status, { game, move: { answer() {} } })).toContain('Your turn');
+  expect(await show(status, { view, move: { answer() {} } })).toContain('Your turn');
   expect(await after(0)).not.toContain('Waiting for');
 });
 
 test('a unanimous table shows no time limit, and lets a player give up', async () => {
-  const { show, button } = open();
-  const state = { game: turnOf('Ben'), move: { dueAt: Date.now() } };
-  expect(await show(PLAYING, { ...state, giveUp: { answer() {} } })).not.toContain('s left');
-  expect(button('Give up')).toBeDefined();
+  const { show, button, tap } = open();
+  const state = { view: turnOf('Ben'), move: {} };
+  let count = 0;
+  expect(await show(PLAYING, { ...state, giveUp: () => (count += 1) })).not.toContain('s left');
+  await tap('Give up');
+  expect(count).toBe(0);
+  await tap('Yes, give up');
+  expect(count).toBeGreaterThan(0);
   await show(PLAYING, state);
   expect(button('Give up')).toBeUndefined();
 });
 
 test('after Hold the focus is back on Roll', async () => {
   const { show, button, main } = open();
-  await show(PLAYING, { game: turnOf('Anna', 4), move: { answer() {} } });
+  await show(PLAYING, { view: turnOf('Anna', 4), move: { answer() {} } });
   button('Hold').focus();
-  await show(PLAYING, { game: turnOf('Ben') });
+  await show(PLAYING, { view: turnOf('Ben') });
   expect(main.ownerDocument.activeElement).toBe(button('Roll'));
 });
 
@@ -113,55 +118,42 @@ test.each([
     {},
     'although they are connected',
   ],
+  ['a page asks another question', {}, { isStopped: true }, 'The pages disagree'],
   ['the rules have failed', {}, { error: new Error('no luck') }, 'No luck.'],
 ])('a game looks stopped, also to watchers, if %s', async (_, status, state, why) => {
   const page = open(FOUR);
-  const running = { game: turnOf('Ben'), move: { dueAt: Date.now() } };
+  const running = { view: turnOf('Ben'), move: { dueAt: Date.now() } };
   await page.show({ ...PLAYING, ...status }, { ...running, ...state });
   const text = await page.after(30);
   expect(text).toMatch(new RegExp(`The game has stopped.*${why}`));
   expect(text).not.toMatch(/is playing|s left|seconds left|Waiting for/);
   expect(page.button('Open a new table')).toBeDefined();
+  expect(page.main.querySelector('.stopped:not(:has(svg, [role=timer]))')).not.toBeNull();
   expect(watched(page)).toMatchObject({ headline: 'The game has stopped', isStopped: true });
   expect(await page.show(PLAYING, running)).toContain('Ben is playing');
   expect(page.button('Open a new table')).toBeUndefined();
 });
 
-test('a stopped scene has neither a clock nor a die', async () => {
-  const { draw, main } = openScreen();
-  const turn = { lap: 1, pot: 0, seconds: 0 };
-  await draw(createElement(Felt, { scene: { headline: '', news: '', turn, isStopped: true } }));
-  expect(main.querySelector('.stopped:not(:has(svg, [role=timer]))')).not.toBeNull();
-});
-
 test('neither a player who thinks, one absence among four, nor a reload stops a game', async () => {
   const { show, after } = open(FOUR);
-  const game = turnOf('Ben');
+  const view = turnOf('Ben');
   for (const [status, seconds] of [
     [{ unanimous: true }, 600],
     [{ seats: { Dan: AWAY }, waitingFor: ['Dan'] }, 600],
     [{ seats: { Cleo: AWAY, Dan: AWAY } }, 10],
   ]) {
-    await show({ ...PLAYING, ...status }, { game });
+    await show({ ...PLAYING, ...status }, { view });
     expect(await after(seconds)).toContain('Ben is playing');
   }
 });
 
-test('the questions for giving up make a group wait for nobody while a player thinks', async () => {
-  const awaited = [];
-  async function rules(group, player) {
-    void player.after(5_000).then(() => awaited.push(group.status().waitingFor));
-    const onGiveUp = ({ answer }) => group.name === 'ben' && player.after(6_000).then(() => answer?.(true));
-    await playDice(group, 1, group.members, { isUntimed: true, show() {}, onMove() {}, onGiveUp });
-  }
-  await rehearse(rules, { members: ['anna', 'ben'], group: { unanimous: true } });
-  expect(awaited).toEqual([[], []]);
-});
-
 test('a loser who withholds the result does not hide the winner', async () => {
   const { show, after, button } = open();
-  const state = { game: { match: 2, scores: SCORES }, isFinished: true };
-  expect(await show(PLAYING, state)).toContain('Comparing the scores');
+  const view = { ...turnOf('Ben'), turn: undefined };
+  expect(await show(PLAYING, { view })).toContain('Comparing the scores');
+  expect(await after(3)).toMatch(/Ben wins.*Not all pages have confirmed/);
+  const state = { view, standings: RESULT };
+  await show(PLAYING, state);
   expect(await after(30)).toMatch(/Ben wins.*Not all pages have confirmed/);
   expect(button('Open a new table')).toBeDefined();
   const error = Object.assign(new Error('Ben has asked another question'), {
@@ -173,9 +165,9 @@ test('a loser who withholds the result does not hide the winner', async () => {
 
 test('a break shows the agreed standings, and not a game that this page has left unfinished', async () => {
   const page = open();
-  const stale = { game: { ...turnOf('Anna'), match: 1 } };
+  const stale = { view: turnOf('Anna'), about: { number: 1, seats: [] } };
   const text = await page.show({ result: RESULT, seats: { Ben: { plays: true } } }, stale);
-  expect(text).toMatch(/Ben wins.*Waiting for you\..*Zoëhas left3Benready221Annayou7/);
+  expect(text).toMatch(/Ben wins.*Waiting for you\..*Zoëhas left3 winsBenready2 wins21Annayou7/);
   expect(watched(page).players.map(({ wins }) => wins)).toEqual([3, 2, 0]);
   expect(await page.show({ ...PLAYING, result: RESULT }, stale)).toContain('Drawing who begins');
 });
@@ -208,31 +200,28 @@ test('one tap plays again without an absent player, but not after a short absenc
 });
 
 test('a player who is checking the code is not called away, and gets no button against it', async () => {
-  const checking = { ...AWAY, isConfirming: true };
   const { show, after, button } = open(FOUR);
-  await show({ seats: { Dan: checking } });
+  await show({ seats: { Dan: CHECKING } });
   const text = await after(5);
   expect(text).toContain('checking the code');
   expect(text).not.toMatch(/No connection|away/);
   expect(button('Play again without Dan')).toBeUndefined();
-  await show({ seats: { Cleo: checking, Dan: checking } });
+  await show({ seats: { Cleo: CHECKING, Dan: CHECKING } });
   expect(await after(600)).toContain('Waiting for Cleo and Dan to check the code.');
 });
 
 test('players and leavers can vote out a connected player, but not in a game', async () => {
-  const { show, after, tap, button, main } = open(FOUR);
-  const unfold = () =>
-    [...main.querySelectorAll('summary')].find((one) => /Vote/.test(one.textContent)).click();
+  const { show, after, tap, button } = open(FOUR);
   await show({});
   expect(button('Vote out Dan')).toBeUndefined();
-  unfold();
+  await tap('Vote somebody out');
   expect(button('Vote out Anna')).toBeUndefined();
   await after(1);
   expect(await tap('Vote out Dan')).toEqual([['remove', 'id-Dan']]);
   expect(await show(PLAYING)).not.toContain('Vote');
   await show({ state: 'leaving' }, { isLeaving: true });
   await after(4);
-  unfold();
+  await tap('Vote somebody out');
   await after(1);
   expect(await tap('Vote out Ben')).toEqual([['remove', 'id-Ben']]);
 });
@@ -240,9 +229,9 @@ test('players and leavers can vote out a connected player, but not in a game', a
 test('a tap casts no vote if a seat has just gone, and the buttons have moved', async () => {
   const page = open(['Anna', 'Ben', 'Cleo', 'Dan', 'Eve']);
   await page.show({});
-  [...page.main.querySelectorAll('summary')].find((one) => /Vote/.test(one.textContent)).click();
+  await page.tap('Vote somebody out');
   await page.after(1);
-  page.table.status().seats.splice(3, 1);
+  page.seat.status().seats.splice(3, 1);
   await page.after(0);
   expect(await page.tap('Vote out Cleo')).toEqual([]);
   await page.after(1);
@@ -257,15 +246,15 @@ test('a table without a quorum offers a new one, and no vote', async () => {
   const page = open(['Anna', 'Ben', 'Cleo']);
   await page.show({ result: RESULT, seats: { Cleo: AWAY } });
   expect(await page.after(5)).not.toContain('without Cleo');
-  expect(needsScreen(page.table)).toBe(true);
-  expect(await page.after(15)).toMatch(/Ben wins.*The table has stopped.*No connection to Cleo/);
+  expect(needsScreen(page.seat)).toBe(true);
+  expect(await page.after(15)).toMatch(/Ben wins.*No connection to Cleo/);
   // A device that has missed too many changes of seats looks the same to itself.
   expect(await page.after(0)).toMatch(/Either too few .* or the seats have changed .* without you, leave/);
-  expect([page.button('Play again'), needsScreen(page.table)]).toEqual([undefined, false]);
+  expect([page.button('Play again'), needsScreen(page.seat)]).toEqual([undefined, false]);
   expect(page.button('Open a new table')).toBeDefined();
   // A liar could return once this phone has locked.
   await page.show({ ...PLAYING, seats: { Cleo: AWAY } });
-  expect(needsScreen(page.table)).toBe(true);
+  expect(needsScreen(page.seat)).toBe(true);
 });
 
 test('people get time to check a new list', async () => {
@@ -274,14 +263,13 @@ test('people get time to check a new list', async () => {
   await after(5);
   await show({ games: 0, seats: { Ben: AWAY } }, { isListNew: true });
   expect(await after(80)).toContain('Waiting for Ben to connect');
-  expect(await after(10)).toContain('stopped');
+  expect(await after(10)).toContain('No connection to Ben. Either');
 });
 
 test('one tap lets somebody in, unless another knock has just moved under the finger', async () => {
   const { show, after, tap } = open(FOUR);
   const fay = { name: 'Fay', code: CODE, approvedBy: [] };
   const ben = { name: 'Ben', code: 'EEEE-FFFF-GGGG-HHHH', replaces: 'id-Ben', approvedBy: [] };
-  expect(await show({ ...PLAYING, knocks: [fay] })).toContain('Fay would like to join');
   expect(await show({ knocks: [fay, ben] })).toMatch(
     /Fay asks to join.*AAAA BBBB CCCC DDDD.*the seat of Ben.*still connected/,
   );
@@ -303,19 +291,104 @@ test('a crowd at the door brings a field for a code', async () => {
 
 test('a leaver who waits learns why, can free an absent seat, and can leave anyway', async () => {
   const { show, after, tap, button } = open(FOUR);
-  const leaving = { state: 'leaving', reason: 'the game has not ended' };
-  await show(leaving, { isLeaving: true });
-  expect(button('Leave anyway')).toBeUndefined();
-  expect(await after(4)).toContain('The game has not ended.');
+  const leaving = { state: 'leaving', reason: 'a farewell waits until these answer or are removed: Dan' };
   await show({ ...leaving, seats: { Dan: AWAY } }, { isLeaving: true });
-  await after(4);
+  expect(button('Leave anyway')).toBeUndefined();
+  expect(await after(4)).toContain('No connection to Dan.');
+  expect(await after(1)).not.toContain('farewell');
   expect(await tap('Leave, and free the seat of Dan')).toEqual([['remove', 'id-Dan']]);
-  expect(await tap('Leave anyway')).toEqual([['leave', { force: true }]]);
+  expect(await tap('Leave anyway')).toEqual([]);
+  expect(await tap('Yes, leave anyway')).toEqual([['leave', { force: true }]]);
+});
+
+test('a leaver sees the game to its end, and then its result', async () => {
+  const { show, seat } = open(FOUR);
+  const about = { number: 2, seats: seat.status().seats };
+  expect(await show({ state: 'leaving' }, { isLeaving: true, about, view: turnOf('Ben') })).toMatch(
+    /Ben is playing.*free when this game has ended/,
+  );
+  expect(await show({ state: 'ended', games: 2, result: RESULT }, { isLeaving: true })).toMatch(
+    /Ben wins.*You have left the table.*Zoë 3 and Ben 2.*Open a table/,
+  );
+});
+
+test('a change of seats keeps the winner, and says who has left, come, or changed devices', async () => {
+  const { show, seat } = open(['Anna', 'Ben', 'Dan']);
+  const [anna, ben] = seat.status().seats;
+  const check = { isFirst: false, roster: seat.status() };
+  const seatsBefore = [...seat.status().seats, { name: 'Cleo', publicKey: 'old' }];
+  expect(await show({ state: 'confirming', result: RESULT }, { check, seatsBefore })).toMatch(
+    /^Ben winsCleo has left\./,
+  );
+  expect(await show({ result: RESULT }, { seatsBefore: [anna, { ...ben, publicKey: 'old' }] })).toContain(
+    'Ben winsDan has joined. Ben has changed devices.',
+  );
+  const afterReload = {
+    ...RESULT,
+    rows: [...RESULT.rows, { name: 'Cleo', wins: 0, last: { hasWon: false } }],
+  };
+  expect(await show({ result: afterReload })).toContain('Ben winsCleo has left.');
+});
+
+test.each([
+  [{ hasWinners: undefined }, 'Game 1 is over'],
+  [{}, 'Nobody wins'],
+])('a game without a winner is announced as its rules say: %j', async (fields, headline) => {
+  const rows = [{ name: 'Anna', wins: 0, last: { hasWon: false, score: 11 / 3 } }];
+  const result = JSON.parse(JSON.stringify({ ...RESULT, rows, ...fields }));
+  expect(await open().show({ result })).toMatch(new RegExp(`^${headline}.*Annayou3\\.67`));
+});
+
+test('people can be let in during a game', async () => {
+  const { show, after, tap } = open(FOUR);
+  const fay = { name: 'Fay', code: CODE, approvedBy: [] };
+  await show({ ...PLAYING, knocks: [fay] }, { view: turnOf('Ben') });
+  await tap('Fay would like to join');
+  await after(1);
+  expect(await tap('Same code: let Fay in')).toEqual([['approve', CODE]]);
+  const approvedBy = FOUR.slice(0, 3).map((name) => `id-${name}`);
+  expect(await show({ ...PLAYING, knocks: [{ ...fay, approvedBy }] })).toContain('the seat after this game');
+});
+
+test('a player whose new phone knocks is not offered for removal, but a knock does not prevent a vote', async () => {
+  const { show, after, tap, button } = open(FOUR);
+  const knock = { name: 'ben', code: CODE, replaces: 'id-Ben', approvedBy: [] };
+  await show({ seats: { Ben: AWAY }, knocks: [knock] });
+  await after(5);
+  await after(1);
+  expect([button('Play again without Ben'), button('Same code: let Ben in')]).toEqual([
+    undefined,
+    expect.anything(),
+  ]);
+  await tap('Vote somebody out');
+  expect(await tap('Vote out Ben')).toEqual([['remove', 'id-Ben']]);
+});
+
+test('the punctuation after a name stays with it, and screen readers get none twice', async () => {
+  const { show, after, main } = open(FOUR);
+  await show({ seats: { Ben: AWAY } });
+  await after(5);
+  expect([...main.querySelectorAll('#break small .whole')].at(-1).textContent).toBe('\u2068Ben\u2069.');
+  await show(PLAYING, { view: turnOf('Anna') });
+  expect(await after(3)).toMatch(/One moment… 0 at stake/);
+});
+
+test('the board for watchers has no move of its player, which may be sealed', async () => {
+  const { show, seat } = open();
+  await show(PLAYING, { view: turnOf('Anna'), move: { awaited: ['id-Ben'], own: 'roll', answer() {} } });
+  const { member, move } = publicBoardOf(seat);
+  expect({ member, move }).toEqual({ move: { awaited: ['id-Ben'] } });
+});
+
+test('a seat at a table of other rules says so, and offers a new table', async () => {
+  const { show, button } = open();
+  expect(await show({ result: { rules: 'dice 4', rows: RESULT.rows } })).toContain('other rules');
+  expect([button('Play again'), button('Open a new table')]).toEqual([undefined, expect.anything()]);
 });
 
 test('a leaver whom a game needs can check its list, or leave anyway', async () => {
-  const { show, after, table } = open(FOUR);
-  await show({ state: 'leaving' }, { isLeaving: true, check: { roster: table.status() } });
+  const { show, after, seat } = open(FOUR);
+  await show({ state: 'leaving' }, { isLeaving: true, check: { roster: seat.status() } });
   expect(await after(4)).toMatch(/Yes to both: go on.*Leave anyway/);
 });
 
@@ -326,10 +399,10 @@ test('the lobby of an older page is refused before a name is typed', async () =>
 });
 
 test('the wins that a new table takes over are compared with the last on this device', async () => {
-  const { show, table } = open();
-  const check = { isFirst: true, roster: table.status() };
+  const { show, seat } = open();
+  const check = { isFirst: true, roster: seat.status() };
   async function expectVerdict(rows, verdict: string) {
-    const data = dataOf(TERMS.rules, rows);
+    const data = dataOf(VERSION, rows);
     expect(await show({ state: 'confirming', games: 0, data }, { check })).toContain(verdict);
   }
   await expectVerdict(RESULT.rows, 'has not counted');
@@ -340,10 +413,10 @@ test('the wins that a new table takes over are compared with the last on this de
 });
 
 test('a first list that claims earlier games shows them, since a lying host can invent them', async () => {
-  const { show, table } = open();
-  const check = { isFirst: true, roster: table.status() };
+  const { show, seat } = open();
+  const check = { isFirst: true, roster: seat.status() };
   const status = { state: 'confirming', games: 5 };
-  expect(await show({ ...status, result: RESULT }, { check })).toMatch(/5 games.*Zoë 3 and Ben 2.*say no/);
+  expect(await show({ ...status, result: RESULT }, { check })).toMatch(/5 games.*Zoë 3 and Ben 2.*tap No/);
   expect(await show(status, { check })).toContain('5 games');
   expect(await show(status, { check: { ...check, isFirst: false } })).not.toContain('5 games');
 });

@@ -1,17 +1,21 @@
-// The dice template's check of a list, through a real relay.
-import { expect, onTestFinished, test } from 'vitest';
-import { createInvitation, joinLobby } from '../../../dist/lobby.js';
-import { startRelay } from '../../../dist/relay.js';
-import { TERMS } from '../../../template-group/game.ts';
-import { objectionTo } from '../../../template-group/seat.ts';
-import { openTable } from '../../../template-group/table.ts';
-import { sitDown, start } from '../../kit/seats.ts';
-import { until } from '../../kit/until.ts';
+// A seat's check of a list and its handling of rules that fail, through a real relay.
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { createInvitation, joinLobby } from '../../dist/lobby.js';
+import { startRelay } from '../../dist/relay.js';
+import { objectionTo } from '../../src/screens/table/seat.ts';
+import { accept, seatAll, sitDown, start } from '../kit/seats.ts';
+import { until } from '../kit/until.ts';
 
-test("a player can decline the list of an older page's lobby, but not accept it", async () => {
+const GAME = { version: 'test 1', play: async () => ({}) };
+
+async function newPlace() {
   const relay = await startRelay();
   onTestFinished(relay.close);
-  const place = { relay: relay.url, storage: 'memory' };
+  return { relay: relay.url, storage: 'memory' };
+}
+
+test("a player can decline the list of an older page's lobby, but not accept it", async () => {
+  const place = await newPlace();
   const invitation = await createInvitation({
     storage: 'memory',
     profile: 'old',
@@ -20,12 +24,24 @@ test("a player can decline the list of an older page's lobby, but not accept it"
   });
   const host = await joinLobby({ ...place, profile: 'old', invitation, name: 'Anna', unanimousUpTo: 3 });
   onTestFinished(host.close);
-  const guest = await sitDown({ openTable }, place, invitation, 'Ben', () => {});
+  const guest = await sitDown(GAME, place, invitation, 'Ben', () => {});
   await start(host, 2);
   await until(() => guest.state.check !== undefined);
-  expect(objectionTo(guest.status(), TERMS)).toContain('other rules');
+  expect(objectionTo(guest.status(), guest.terms)).toContain('other rules');
   guest.state.check.answer(true);
   expect(guest.state.check).toBeDefined();
   guest.state.check.answer(false);
   expect(guest.state.check).toBeUndefined();
+});
+
+test.each([
+  ['return a Map', async () => new Map(), /play/],
+  ['throw a text', () => Promise.reject('no luck'), /^no luck$/],
+])('rules that %s give the page an error', async (_, play, message) => {
+  const warned = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warned.mockRestore());
+  const [anna] = await seatAll({ ...GAME, play }, await newPlace(), ['Anna', 'Ben'], accept);
+  await start(anna, 2);
+  await until(() => anna.state.error !== undefined);
+  expect(anna.state.error.message).toMatch(message);
 });

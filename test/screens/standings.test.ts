@@ -1,40 +1,52 @@
-// The standings of the template, which games and tables hand on.
+// The standings, which games and tables hand on.
 import { expect, test } from 'vitest';
-import { addGame, dataOf, outcomesOf, ROWS_MAX, readStandings } from '../../../template-group/standings.ts';
+import { addGame, dataOf, ROWS_MAX, readStandings, readWins } from '../../src/screens/table/standings.ts';
 
-const seatsOf = (names: string[]) => names.map((name) => ({ member: `id-${name}`, name }));
-const scoresOf = (scores) => new Map(Object.entries(scores));
-
-test('a tie counts for each winner, giving up for nobody, and a former player keeps the wins', () => {
-  const before = { rules: 'r', rows: [{ name: 'Zoë', wins: 1, last: { hasWon: true, score: 9 } }] };
-  const outcomes = outcomesOf(['id-A', 'id-B', 'id-C'], scoresOf({ 'id-B': 0, 'id-C': 0 }));
-  expect(addGame(before, seatsOf(['A', 'B', 'C', 'D']), outcomes).rows).toStrictEqual([
-    { name: 'B', wins: 1, last: { hasWon: true, score: 0 } },
-    { name: 'C', wins: 1, last: { hasWon: true, score: 0 } },
-    { name: 'Zoë', wins: 1 },
-    { name: 'A', wins: 0, last: { hasWon: false } },
-    { name: 'D', wins: 0 },
-  ]);
+const row = (name: unknown, wins: unknown = 1) => ({ name, wins });
+const gameOf = (names: string[], count = names.length) => ({
+  seats: names.map((name) => ({ member: `id-${name}`, name })),
+  players: names.slice(0, count).map((name) => `id-${name}`),
 });
 
-test('the longest names and the most wins fit a result, and can be read again', () => {
+test('version 1 has these texts', () => {
+  const data = '{"standings":1,"version":"dice 5","rows":[{"name":"Zoë","wins":1}]}';
+  expect(dataOf('dice 5', [row('Zoë'), row('Ben', 0)])).toBe(data);
+  const scores = new Map([
+    ['id-B', 0],
+    ['id-C', -2.5],
+  ]);
+  const game = gameOf(['A', 'B', 'C', 'D'], 3);
+  const result = addGame(readStandings('dice 5', data), game, { winners: ['id-B', 'id-C'], scores });
+  expect(JSON.stringify(result)).toBe(
+    '{"standings":1,"version":"dice 5","rows":[{"name":"B","wins":1,"last":{"hasWon":true,"score":0}},' +
+      '{"name":"C","wins":1,"last":{"hasWon":true,"score":-2.5}},{"name":"Zoë","wins":1},' +
+      '{"name":"A","wins":0,"last":{"hasWon":false}},{"name":"D","wins":0}],"hasWinners":true}',
+  );
+  expect(JSON.stringify(addGame(result, gameOf(['B']), {}))).toBe(
+    '{"standings":1,"version":"dice 5","rows":[{"name":"B","wins":1,"last":{"hasWon":false}},' +
+      '{"name":"C","wins":1},{"name":"Zoë","wins":1}]}',
+  );
+});
+
+test('the longest names, version and scores, and the most wins, fit a result and can be read again', () => {
   const names = Array.from({ length: 12 + ROWS_MAX }, (_, at) =>
     String.fromCodePoint(0x1f600 + at).repeat(32),
   );
-  const rows = names.slice(-ROWS_MAX).map((name) => ({ name, wins: 9_999 }));
-  const seats = seatsOf(names.slice(6, 18));
-  const outcome = { hasWon: true, score: 1_000.5, shown: [255, 255, 255, 255, 255] };
-  const before = readStandings('thirty-one 3', dataOf('thirty-one 3', rows));
-  const result = addGame(before, seats, new Map(seats.map(({ member }) => [member, outcome])));
-  expect(Buffer.byteLength(JSON.stringify(result))).toBeLessThanOrEqual(4_096);
-  expect(readStandings('thirty-one 3', '', result)).toEqual(result);
+  const [version] = names;
+  const rows = names.slice(-ROWS_MAX).map((name) => row(name, 9_999));
+  const game = gameOf(names.slice(6, 18));
+  const scores = new Map(game.players.map((player) => [player, -0.0000012345678901234567]));
+  const result = addGame(readStandings(version, dataOf(version, rows)), game, { winners: [], scores });
+  const text = JSON.stringify(result);
+  expect(Buffer.byteLength(text)).toBeLessThanOrEqual(4_096);
+  expect(readStandings(version, '', JSON.parse(text))).toEqual(result);
   expect(result.rows.filter(({ last }) => last)).toHaveLength(12);
 });
 
-const row = (name: unknown, wins: unknown = 1) => ({ name, wins });
-
 test.each([
-  ['the text of an older page', 'dice 3'],
+  ['the text of 0.9.0', 'dice 3'],
+  ['the standings of 0.11.0', '{"rules":"r","rows":[]}'],
+  ['a later format', '{"standings":2,"version":"r","rows":[]}'],
   ['other rules', dataOf('other')],
   ['a name that is too long as JSON', [row('"'.repeat(65))]],
   ['a name that ends its isolation', [row('Ben\u2069 has cheated')]],
@@ -42,11 +54,24 @@ test.each([
   ['negative wins', [row('Ben', -1)]],
   ['too many rows', Array.from({ length: ROWS_MAX + 1 }, (_, at) => row(`${at}`))],
 ])('a table cannot begin with %s', (_, given) => {
-  const data = typeof given === 'string' ? given : JSON.stringify({ rules: 'r', rows: given });
+  const data =
+    typeof given === 'string' ? given : JSON.stringify({ standings: 1, version: 'r', rows: given });
   expect(readStandings('r', data)).toBeUndefined();
+});
+
+test('a result of null does not pass for the start of a table', () => {
+  expect(readStandings('r', dataOf('r', [row('Ben')]), null)).toBeUndefined();
 });
 
 test('a new table takes over only wins, and claims no game', () => {
   const rows = [{ ...row('Ben'), last: { hasWon: true } }, row('Anna', 0)];
-  expect(readStandings('r', JSON.stringify({ rules: 'r', rows })).rows).toEqual([row('Ben')]);
+  const data = JSON.stringify({ standings: 1, version: 'r', rows, hasWinners: true });
+  expect(readStandings('r', data)).toEqual({ standings: 1, version: 'r', rows: [row('Ben')] });
+});
+
+test('wins can be taken over from other rules, and from a page of 0.11.0', () => {
+  const rows = [{ ...row('Ben', 2), last: { hasWon: true, score: 31, shown: [1, 2, 3] } }];
+  expect(readWins('', { rules: 'thirty-one 3', rows })).toEqual([row('Ben', 2)]);
+  expect(readWins(dataOf('other', rows))).toEqual([row('Ben', 2)]);
+  expect(readWins('garbage')).toEqual([]);
 });

@@ -1,26 +1,47 @@
-// The template's channel for watchers, against a second implementation of its format.
-import { createCipheriv, createHash, randomBytes } from 'node:crypto';
+// The channel for watchers, against a second implementation of its format.
+import { createCipheriv, createECDH, createHash, createPrivateKey, randomBytes, sign } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { webSocketTransport } from '../../../src/group.ts';
-import { startRelay } from '../../../src/relay.ts';
-import { TERMS } from '../../../template-group/game.ts';
-import { SCENE } from '../../../template-group/page/scene.ts';
-import { ROWS_MAX } from '../../../template-group/standings.ts';
-import { publish, watch } from '../../../template-group/watch.ts';
+import { webSocketTransport } from '../../src/group.ts';
+import { startRelay } from '../../src/relay.ts';
+import { publish, watch } from '../../src/screens/watch/channel.ts';
+import { createLink } from '../../src/screens/watch/link.ts';
+import { SCENE } from '../../template-group/page/scene.ts';
 
-const CODE = '1000102030405060708090a0b0c0d0e0f5e79';
-const KEY = Buffer.from('c013e6703f9071b9797031de43a02f04843331f55d60913e9f0de3b950c25afb', 'hex');
+/** The secret is the bytes 0 to 15, and the maker's private key is 32 times the byte 7. */
+const CODE = '2000102030405060708090a0b0c0d0e0f0fe7452a69eac38b46eb7563b3aad52d1e3a';
+const KEY = Buffer.from('35cec8c5e4a1bc63a2d1c36acfe41f393816a5867382800dd83a60612b773e66', 'hex');
+const ROOM_AT_EXAMPLE = '273bdf3d150059703ad65f51ae52664c';
 const PATIENT = { timeout: 100_000 };
 
+function keysOf(byte: number) {
+  const d = Buffer.alloc(32, byte);
+  const pair = createECDH('prime256v1');
+  pair.setPrivateKey(d);
+  const point = pair.getPublicKey();
+  const parts = Object.entries({ d, x: point.subarray(1, 33), y: point.subarray(33) });
+  const jwk = Object.fromEntries(parts.map(([name, bytes]) => [name, bytes.toString('base64url')]));
+  return { point, key: createPrivateKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', ...jwk } }) };
+}
+
+const [MAKER, FORGER] = [7, 8].map(keysOf);
+const LINK = {
+  code: CODE,
+  publicKey: MAKER.point.toString('hex'),
+  privateKey: MAKER.key.export({ format: 'der', type: 'pkcs8' }).toString('hex'),
+};
+
 const roomAt = (name: string) =>
-  createHash('sha256').update(`watch/1 room ${CODE} ${name}`).digest('hex').slice(0, 32);
+  createHash('sha256').update(`watch/2 room ${CODE} ${name}`).digest('hex').slice(0, 32);
 const sceneWith = (headline, more = {}) => ({ headline, news: '', players: [], ...more });
 
-function seal(message, { version = 1, key = KEY } = {}): Buffer {
+function seal(message, { version = 2, key = KEY, signer = MAKER, code = CODE } = {}): Buffer {
+  const text = typeof message === 'string' ? message : JSON.stringify(message);
+  const signed = Buffer.from(`watch/2 scene ${code} ${text}`);
+  const signature = sign('sha256', signed, { key: signer.key, dsaEncoding: 'ieee-p1363' });
   const [head, nonce] = [Buffer.of(version), randomBytes(12)];
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(head);
-  const text = typeof message === 'string' ? message : JSON.stringify(message);
-  return Buffer.concat([head, nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
+  const plain = Buffer.concat([signer.point, signature, Buffer.from(text)]);
+  return Buffer.concat([head, nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
 }
 
 async function openRelay() {
@@ -29,30 +50,30 @@ async function openRelay() {
   return relay;
 }
 
-/** Returns the growing list of the headlines that a screen shows. */
-async function screenAt(urls: string[]): Promise<string[]> {
+/** Returns the growing list of the headlines that a watcher sees. */
+async function watcherAt(urls: string[], code = CODE): Promise<string[]> {
   const seen = [];
-  onTestFinished(await watch(urls, CODE, SCENE, ({ headline }) => seen.push(headline)));
+  onTestFinished(await watch(urls, code, SCENE, ({ headline }) => seen.push(headline)));
   return seen;
 }
 
 /** A player's page. `items` is what its tab keeps across reloads. */
-async function playerAt(urls: string[], items = new Map()) {
+async function playerAt(urls: string[], { items = new Map(), link = LINK } = {}) {
   const sending = new AbortController();
   const close = () => sending.abort();
   onTestFinished(close);
   const storage = { getItem: (key) => items.get(key) ?? null, setItem: (key, text) => items.set(key, text) };
-  return { show: await publish(urls, CODE, sending.signal, storage), close };
+  return { show: await publish(urls, link, SCENE, sending.signal, storage), close };
 }
 
-test('a screen drops garbage, other versions, malformed scenes and replays', async () => {
-  expect(roomAt('a.example/relay')).toBe('5d90c70df23b63f1130fa1f1757f1b1d');
+test('a watcher drops forgeries, garbage, other versions, malformed scenes and replays', async () => {
+  expect(roomAt('a.example/relay')).toBe(ROOM_AT_EXAMPLE);
   const { host } = new URL((await openRelay()).url);
-  const seen = await screenAt([`ws://${host}/relay/?token=1`]);
+  const seen = await watcherAt([`ws://${host}/relay/?token=1`]);
   const sender = webSocketTransport(`ws://${host}/relay/${roomAt(`${host}/relay`)}`);
   onTestFinished(sender.listen(() => {}, 'player'));
   async function show(stamp: number, headline: string): Promise<void> {
-    const packet = seal({ stamp, view: sceneWith(headline) });
+    const packet = seal({ stamp, scene: sceneWith(headline) });
     await expect
       .poll(() => {
         sender.send('screens', packet);
@@ -61,61 +82,74 @@ test('a screen drops garbage, other versions, malformed scenes and replays', asy
       .toContain(headline);
   }
   await show(5, 'first');
-  const bad = { stamp: 6, view: sceneWith('bad') };
-  const crowd = Array(TERMS.playersMax + ROWS_MAX + 1).fill({ name: '', note: '', isMarked: false });
-  const flaws = [
-    { die: 7 },
-    { news: {} },
-    { players: crowd },
-    { turn: null },
-    { padding: 'x'.repeat(20_000) },
-  ];
+  const bad = { stamp: 6, scene: sceneWith('bad') };
+  // If it counted, no true scene would be new enough again.
+  const forged = { stamp: Number.MAX_SAFE_INTEGER, scene: sceneWith('forged') };
+  const flaws = [{ die: 7 }, { news: {} }, { turn: null }, { padding: 'x'.repeat(20_000) }];
   const packets = [
-    Buffer.of(1),
+    seal(forged, { signer: FORGER }),
+    seal(forged, { signer: { ...FORGER, point: MAKER.point } }),
+    seal(forged, { code: (await createLink()).code }),
+    Buffer.of(2),
     seal('{'),
     seal(null),
-    seal(bad, { version: 2 }),
+    seal(bad, { version: 1 }),
     seal(bad, { key: randomBytes(32) }),
     ...[4, 5, '6', 1e300].map((stamp) => seal({ ...bad, stamp })),
-    ...flaws.map((flaw) => seal({ stamp: 6, view: sceneWith('bad', flaw) })),
+    ...flaws.map((flaw) => seal({ stamp: 6, scene: sceneWith('bad', flaw) })),
   ];
   for (const packet of packets) sender.send('screens', packet);
-  await show(7, 'last');
-  expect(seen).toEqual(['first', 'last']);
+  await show(7, 'next');
+  await show(8, 'last');
+  expect(seen).toEqual(['first', 'next', 'last']);
 });
 
-test.each([0, 1])('a view arrives although relay %i of two has stopped', async (stopped) => {
+test.each([0, 1])('a scene arrives by a new link although relay %i of two has stopped', async (stopped) => {
   const relays = [await openRelay(), await openRelay()];
   const urls = relays.map(({ url }) => url);
-  const seen = await screenAt(urls);
-  const { show } = await playerAt(urls);
+  const link = await createLink();
+  const seen = await watcherAt(urls, link.code);
+  const { show } = await playerAt(urls, { link });
   await relays[stopped].close();
   show(sceneWith('still here'));
   await expect.poll(() => seen, PATIENT).toContain('still here');
 });
 
-test('a screen follows a player who reloads after its clock was set back', async () => {
+test('a watcher follows a player who reloads after its clock was set back', async () => {
   const urls = [(await openRelay()).url];
-  const seen = await screenAt(urls);
+  const seen = await watcherAt(urls);
   const items = new Map();
-  const first = await playerAt(urls, items);
+  const first = await playerAt(urls, { items });
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
   first.show(sceneWith('before'));
   clock.mockRestore();
   await expect.poll(() => seen, PATIENT).toContain('before');
   first.close();
-  (await playerAt(urls, items)).show(sceneWith('after'));
+  (await playerAt(urls, { items })).show(sceneWith('after'));
   await expect.poll(() => seen, PATIENT).toContain('after');
 });
 
-test('a view that screens would drop for its size causes a warning', async () => {
-  const warn = vi.spyOn(console, 'warn').mockReturnValue();
-  onTestFinished(() => warn.mockRestore());
-  (await playerAt([])).show('x'.repeat(20_000));
-  await expect.poll(() => warn.mock.lastCall?.[0], PATIENT).toContain('16384 bytes');
+test.each([
+  [sceneWith('', { padding: 'x'.repeat(16_000) }), 'more than 16000 bytes'],
+  [sceneWith('', { players: new Map() }), 'does not fit `watchers.schema`'],
+  [undefined, 'does not fit `watchers.schema`'],
+])('a scene that watchers would drop is an error at the player (%#)', async (scene, message) => {
+  const { show } = await playerAt([]);
+  expect(() => show(scene)).toThrow(message);
 });
 
-test.each(['', CODE.slice(0, -1), CODE.replace('0a', '0b'), `2${CODE.slice(1)}`])(
-  'the code "%s" is refused',
-  (code) => expect(watch([], code, SCENE, () => {})).rejects.toThrow('damaged'),
+test.each([
+  ['code', CODE.replace('0a', '0b')],
+  ['publicKey', FORGER.point.toString('hex')],
+  ['privateKey', 'zz'],
+])('a stored link with another %s is refused', (field, text) =>
+  expect(playerAt([], { link: { ...LINK, [field]: text } })).rejects.toThrow('stored link is damaged'),
 );
+
+test.each([
+  ['', 'damaged'],
+  [CODE.slice(0, -1), 'damaged'],
+  [CODE.replace('0a', '0b'), 'damaged'],
+  [`3${CODE.slice(1)}`, 'damaged'],
+  ['1000102030405060708090a0b0c0d0e0f5e79', 'from an older page'],
+])('the code "%s" is refused', (code, why) => expect(watch([], code, SCENE, () => {})).rejects.toThrow(why));

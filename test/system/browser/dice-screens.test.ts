@@ -189,7 +189,7 @@ test('a screen shows the scene of a liar as text, and names a damaged link', SLO
     players: [player, player],
   });
   const screen = await open(`${url}#watch-${code}`);
-  expect(await screen.textContent('h2')).toBe(text);
+  expect(await screen.textContent('#screen h2')).toBe(text);
   expect(await screen.locator('img').count()).toBe(0);
   const cut = await open(`${url}#watch-${code.slice(0, -1)}`);
   expect(await cut.textContent('[role=alert]')).toContain('damaged');

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild-wasm';
 import { expect, onTestFinished, test } from 'vitest';
 import { startRelay } from '../../../src/relay.ts';
+import { sitDown } from '../../kit/seats.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { until } from '../../kit/until.ts';
 import { folderForTest, write } from '../../kit/workshop.ts';
@@ -68,13 +69,13 @@ async function interruptedGame(project: string, players: number) {
 }
 
 test.each([2, 4])(
-  'the template refuses a stored table of %i, and its own project plays it to the end',
+  'the screens refuse a stored table of %i, and its own project plays it to the end',
   async (players) => {
     const project = releasedProject();
     const { game, seats, invitation, reopen } = await interruptedGame(project, players);
 
-    const { openTable } = await import(await install(join(ROOT, 'template-group'), ROOT));
-    for (const seat of seats) await expect(openTable(seat, invitation, () => {})).rejects.toThrow(/lobby/i);
+    for (const { turnMs, ...place } of seats)
+      await expect(sitDown({}, place, invitation, '', () => {})).rejects.toThrow(/lobby/i);
 
     const states = await reopen(await install(project, ROOT));
     const asked = () => states.find(({ move }) => move?.answer);

@@ -1,0 +1,47 @@
+// The entry point in Node, and the errors of `mountTable`.
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import * as v from 'valibot';
+import { expect, test } from 'vitest';
+import { QuorumcastError } from '../../dist/group.js';
+
+const require = createRequire(import.meta.url);
+const { mountTable, ...others } = require('quorumcast/screens');
+
+const GAME = { version: 'test 1', play: async () => ({}), onChange() {} };
+const WATCHERS = { schema: v.null(), sceneOf: () => null, onChange() {} };
+
+test('it loads in Node, where mountTable names what is missing', () => {
+  expect(Object.keys(others)).toEqual(['runGame']);
+  expect(() => mountTable(null, GAME)).toThrow(QuorumcastError);
+  expect(() => mountTable(null, { ...GAME, seatsMin: 1, seatsMax: 1, watchers: WATCHERS })).toThrow(
+    'needs a browser',
+  );
+});
+
+test('it carries the licences of what it bundles, and imports none of that', () => {
+  const text = readFileSync(new URL('../../dist/bundled/screens.mjs', import.meta.url), 'utf8');
+  expect(text.match(/(?<=^## )\S+/gm)).toEqual(['quorumcast', 'preact', 'uqr', 'valibot']);
+  const imported = new Set(text.match(/(?<=^(?:import .*|\}) from ")(?!@noble\/)[^"]+/gm));
+  expect([...imported].sort()).toEqual(['quorumcast/group', 'quorumcast/lobby']);
+});
+
+test.each([
+  [{ draw() {} }, 'mountTable has no option "draw"'],
+  [{ version: undefined }, '`version` must be a text'],
+  [{ version: 'x'.repeat(33) }, '`version` must be a text'],
+  [{ play: undefined }, '`play` must be a function'],
+  [{ onChange: 'draw' }, '`onChange` must be a function'],
+  [{ seatsMax: 13 }, '`seatsMax` must be an integer from 2 to 12'],
+  [{ seatsMax: 1 }, '`seatsMax` must be an integer from 2 to 12'],
+  [{ seatsMin: 5, seatsMax: 4 }, '`seatsMin` must be an integer from 1 to 4'],
+  [{ unanimousUpTo: 2 }, '`unanimousUpTo` must be an integer from 3 to 64'],
+  [{ relay: 'https://relay.example/' }, '`relay` must be a wss: or ws: URL'],
+  [{ relays: 'wss://relay.example/' }, '`relays` must be a list'],
+  [{ relays: ['wss://a.example/, wss://b.example/'] }, 'each of `relays` must be'],
+  [{ watchers: { ...WATCHERS, draw() {} } }, '`watchers` of mountTable has no option "draw"'],
+  [{ watchers: { ...WATCHERS, schema: {} } }, '`watchers.schema` must be a Standard Schema'],
+  [{ watchers: { ...WATCHERS, sceneOf: undefined } }, '`watchers.sceneOf` must be a function'],
+])('the options %j are refused', (options, message) => {
+  expect(() => mountTable(null, { ...GAME, ...options })).toThrow(message);
+});
