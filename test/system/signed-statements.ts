@@ -16,6 +16,7 @@ import { invitationOf } from '../../src/group/lobby/invitation.ts';
 import { isSignedBy, signMessage } from '../../src/group/lobby/messages.ts';
 import { isSignedIn, statementOf } from '../../src/group/lobby/table/certificate.ts';
 import { isHelloSignedBy, signHello } from '../../src/group/lobby/table/hello.ts';
+import { isCodeMessageSignedBy, signCodeMessage } from '../../src/group/lobby/table/short-codes/messages.ts';
 import { firstSitting } from '../../src/group/lobby/table/sitting.ts';
 import { planOf } from '../../src/group/member/definition.ts';
 import { requireSuccessor } from '../../src/host/membership/definition/approvals.ts';
@@ -323,6 +324,15 @@ export const STATEMENTS = {
         { kind: 'knock', name: 'Zoe' },
       ),
     accepts: (place, signed) => isHelloSignedBy(lobbyAt(place), keyOf(place), signed),
+  },
+  'quorumcast/table-code/1': {
+    make: (place, sign) =>
+      signCodeMessage(
+        lobbyAt(place),
+        { sign: (bytes) => sign('p0', bytes) },
+        { kind: 'round', subject: keyOf(place), commitments: [] },
+      ),
+    accepts: (place, signed) => isCodeMessageSignedBy(lobbyAt(place), keyOf(place), signed),
   },
   'quorumcast/table-sitting/1': {
     make: (place, sign) => sign('p0', statementOf(lobbyAt(place), sittingAt(place))),

@@ -4,6 +4,7 @@ import type { GroupClock } from '../../member/clock.ts';
 import { forGroups, type Hints } from '../../member/errors.ts';
 import type { GroupPlatform } from '../../platforms/platform.ts';
 import type { Invitation } from '../invitation.ts';
+import type { WithChecks } from './checks.ts';
 import type { TableStore } from './table-store.ts';
 import type { TableOptions } from './types.ts';
 
@@ -14,7 +15,8 @@ const HINTS: Hints = {
 };
 
 /** The options of a table, checked and completed. */
-export type TablePlan = TableOptions & { readonly unanimousUpTo: number; readonly seatsMin: number };
+export type TablePlan = TableOptions &
+  WithChecks<boolean> & { readonly unanimousUpTo: number; readonly seatsMin: number };
 
 /** What all parts of a table share. */
 export interface TableContext {

@@ -11,7 +11,9 @@
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type Certificate, follows } from './certificate.ts';
+import { CHECKS } from './checks.ts';
 import type { Confirmation } from './confirmation.ts';
+import { certifiedAfter } from './consent.ts';
 import { errorOf, type TableContext } from './context.ts';
 import { isWeaker, listIdOf, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
 import { SittingGroup, storageIdOf } from './sitting-group.ts';
@@ -93,12 +95,15 @@ export class Switching {
   }
 
   #move(next: Certificate): Promise<void> {
-    const { store, clock } = this.#context;
+    const { invitation, options, store, clock } = this.#context;
     const last = store.seatedAt as Sitting;
-    const { isConfirmed, votes, stale } = store.record;
+    const { votes, stale } = store.record;
+    const isConfirmed = store.record.isConfirmed && !isWeaker(last, next.sitting);
     return this.#store(next.sitting, {
       kept: keptAfter(store.kept, next),
-      isConfirmed: isConfirmed && !isWeaker(last, next.sitting),
+      isConfirmed,
+      certified:
+        options[CHECKS] && !isConfirmed ? certifiedAfter(invitation, store, next.sitting) : undefined,
       votes: votesAfter(votes, last, next.sitting, clock.wallMs()),
       stale: [...stale, storageIdOf(this.#context, last)],
     });

@@ -1,0 +1,48 @@
+/**
+ * The private channel between a table and the screens. They are bundled apart, so this file imports nothing, and its key is a
+ * registered symbol. None of this is public, and any release may change it.
+ */
+
+/** As an option, `true` turns on short codes. The status then has `Checks` under this key, and the table has `CheckCalls`. */
+export const CHECKS: unique symbol = Symbol.for('quorumcast.table.checks');
+
+export interface WithChecks<Value> {
+  readonly [CHECKS]?: Value;
+}
+
+export interface ShortCode {
+  /** Six digits. Without them, people compare the long code. */
+  readonly digits: string | undefined;
+  /** Whether digits may still come. Anybody with the link can hold them up for ever. */
+  readonly isComing: boolean;
+  /** The names of those who seem to hold up the digits. Beside the digits of a newcomer's list: the seats that cannot have them. */
+  readonly missing: readonly string[];
+}
+
+/** How a list differs from the last one that this person has accepted. */
+export interface Consent {
+  /** The names whose keys have gone, and those whose keys are new. A seat on another device is in both. */
+  readonly gone: readonly string[];
+  readonly come: readonly string[];
+  readonly wasUnanimous: boolean;
+  readonly liarsBefore: number;
+}
+
+/** What people compare, as of the status that holds it. */
+export interface Checks {
+  /** For the list about which this person is asked, or else for its own knock. */
+  readonly own: ShortCode;
+  /** Whether `renew` can bring other digits for the own knock. */
+  readonly canRenew: boolean;
+  /** By the long code of each listed knock. */
+  readonly knocks: Readonly<Record<string, ShortCode>>;
+  /** The other seats that have not taken part yet, with the digits about which their people will ask. */
+  readonly arrivals: readonly { readonly name: string; readonly digits: string | undefined }[];
+  /** Set if the open question needs no comparison, since keys that this person trusts have signed its list. */
+  readonly consent: Consent | undefined;
+}
+
+export interface CheckCalls {
+  /** Allows one more attempt for the own knock. Each is a further guess for a liar, so only a person's tap may call this. */
+  renew(): Promise<void>;
+}
