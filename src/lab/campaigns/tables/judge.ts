@@ -2,6 +2,7 @@
 
 import { toHex } from '../../../base/bytes.ts';
 import { decodeResult } from '../../../group/lobby/table/result.ts';
+import type { Attempt } from '../../../group/lobby/table/short-codes/attempts.ts';
 import {
   encodeSitting,
   type Holder,
@@ -50,6 +51,8 @@ export class Judge {
   readonly #violations = new Set<string>();
   /** By key and the number of a sitting: the signature of its successor. */
   readonly #signatures = new Map<string, string>();
+  /** By subject: the digits of its short code. */
+  readonly #digits = new Map<string, string>();
   /** When somebody has first stored a sitting without seats. */
   #endedAtMs: number | undefined;
 
@@ -61,6 +64,7 @@ export class Judge {
   /** The latest sitting that anybody has stored. */
   latest(): Sitting {
     for (const { device } of this.#people) this.noteSitting(device.storedSitting);
+    for (const { device } of this.#people) this.#checkDigits(device);
     return this.history.get(Math.max(...this.history.keys())) as Sitting;
   }
 
@@ -122,6 +126,15 @@ export class Judge {
 
   #check(isKept: boolean, violation: string): void {
     if (!isKept) this.#violations.add(violation);
+  }
+
+  #checkDigits({ name, record }: Device): void {
+    for (const { subject, digits } of (record?.attempts ?? []) as readonly Attempt[]) {
+      if (digits === undefined) continue;
+      const known = this.#digits.get(subject) ?? digits;
+      this.#digits.set(subject, known);
+      this.#check(known === digits, `digits: ${name} has another short code than the rest`);
+    }
   }
 
   #checkLeavers(sitting: Sitting | undefined): void {

@@ -2,6 +2,7 @@
 
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { ask } from '../../../group/ask/ask.ts';
+import { CHECKS } from '../../../group/lobby/table/checks.ts';
 import { NOBODY, thresholdsAt } from '../../../group/lobby/table/sitting.ts';
 import type { SittingGroup } from '../../../group/lobby/table/sitting-group.ts';
 import type { Table, TableStatus } from '../../../group/lobby/table/types.ts';
@@ -40,7 +41,7 @@ export class Party {
 
   constructor(plan: EveningPlan) {
     const relays = plan.badRelay === 'second' ? { relays: ['bad', 'good'] } : {};
-    const options = { seatsMin: SEATS_MIN };
+    const options = { seatsMin: SEATS_MIN, [CHECKS]: plan.hasShortCodes === true };
     this.#plan = plan;
     this.evening = new Evening({ seed: plan.seed, rules, thinkMs: 500, isIdle: true, options, ...relays });
   }

@@ -53,6 +53,8 @@ export interface EveningPlan {
   readonly badRelay: 'only' | 'second';
   /** Whether the last guest leaves as the host starts, or while all compare the first fingerprint. */
   readonly start: (typeof STARTS)[number];
+  /** Whether the pages make short codes, as the screens do. */
+  readonly hasShortCodes?: boolean;
   readonly steps: readonly { readonly kind: StepKind; readonly pauseMs: number }[];
 }
 
@@ -70,5 +72,5 @@ export function planOfEvening({
   }));
   const liars = prng.chance(1, 4) ? 0 : faultyMax(n);
   const badRelay = prng.chance(1, 3) ? 'second' : 'only';
-  return { seed, n, liars, badRelay, start: prng.pick(STARTS), steps };
+  return { seed, n, liars, badRelay, start: prng.pick(STARTS), hasShortCodes: seed % 5 === 3, steps };
 }
