@@ -263,7 +263,7 @@ test('people get time to check a new list', async () => {
   await after(5);
   await show({ games: 0, seats: { Ben: AWAY } }, { isListNew: true });
   expect(await after(80)).toContain('Waiting for Ben to connect');
-  expect(await after(10)).toContain('No connection to Ben. Either');
+  expect(await after(10)).toContain('No connection to Ben.Either');
 });
 
 test('one tap lets somebody in, unless another knock has just moved under the finger', async () => {
@@ -305,7 +305,7 @@ test('a leaver sees the game to its end, and then its result', async () => {
   const { show, seat } = open(FOUR);
   const about = { number: 2, seats: seat.status().seats };
   expect(await show({ state: 'leaving' }, { isLeaving: true, about, view: turnOf('Ben') })).toMatch(
-    /Ben is playing.*free when this game has ended/,
+    /free when this game has ended.*Ben is playing/,
   );
   expect(await show({ state: 'ended', games: 2, result: RESULT }, { isLeaving: true })).toMatch(
     /Ben wins.*You have left the table.*Zoë 3 and Ben 2.*Open a table/,

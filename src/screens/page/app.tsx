@@ -79,11 +79,11 @@ function AtTable({ seat }: SeatProps): ComponentChild {
       <>
         {/* A game that has begun meanwhile may need the leaver, who helps only after a check of its list. */}
         {check && <Checking key={check.roster.fingerprint} seat={seat} check={check} />}
+        <Leaving seat={seat} />
+        <VoteOut seat={seat} />
         {!check &&
           seat.state.hasSat &&
           (isGameOn(seat) ? <Stage seat={seat} /> : <LastWinners seat={seat} />)}
-        <Leaving seat={seat} />
-        <VoteOut seat={seat} />
       </>
     );
   if (objection !== undefined)

@@ -237,23 +237,30 @@ button.quiet {
 
 /* These stay in view, however tall the board is. */
 .dock,
-#callers {
+#ticker:not(:has([open])) {
   position: sticky;
   z-index: 1;
   bottom: 0;
 }
 
-#callers summary {
-  padding: 0.375rem;
-  border: 1px solid var(--_accent);
+#ticker:empty {
+  margin-top: -0.75rem;
+}
+
+#ticker > small,
+#ticker summary {
+  display: block;
+  padding: 0.25rem;
   border-radius: 0.5rem;
-  font-weight: 600;
-  color: var(--_ink);
+  text-align: center;
   background: var(--_card);
 }
 
-#callers:has([open]) {
-  position: static;
+#ticker summary {
+  display: list-item;
+  border: 1px solid var(--_accent);
+  font-weight: 600;
+  color: var(--_ink);
 }
 
 .dock {

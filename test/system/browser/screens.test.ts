@@ -1,0 +1,154 @@
+// `quorumcast/screens` around a game of a few lines, from the packed package: without a framework, in React, and beside a page of 0.11.0.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startRelay } from '../../../dist/relay.js';
+import { temporaryFolder } from '../../kit/cli.ts';
+import { createDice } from '../../kit/dice.ts';
+import { ROOT } from '../../kit/tree.ts';
+import { unpackArchives } from '../../released/archives.mjs';
+import { expectInView, seriousFindings, useBrowser } from './harness.ts';
+
+const PHONE = { viewport: { width: 360, height: 640 } };
+const SLOW = { timeout: 600_000 };
+const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'";
+
+const RULES = `
+  import { mountTable } from 'quorumcast/screens';
+  import * as v from 'valibot';
+  async function play(_, game) {
+    const { moves } = await game.askMoves('hand', game.players, { schema: v.picklist([1, 2]), timeoutMs: 60_000 });
+    return { winners: game.players.filter((player) => moves.get(player) === 2), scores: moves };
+  }`;
+const PLAIN = `${RULES}
+  function onChange({ move }) {
+    for (const button of document.querySelectorAll('button'))
+      Object.assign(button, { hidden: !move?.answer, onclick: () => move.answer(Number(button.value)) });
+  }
+  globalThis.mount = (element) => mountTable(element, { version: 'hands 1', play, onChange });
+  globalThis.unmount = mount(document.querySelector('#table'));`;
+const PLAIN_BODY = `<div id="table">
+  <p slot="rules" id="rules">Two wins. <a href="#rules">Rules</a></p>
+  <button value="1">One</button> <button value="2">Two</button> <div class="tall"></div>
+</div>`;
+const REACT = `${RULES}
+  import { StrictMode, useCallback, useState } from 'react';
+  import { createRoot } from 'react-dom/client';
+  function Page() {
+    const [board, setBoard] = useState();
+    const mount = useCallback((element) => mountTable(element, { version: 'hands 1', play, onChange: setBoard }), []);
+    const answer = board?.move?.answer;
+    return <div ref={mount}>{answer && <button onClick={() => answer(1)}>One</button>}</div>;
+  }
+  createRoot(document.querySelector('main')).render(<StrictMode><Page /></StrictMode>);`;
+/** A page's own rules must not reach the screens. */
+const STYLE = 'section, code, h2, .note, #check { display: none !important } .tall { height: 200vh }';
+
+const project = join(temporaryFolder(), 'dice');
+const pages = new Map();
+const openTab = useBrowser();
+
+async function bundle(contents: string): Promise<string> {
+  const { outputFiles } = await build({
+    stdin: { contents, loader: 'jsx', resolveDir: project },
+    bundle: true,
+    format: 'esm',
+    jsx: 'automatic',
+    define: { 'import.meta.env': '{}' },
+    nodePaths: [join(ROOT, 'node_modules')],
+    write: false,
+  });
+  return outputFiles[0].text;
+}
+
+beforeAll(async () => {
+  await createDice(project);
+  cpSync(join(ROOT, 'test/released/0.11.0/data/project.tar.br'), join(project, 'earlier/project.tar.br'));
+  unpackArchives(join(project, 'earlier'));
+  pages.set('plain', [await bundle(PLAIN), PLAIN_BODY]);
+  pages.set('react', [await bundle(REACT), '']);
+  pages.set('earlier', [await bundle("import './earlier/project/dice/page/main.tsx'"), '']);
+}, 300_000);
+
+/** Serves each page at `/NAME`, with a relay. Returns a function that opens a phone. */
+async function startSite() {
+  const relay = await startRelay({
+    onRequest({ url }, response) {
+      const [, name, extension] = /^\/(\w*)(?:\.(\w+))?/.exec(url);
+      const [script, body] = pages.get(name) ?? [];
+      const html = `<!doctype html><html lang="en"><title>Hands</title><link rel="stylesheet" href="${name}.css">
+        <main>${body}</main><script type="module" src="${name}.js"></script>`;
+      const style = name === 'earlier' ? '' : STYLE;
+      const [type, content] = { js: ['javascript', script], css: ['css', style] }[extension] ?? [
+        'html',
+        html,
+      ];
+      response.writeHead(200, {
+        'content-type': `text/${type}; charset=utf-8`,
+        'content-security-policy': POLICY,
+      });
+      response.end(content);
+    },
+  });
+  onTestFinished(relay.close);
+  return async (name: string, fragment = '') => {
+    const tab = await openTab(new URL(`/${name}${fragment}`, relay.url.replace('ws', 'http')).href, PHONE);
+    tab.page.setDefaultTimeout(SLOW.timeout);
+    return tab;
+  };
+}
+
+const fragmentOf = (page): string => new URL(page.url()).hash;
+
+async function sit(page, name: string): Promise<void> {
+  await page.fill('#name', name);
+  await page.click('text=Sit down');
+  await page.waitForSelector('.seats small:has-text("you")');
+}
+
+test('a plain page and one in strict React play under a strict policy', SLOW, async () => {
+  const open = await startSite();
+  const { page: anna, complaints } = await open('plain');
+  await anna.click('text=Open a table');
+  await sit(anna, 'Anna');
+  const link = anna.url();
+  await anna.click('a:text-is("Rules")');
+  await expect.poll(() => anna.url()).toBe(link);
+  const { page: ben, complaints: others } = await open('react', fragmentOf(anna));
+  await sit(ben, 'Ben');
+  await anna.click('text=Start');
+  for (const page of [anna, ben]) await page.waitForSelector('#check code');
+  expect(await seriousFindings(anna)).toEqual([]);
+  for (const page of [anna, ben]) await page.click('button.main[aria-disabled=false]:has-text("Yes")');
+
+  await anna.click('text="Two"');
+  await ben.click('text="One"');
+  await anna.waitForSelector('#result:has-text("You win!")');
+  await ben.waitForSelector('#standings li[aria-current=true]:has-text("Anna")');
+  await anna.waitForSelector('#standings');
+  await expectInView(anna, '#result, #break');
+  expect(await seriousFindings(anna)).toEqual([]);
+
+  await expect(anna.evaluate('mount(document.body)')).rejects.toThrow('this page has a table already');
+  await anna.evaluate('unmount()');
+  await expect(anna.evaluate("mount(document.querySelector('#tabel'))")).rejects.toThrow(
+    'check the selector',
+  );
+  await anna.evaluate("void mount(document.querySelector('#table'))");
+  await anna.waitForSelector('#result:has-text("You win!")');
+  expect([...complaints, ...others]).toEqual([]);
+});
+
+test.each([
+  ['earlier', 'plain'],
+  ['plain', 'earlier'],
+])('at a table of the %s page, the %s page says that it cannot play', SLOW, async (first, second) => {
+  const open = await startSite();
+  const { page: host } = await open(first);
+  await host.click('text=Open a table');
+  await sit(host, 'Anna');
+  const { page: guest } = await open(second, fragmentOf(host));
+  await guest.waitForSelector('[role=alert]:has-text("This table has other rules than this page")');
+  expect(await guest.locator('#name').count()).toBe(0);
+});
