@@ -20,6 +20,9 @@ const BACKGROUND = ['simulations', 'proofs'];
 const FIRST = ['short', 'demo', 'processes', 'full-size'];
 const THEN = [['released'], ['browser', 'node24', 'newest'], ['docs']];
 
+/** Each run is a session of its own, and Linux may share the processor equally among sessions, whatever `nice` says. */
+const YIELDING = ['bash', '-c', '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec "$@"', 'bash'];
+
 /** @param {readonly Judged[]} checks */
 const dueOf = (checks) => checks.filter(({ state }) => state === 'due');
 
@@ -72,7 +75,8 @@ function commandFor(sitting, steps) {
 async function perform(sitting, cwd, { name, kind, checks }) {
   const startedMs = performance.now();
   const command = commandFor(sitting, { [kind]: checks.flatMap(({ args }) => args) });
-  const { code, log, text } = await sitting.run(name, cwd, command, STRICT);
+  const prefix = [...BACKGROUND, 'docs'].includes(kind) ? YIELDING : [];
+  const { code, log, text } = await sitting.run(name, cwd, [...prefix, ...command], STRICT);
   const problems = [...new Set(text.match(/^(?:NOT RUN|failed): .*/gm))];
   return {
     name,
@@ -86,7 +90,7 @@ async function perform(sitting, cwd, { name, kind, checks }) {
 
 /** @param {Awaited<ReturnType<typeof perform>>} outcome */
 function described({ name, hasPassed, seconds, processorSeconds, problems, log }) {
-  if (hasPassed) return `passed: ${name}, in ${duration(seconds)}, ${processorSeconds} s of processor time`;
+  if (hasPassed) return `passed: ${name}, in ${duration(seconds)} (${processorSeconds} s of processor time)`;
   return [`FAILED: ${name}. See ${log}`, ...problems.slice(0, 10)].join('\n  ');
 }
 
