@@ -6,7 +6,7 @@
 //   --shard K/N  the Kth of N parts of about equal cost
 //   --list       shows what is due and why, and runs nothing
 //   --only WORD  the files of a suite, or under a path in test/
-//   --json       prints the result as one object. Progress always goes to standard error
+//   --json       prints the result as one object, which `npm run -s` leaves alone. Progress goes to standard error
 //
 // Exit code 1 if a test or a step has failed, 64 for wrong arguments, 65 if it is refused, and 130 after an interrupt.
 import { balanced } from '../check/ci/checks.mjs';
