@@ -94,7 +94,7 @@ async function startSite() {
   onTestFinished(relay.close);
   return async (name: string, fragment = '') => {
     const tab = await openTab(new URL(`/${name}${fragment}`, relay.url.replace('ws', 'http')).href, PHONE);
-    tab.page.setDefaultTimeout(SLOW.timeout);
+    tab.page.setDefaultTimeout(120_000);
     return tab;
   };
 }
@@ -117,7 +117,7 @@ test('a plain page and one in strict React play under a strict policy', SLOW, as
   await expect.poll(() => anna.url()).toBe(link);
   const { page: ben, complaints: others } = await open('react', fragmentOf(anna));
   await sit(ben, 'Ben');
-  await anna.click('text=Start');
+  await anna.click('button[aria-disabled=false]:has-text("Start")');
   for (const page of [anna, ben]) await page.waitForSelector('#check code');
   expect(await seriousFindings(anna)).toEqual([]);
   for (const page of [anna, ben]) await page.click('button.main[aria-disabled=false]:has-text("Yes")');
@@ -133,7 +133,7 @@ test('a plain page and one in strict React play under a strict policy', SLOW, as
   await expect(anna.evaluate('mount(document.body)')).rejects.toThrow('this page has a table already');
   await anna.evaluate('unmount()');
   await expect(anna.evaluate("mount(document.querySelector('#tabel'))")).rejects.toThrow(
-    'check the selector',
+    'must be an element',
   );
   await anna.evaluate("void mount(document.querySelector('#table'))");
   await anna.waitForSelector('#result:has-text("You win!")');
