@@ -33,13 +33,14 @@ const PLAIN_BODY = `<div id="table">
   <button value="1">One</button> <button value="2">Two</button> <div class="tall"></div>
 </div>`;
 const REACT = `${RULES}
-  import { StrictMode, useCallback, useState } from 'react';
+  import { StrictMode, useEffect, useRef, useState } from 'react';
   import { createRoot } from 'react-dom/client';
   function Page() {
     const [board, setBoard] = useState();
-    const mount = useCallback((element) => mountTable(element, { version: 'hands 1', play, onChange: setBoard }), []);
+    const element = useRef(null);
+    useEffect(() => mountTable(element.current, { version: 'hands 1', play, onChange: setBoard }), []);
     const answer = board?.move?.answer;
-    return <div ref={mount}>{answer && <button onClick={() => answer(1)}>One</button>}</div>;
+    return <div ref={element}>{answer && <button onClick={() => answer(1)}>One</button>}</div>;
   }
   createRoot(document.querySelector('main')).render(<StrictMode><Page /></StrictMode>);`;
 /** A page's own rules must not reach the screens. */
