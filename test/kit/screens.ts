@@ -7,6 +7,7 @@ import { act as actInScreens } from 'preact/test-utils';
 import { act, createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { expect, onTestFinished, vi } from 'vitest';
+import { CHECKS } from '../../src/group/lobby/table/checks.ts';
 import { App } from '../../src/screens/page/app.tsx';
 import { draw as drawScreens } from '../../src/screens/page/text.ts';
 import { boardOf } from '../../src/screens/table/board.ts';
@@ -19,7 +20,7 @@ const inBoth = (work) => act(() => actInScreens(async () => void work()));
 
 /**
  * What `takeSeat` returns, at Anna's page. `set` replaces its status and state: by default, a break after one game. Each of `names`
- * has the member `id-NAME`, and `seats` adds to those seats by name. `calls` lists what the page has asked of the table.
+ * has the member `id-NAME`, and `seats` adds to those seats by name, and `checks` to what people compare. `calls` lists what the page has asked of the table.
  */
 function fakeSeat(version: string, names = ['Anna', 'Ben']) {
   const calls = [];
@@ -30,7 +31,7 @@ function fakeSeat(version: string, names = ['Anna', 'Ben']) {
   let status = {};
   const state = {};
   const nameOf = (member) => status.seats.find((seat) => seat.member === member)?.name ?? member;
-  function set({ seats = {}, waitingFor = [], ...changes } = {}, own = {}) {
+  function set({ seats = {}, waitingFor = [], checks = {}, ...changes } = {}, own = {}) {
     const plays = changes.state === 'playing' || undefined;
     status = {
       state: 'break',
@@ -43,6 +44,7 @@ function fakeSeat(version: string, names = ['Anna', 'Ben']) {
       knocks: [],
       reason: '',
       ...changes,
+      [CHECKS]: { own: { isComing: false, missing: [] }, knocks: {}, arrivals: [], ...checks },
       seats: names.map((name) => ({
         member: idOf(name),
         name,
@@ -62,7 +64,8 @@ function fakeSeat(version: string, names = ['Anna', 'Ben']) {
   set();
   const terms = { version, playersMin: 2, playersMax: 12 };
   const seat = { ...Object.fromEntries(methods), terms, place: {}, state, invitation: 'link', nameOf };
-  return { ...seat, status: () => status, set, calls };
+  const renew = async () => void calls.push(['renew']);
+  return { ...seat, [CHECKS]: { renew }, status: () => status, set, calls };
 }
 
 /**

@@ -14,6 +14,8 @@ const AWAY = { isPresent: false };
 const CHECKING = { ...AWAY, isConfirming: true };
 const PLAYING = { state: 'playing' };
 const CODE = 'AAAA-BBBB-CCCC-DDDD';
+const DIGITS = { digits: '482913', missing: [] };
+const WITH_DIGITS = { checks: { knocks: { [CODE]: DIGITS, 'EEEE-FFFF-GGGG-HHHH': DIGITS } } };
 const RESULT = {
   standings: 1,
   version: VERSION,
@@ -65,14 +67,17 @@ test('a translated page follows a person from the name to a seat', async () => {
   expect(await show({ state: 'joining' }, outside)).toContain('Asking the host');
   seat.isHost = true;
   expect(await show({ state: 'seated' }, outside)).toContain('Keep this page open');
-  expect(await show({ state: 'knocking', code: CODE }, outside)).toContain('AAAA BBBB CCCC DDDD');
-  const check = { isFirst: true, roster: { ...seat.status(), fingerprint: 'EEEE-FFFF' } };
-  expect(await show({ state: 'confirming' }, { ...outside, check })).toMatch(
-    /Is the other player.*EEEE FFFF/,
+  const checks = { own: DIGITS, arrivals: [{ name: 'Ben', ...DIGITS }] };
+  expect(await show({ state: 'knocking', code: CODE, checks }, outside)).toMatch(
+    /Read 482\s913 to the table/,
   );
-  const checking = { games: 0, seats: { Ben: CHECKING } };
+  const check = { isFirst: true, roster: seat.status() };
+  expect(await show({ state: 'confirming', checks }, { ...outside, check })).toMatch(
+    /482\s913.*Is the other player/,
+  );
+  const checking = { games: 0, seats: { Ben: CHECKING }, checks };
   expect(await show(checking, { isListNew: true })).toMatch(
-    /Before the first game.*Ben is checking.*this code:AAAA/,
+    /Before the first game.*Ben is checking.*these digits:482/,
   );
   expect(await show({ games: 0 }, { isListNew: true })).not.toContain('checking');
 });
@@ -270,13 +275,13 @@ test('one tap lets somebody in, unless another knock has just moved under the fi
   const { show, after, tap } = open(FOUR);
   const fay = { name: 'Fay', code: CODE, approvedBy: [] };
   const ben = { name: 'Ben', code: 'EEEE-FFFF-GGGG-HHHH', replaces: 'id-Ben', approvedBy: [] };
-  expect(await show({ knocks: [fay, ben] })).toMatch(
-    /Fay asks to join.*AAAA BBBB CCCC DDDD.*the seat of Ben.*still connected/,
+  expect(await show({ knocks: [fay, ben], ...WITH_DIGITS })).toMatch(
+    /Fay asks to join.*482\s913.*the seat of Ben.*still connected/,
   );
   await after(1);
-  expect(await tap('Same code: let Fay in')).toEqual([['approve', CODE]]);
-  await show({ knocks: [ben] });
-  expect(await tap('Same code: let Ben in')).toEqual([]);
+  expect(await tap('Same digits: let Fay in')).toEqual([['approve', CODE]]);
+  await show({ knocks: [ben], ...WITH_DIGITS });
+  expect(await tap('Same digits: let Ben in')).toEqual([]);
   expect(await show({ knocks: [{ ...fay, approvedBy: ['id-Anna'] }] })).toContain('1 of the 3 players');
 });
 
@@ -342,10 +347,10 @@ test.each([
 test('people can be let in during a game', async () => {
   const { show, after, tap } = open(FOUR);
   const fay = { name: 'Fay', code: CODE, approvedBy: [] };
-  await show({ ...PLAYING, knocks: [fay] }, { view: turnOf('Ben') });
+  await show({ ...PLAYING, knocks: [fay], ...WITH_DIGITS }, { view: turnOf('Ben') });
   await tap('Fay would like to join');
   await after(1);
-  expect(await tap('Same code: let Fay in')).toEqual([['approve', CODE]]);
+  expect(await tap('Same digits: let Fay in')).toEqual([['approve', CODE]]);
   const approvedBy = FOUR.slice(0, 3).map((name) => `id-${name}`);
   expect(await show({ ...PLAYING, knocks: [{ ...fay, approvedBy }] })).toContain('the seat after this game');
 });
@@ -353,10 +358,10 @@ test('people can be let in during a game', async () => {
 test('a player whose new phone knocks is not offered for removal, but a knock does not prevent a vote', async () => {
   const { show, after, tap, button } = open(FOUR);
   const knock = { name: 'ben', code: CODE, replaces: 'id-Ben', approvedBy: [] };
-  await show({ seats: { Ben: AWAY }, knocks: [knock] });
+  await show({ seats: { Ben: AWAY }, knocks: [knock], ...WITH_DIGITS });
   await after(5);
   await after(1);
-  expect([button('Play again without Ben'), button('Same code: let Ben in')]).toEqual([
+  expect([button('Play again without Ben'), button('Same digits: let Ben in')]).toEqual([
     undefined,
     expect.anything(),
   ]);
@@ -387,8 +392,9 @@ test('a seat at a table of other rules says so, and offers a new table', async (
 });
 
 test('a leaver whom a game needs can check its list, or leave anyway', async () => {
-  const { show, after, seat } = open(FOUR);
+  const { show, after, seat, tap } = open(FOUR);
   await show({ state: 'leaving' }, { isLeaving: true, check: { roster: seat.status() } });
+  await tap('Compare the long code');
   expect(await after(4)).toMatch(/Yes to both: go on.*Leave anyway/);
 });
 

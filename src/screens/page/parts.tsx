@@ -96,12 +96,8 @@ export function Action({ run, look = 'plain', disabled = false, children }: Acti
 }
 
 /** An `Action` that others can make appear or move. Give it a `key` that changes when it moves. */
-export function Settled({ run, disabled = false, children }: Omit<ActionProps, 'look'>): ComponentChild {
-  return (
-    <Action disabled={!useHasLasted(true, SETTLE_MS) || disabled} run={run}>
-      {children}
-    </Action>
-  );
+export function Settled({ disabled = false, ...rest }: ActionProps): ComponentChild {
+  return <Action {...rest} disabled={!useHasLasted(true, SETTLE_MS) || disabled} />;
 }
 
 interface FoldProps {

@@ -103,6 +103,13 @@ code {
   text-align: center;
 }
 
+code.digits {
+  font-size: 2.25rem;
+  font-weight: 700;
+  line-height: 1.1;
+  width: auto;
+}
+
 [role="alert"] {
   color: var(--_alert);
 }
@@ -231,7 +238,7 @@ button.quiet {
 .dock,
 .aside,
 .knock,
-#fingerprint {
+.arrival {
   text-align: center;
 }
 
@@ -382,7 +389,7 @@ ul.seats li {
 }
 
 #check,
-#fingerprint {
+section.arrival:not([hidden]) {
   gap: 0.5rem;
 }
 

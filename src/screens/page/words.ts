@@ -60,12 +60,20 @@ export function changeOf(seat: Seat): string {
     list.find((one) => one.name === name)?.publicKey;
   const former = [...before, ...rowsAt(seat).filter(({ last }) => last !== undefined)];
   const come = seats.filter(({ name, publicKey }) => seatOf(before, name) !== publicKey);
-  function say(people: readonly { readonly name: string }[], what: string): string[] {
-    const names = [...new Set(people.map(({ name }) => isolated(name)))];
+  const gone = former.filter(({ name }) => seatOf(seats, name) === undefined);
+  const moved = come.filter(({ name }) => seatOf(before, name) !== undefined);
+  const namesIn = (people: readonly { readonly name: string }[]): string[] => people.map(({ name }) => name);
+  return changeText(namesIn([...gone, ...moved]), namesIn(come));
+}
+
+/** A name in both lists has changed devices. */
+export function changeText(gone: readonly string[], come: readonly string[]): string {
+  function say(people: readonly string[], what: string): string[] {
+    const names = [...new Set(people.map(isolated))];
     return names.length === 0 ? [] : [`${joined(names)} ${names.length === 1 ? 'has' : 'have'} ${what}.`];
   }
-  const gone = former.filter(({ name }) => seatOf(seats, name) === undefined);
-  const fresh = come.filter(({ name }) => seatOf(before, name) === undefined);
-  const moved = come.filter((one) => !fresh.includes(one));
-  return [...say(gone, 'left'), ...say(fresh, 'joined'), ...say(moved, 'changed devices')].join(' ');
+  const moved = come.filter((name) => gone.includes(name));
+  const left = gone.filter((name) => !moved.includes(name));
+  const fresh = come.filter((name) => !moved.includes(name));
+  return [...say(left, 'left'), ...say(fresh, 'joined'), ...say(moved, 'changed devices')].join(' ');
 }

@@ -137,13 +137,14 @@ test('of six, two leave, one closes the tab and one changes phones, and one come
   async function letIn(name: string, tab, votes: number): Promise<void> {
     await sit(tab, name);
     await see(tab, 'h2', 'let you in');
-    const code = await textOf(tab, '#knocking code');
-    await all((other) => see(other, '.knock code', code));
+    await see(tab, '#knocking', 'to the table');
+    const digits = await textOf(tab, '#knocking .digits');
+    await all((other) => see(other, '.knock .digits', digits));
     await look(anna, `knock-${name}`, 'h2, button.main, .knock button');
-    for (const voter of [...seated.values()].slice(0, votes)) await tap(voter, `Same code: let ${name} in`);
+    for (const voter of [...seated.values()].slice(0, votes)) await tap(voter, `Same digits: let ${name} in`);
     await see(tab, 'h2', 'Check before you play');
-    const fingerprint = await textOf(tab, '#check code');
-    await all((other) => see(other, '#fingerprint code', fingerprint));
+    await see(tab, '#check .digits', digits);
+    await all((other) => see(other, '.arrival .digits', digits));
     await tap(tab, 'Yes to both: play');
     await see(tab, '#break .main', 'You are ready');
     seated.set(name, tab);

@@ -214,7 +214,7 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
   await page.waitForSelector('.seats li:nth-child(12)');
   await look(page, 'lobby-of-12');
   await press(page, 'Start', 1);
-  await page.waitForSelector('#check');
+  await page.waitForSelector('#check .digits');
   await look(page, 'check-of-12');
   await press(page, 'Yes to both: play');
   await page.getByText('Waiting for 11 players to check the code').waitFor();

@@ -67,7 +67,8 @@ async function seatBrowsers(url: string, engines: string[], safety: string) {
   await look(host, `lobby-${tabs.length}`);
   await host.click('button', 'Start');
   for (const tab of tabs) await tab.see('.note', safety);
-  expect(new Set(await Promise.all(tabs.map((tab) => tab.text('code')))).size).toBe(1);
+  for (const tab of tabs) await tab.see('.digits');
+  expect(new Set(await Promise.all(tabs.map((tab) => tab.text('.digits')))).size).toBe(1);
   await look(host, `check-${tabs.length}`);
   for (const tab of tabs) await tab.click('button', 'Yes to both');
   for (const tab of tabs) await tab.see('#stake');
@@ -99,12 +100,14 @@ test('a guest reads the rules, keeps the code within reach, reloads, finishes, a
   await start(host, 4);
   await tab.see('.note', 'withstands 1 player who cheats or is away, but 2 together');
   const code = host.status().fingerprint.replaceAll('-', ' ');
+  // The others have said yes without waiting for digits.
+  await tab.click('button', 'Compare the long code');
   await tab.see('code', code);
   await tab.see('li', `${NAMES[0]}you`);
   await tab.click('button', 'Yes to both');
   await tab.click('button', 'Roll');
   await tab.reload();
-  await tab.click('summary', 'code');
+  await tab.click('summary', 'Rules, code');
   await tab.see('details[open] code', code);
   const scores = await finish([tab]);
   await tab.see('h2', 'win');
@@ -213,6 +216,7 @@ test('a page names the winner although its opponent stalls the last check, fails
   const tab = await open('chromium', `${url}#${invitation}`);
   await sit(tab, NAMES[0]);
   await start(liar, 2);
+  await tab.click('button', 'Compare the long code');
   await tab.click('button', 'Yes to both');
 
   await until(async () => {

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice } from '../../kit/dice.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { unpackArchives } from '../../released/archives.mjs';
-import { expectInView, seriousFindings, useBrowser } from './harness.ts';
+import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
 const PHONE = { viewport: { width: 360, height: 640 } };
 const SLOW = { timeout: 600_000 };
@@ -140,6 +140,89 @@ test('a plain page and one in strict React play under a strict policy', SLOW, as
   await anna.waitForSelector('#result:has-text("You win!")');
   expect([...complaints, ...others]).toEqual([]);
 });
+
+const tap = (page, text: string) => page.click(`button[aria-disabled=false]:has-text("${text}")`);
+
+async function look(page, name: string, selector: string): Promise<void> {
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: join(process.env.SCREENSHOTS, `${name}.png`) });
+  await expectInView(page, selector);
+  await expectNoSidewaysScrolling(page);
+  expect(await seriousFindings(page)).toEqual([]);
+}
+
+test(
+  'five friends, a leaver, two latecomers and a new phone compare six digits four times',
+  SLOW,
+  async () => {
+    const open = await startSite();
+    const seated = new Map();
+    const all = (work) => Promise.all([...seated.values()].map(work));
+    const aloud = [];
+    const longCodesOn = (page) => page.locator('code:not(.digits):visible').count();
+    const digitsOn = (page, where: string) => page.textContent(`${where} .digits`);
+
+    async function consent(sentence: string, name: string): Promise<void> {
+      await all((page) => page.getByText(sentence).waitFor());
+      expect(await all((page) => page.locator('#check code').count())).not.toContain(1);
+      await look(anna, name, 'h2, button.main, .arrival');
+      await all((page) => tap(page, 'Yes: go on'));
+    }
+    async function letIn(name: string, meanwhile = async () => {}): Promise<void> {
+      const { page } = await open('plain', fragmentOf(anna));
+      await page.fill('#name', name);
+      await page.click('text=Sit down');
+      const digits = await digitsOn(page, '#knocking');
+      aloud.push(digits);
+      expect(new Set(await all((member) => digitsOn(member, '.knock')))).toEqual(new Set([digits]));
+      await look(page, 'knocking', '.digits');
+      if (process.env.SCREENSHOTS)
+        await anna.locator('.knock').screenshot({ path: join(process.env.SCREENSHOTS, 'knock.png') });
+      // Three votes suffice at each of these tables.
+      for (const voter of [...seated.values()].slice(0, 3)) await tap(voter, 'Same digits: let');
+      expect(await digitsOn(page, '#check')).toBe(digits);
+      expect(new Set(await all((member) => digitsOn(member, '.arrival')))).toEqual(new Set([digits]));
+      expect(new Set([await longCodesOn(page), ...(await all(longCodesOn))])).toEqual(new Set([0]));
+      await look(page, 'newcomer', '.digits, button.main');
+      await meanwhile();
+      await tap(page, 'Yes to both: play');
+      seated.set(name, page);
+      await all((member) => member.waitForSelector('#break'));
+      await all((member) => member.waitForSelector('.arrival', { state: 'detached' }));
+    }
+
+    const { page: anna, complaints } = await open('plain');
+    await tap(anna, 'Open a table');
+    await sit(anna, 'Anna');
+    seated.set('Anna', anna);
+    for (const name of ['Ben', 'Cleo', 'Dan']) {
+      seated.set(name, (await open('plain', fragmentOf(anna))).page);
+      await sit(seated.get(name), name);
+    }
+    await anna.waitForSelector('.seats li:nth-child(4)');
+    await tap(anna, 'Start');
+    aloud.push(...new Set(await all((page) => digitsOn(page, '#check'))));
+    expect(await all(longCodesOn)).toEqual([0, 0, 0, 0]);
+    await look(anna, 'start', '.digits, button.main');
+    await all((page) => tap(page, 'Yes to both: play'));
+    await all((page) => page.click('text="Two"'));
+    await all((page) => page.waitForSelector('#standings'));
+
+    const cleo = seated.get('Cleo');
+    seated.delete('Cleo');
+    await cleo.click('summary:has-text("Leave")');
+    await tap(cleo, 'Yes, leave');
+    await consent('Now everybody is needed', 'consent');
+    await letIn('Eva', () => consent('Now not everybody is needed', 'consent-with-newcomer'));
+    await seated.get('Ben').close();
+    seated.delete('Ben');
+    await letIn('Ben');
+    await letIn('Cleo');
+
+    expect(aloud).toEqual(Array(4).fill(expect.stringMatching(/^\d{3}\s\d{3}$/)));
+    await all((page) => page.waitForSelector('#standings li:nth-child(5)'));
+    expect(complaints).toEqual([]);
+  },
+);
 
 test.each([
   ['earlier', 'plain'],

@@ -32,6 +32,8 @@ export interface Consent {
 export interface Checks {
   /** For the list about which this person is asked, or else for its own knock. */
   readonly own: ShortCode;
+  /** Whether that list is the first, for which all make digits together. */
+  readonly isStart: boolean;
   /** Whether `renew` can bring other digits for the own knock. */
   readonly canRenew: boolean;
   /** By the long code of each listed knock. */

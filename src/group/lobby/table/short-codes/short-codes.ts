@@ -62,8 +62,10 @@ export class ShortCodes {
   get checks(): Checks {
     const { invitation, store } = this.#context;
     const knocks = [...this.#parts.approvals.knocks.all];
+    const offered = this.#parts.confirmation.offer?.sitting;
     return {
       own: this.#ownCode(),
+      isStart: offered !== undefined && this.#isStart(offered),
       canRenew: this.#isKnocking && this.#ownKnock.canRenew,
       knocks: Object.fromEntries(knocks.map(([code, knock]) => [code, this.#codeOfKnock(knock)])),
       arrivals: this.#arrivals.map((seat) => ({ name: seat.name, digits: this.#attemptOf(seat)?.digits })),

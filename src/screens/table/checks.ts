@@ -1,0 +1,43 @@
+// What the table tells only the screens about the codes that people compare.
+import {
+  CHECKS,
+  type CheckCalls,
+  type Checks,
+  type ShortCode,
+  type WithChecks,
+} from '../../group/lobby/table/checks.ts';
+import type { Roster, Table, TableStatus } from '../../lobby.ts';
+
+export type { Consent, ShortCode } from '../../group/lobby/table/checks.ts';
+
+/** Further options of `joinTable`. */
+export const WITH_SHORT_CODES: WithChecks<boolean> = { [CHECKS]: true };
+
+const NO_CODE: ShortCode = { digits: undefined, isComing: false, missing: [] };
+const NO_CHECKS: Checks = {
+  own: NO_CODE,
+  isStart: false,
+  canRenew: false,
+  knocks: {},
+  arrivals: [],
+  consent: undefined,
+};
+
+/** Where the table says nothing, people compare the long codes. */
+export function checksOf(status: TableStatus): Checks {
+  return (status as WithChecks<Checks>)[CHECKS] ?? NO_CHECKS;
+}
+
+/** The status moves on to a new list before `confirm` asks about it. Its digits or consent must not show beside the old one. */
+export function checksOfList(status: TableStatus, { fingerprint }: Roster): Checks {
+  return status.fingerprint === fingerprint ? checksOf(status) : NO_CHECKS;
+}
+
+export function shortCodeOfKnock(status: TableStatus, code: string): ShortCode {
+  return checksOf(status).knocks[code] ?? NO_CODE;
+}
+
+/** Only a tap may call this. */
+export async function renewDigits(table: Table): Promise<void> {
+  await (table as WithChecks<CheckCalls>)[CHECKS]?.renew();
+}
