@@ -95,14 +95,24 @@ test.each([
   ['a value that is no JSON', undefined, { json: '"' }],
 ])('%s opens as %s', async (_, value, { box, opening = KEY, ...lie }) => {
   async function ben(group) {
-    const say = (topic, said) =>
-      ask(group, topic, { timeoutMs: 5_000, onChange: ({ answer }) => answer?.(said) });
+    const say = (topic, said, sealed) =>
+      ask(group, topic, { timeoutMs: 5_000, sealed, onChange: ({ answer }) => answer?.(said) });
     await say(LABEL, box ?? boxOf(group.digest, lie));
-    await say('open/2 "fleet"', opening);
+    await say('open/3 "fleet"', opening, true);
   }
   const rules = async (group) => (await commit(group, 'fleet', 5_000, (choose) => choose?.('A1'))).open();
   const { result } = await rehearse(rules, { ...DUEL, liars: { ben } });
   expect(Object.fromEntries(result)).toEqual({ anna: 'A1', ben: value });
+});
+
+test('only the members of `from` are asked, and nobody waits for the others', async () => {
+  async function rules(group) {
+    const onChange = (choose) => choose?.('A1');
+    return (await commit(group, 'fleet', 60_000, onChange, ['anna', 'ben'])).open();
+  }
+  const { result, elapsedMs } = await rehearse(rules, { absent: ['dan'] });
+  expect([...result.keys()]).toEqual(['anna', 'ben']);
+  expect(elapsedMs).toBeLessThan(60_000);
 });
 
 test('the length of a commitment does not depend on the value', async () => {
