@@ -1,4 +1,4 @@
-// The auctions of the guide to groups and of the README, each as one bidder's page, with three more in this process.
+// The auction of the guide to groups, and the page of the guide to lobbies, each as one bidder's page, with three more in this process.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -151,11 +151,19 @@ test("the guide's auction sells to the highest bid that is covered, breaks a tie
   await tab.see('#news', 'new invitation');
 });
 
-test("the README's auction, in the lobby of the guide, draws a tie, and survives a reload and a second link", async () => {
-  const [code] = blocksOf('README.md');
+/** Rules for the page of the guide to lobbies. */
+const AUCTION = `import { ask, seededRandom } from 'quorumcast/group';
+async function auction(group, onChange, onSold) {
+  for (const lot of ['a lamp', 'a bicycle', 'a piano']) {
+    const { answers, random } = await ask(group, lot, { sealed: true, random: true, timeoutMs: 60_000, onChange });
+    onSold(lot, ...seededRandom(random).shuffled(answers).sort(([, a], [, b]) => b - a)[0]);
+  }
+}`;
+
+test('an auction in the lobby of the guide draws a tie, and survives a reload and a second link', async () => {
   const [, lobby] = /```js\n(.*?await lobby.group;)/s.exec(read('docs/guides/lobby.md'));
   const { tab, url, relay } = await openPage({
-    'main.js': `${code}
+    'main.js': `${AUCTION}
       ${lobby.replace("'ws://127.0.0.1:7480'", "'ws://' + location.host + '/relay/'")}
       function onChange({ topic, answer }) {
         Object.assign(bidButton, { textContent: topic, disabled: !answer, onclick: () => answer(bidInput.valueAsNumber) });

@@ -1,0 +1,51 @@
+// The samples of docs/guides/game.md, without a browser.
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { rehearse } from '../../../src/rehearse.ts';
+import { runGame } from '../../../src/screens/game/run-game.ts';
+import { npm } from '../../kit/dice.ts';
+import { temporaryFolder } from '../../kit/folder.ts';
+import { blockOf, createRace, REACT_PAGE, save, WATCHED_PAGE } from '../../kit/race.ts';
+import { importSample } from '../../kit/samples.ts';
+
+test('its project compiles, also with watchers and React, and passes its tests', async () => {
+  const project = join(temporaryFolder(), 'race');
+  await createRace(project);
+  save(project, { 'page/watched.ts': WATCHED_PAGE, 'page/react.tsx': REACT_PAGE });
+  const { stdout } = await npm(project, ['test']).catch((error) => ({ stdout: error.stdout + error.stderr }));
+  expect(stdout).toMatch(/Tests {2}5 passed \(5\)/);
+});
+
+test('its page has at most 25 lines', () => {
+  expect(blockOf('function draw').trim().split('\n').length).toBeLessThanOrEqual(25);
+});
+
+const hands = await importSample('game', "'hands 1'");
+const THREE = { members: ['anna', 'ben', 'cleo'], group: { unanimous: true } };
+const HANDS = { anna: 'rock', ben: 'scissors', cleo: 'rock', dan: 'paper' };
+
+const playing = (person) => (group) =>
+  runGame(group, { number: 1, players: group.members }, hands.play, (board) => person(board, group.name));
+const usual = ({ move }, name) => move?.answer?.(HANDS[name]);
+
+test.each([
+  ['three', THREE, usual, ['anna', 'cleo'], { anna: 3, ben: 0, cleo: 3 }],
+  [
+    'four, of whom dan is absent',
+    { absent: ['dan'] },
+    usual,
+    ['anna', 'cleo'],
+    { anna: 6, ben: 3, cleo: 6, dan: 0 },
+  ],
+  [
+    'three, of whom anna gives up',
+    THREE,
+    (board, name) => (name === 'anna' ? board.giveUp?.() : usual(board, name)),
+    ['cleo'],
+    { ben: 1, cleo: 4 },
+  ],
+  ['three, who all give up', THREE, ({ giveUp }) => giveUp?.(), [], {}],
+])('rock, paper, scissors among %s', async (_, table, person, winners, scores) => {
+  const { result } = await rehearse(playing(person), table);
+  expect(result).toEqual({ winners, scores: new Map(Object.entries(scores)) });
+});
