@@ -65,6 +65,7 @@ test('a newcomer must hear every seat, by the digits or by the long code', async
     'Tap Yes only if Ben, Cleo, and Dan each said “same” to 482 913. If unsure, ask again.',
   );
   expect(text).not.toContain('AAAA');
+  expect(await ask({ own: DIGITS, isRenewed: true })).toContain('the earlier ones does not count');
   expect(await ask({ own: { ...DIGITS, missing: ['Dan'] } })).toContain(
     'Ben and Cleo each said “same” to 482 913, and Dan, who cannot have these digits, reads this long code:AAAA BBBB',
   );

@@ -18,6 +18,7 @@ const NO_CHECKS: Checks = {
   own: NO_CODE,
   isStart: false,
   canRenew: false,
+  isRenewed: false,
   knocks: {},
   arrivals: [],
   consent: undefined,

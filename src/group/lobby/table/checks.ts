@@ -36,6 +36,8 @@ export interface Checks {
   readonly isStart: boolean;
   /** Whether `renew` can bring other digits for the own knock. */
   readonly canRenew: boolean;
+  /** Whether this person may have read out other digits for this knock before. */
+  readonly isRenewed: boolean;
   /** By the long code of each listed knock. */
   readonly knocks: Readonly<Record<string, ShortCode>>;
   /** The other seats that have not taken part yet, with the digits about which their people will ask. */

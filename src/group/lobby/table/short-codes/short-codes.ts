@@ -67,6 +67,7 @@ export class ShortCodes {
       own: this.#ownCode(),
       isStart: offered !== undefined && this.#isStart(offered),
       canRenew: this.#isKnocking && this.#ownKnock.canRenew,
+      isRenewed: store.ownSeat === undefined && this.#attempts.countIn(this.#era) > 1,
       knocks: Object.fromEntries(knocks.map(([code, knock]) => [code, this.#codeOfKnock(knock)])),
       arrivals: this.#arrivals.map((seat) => ({ name: seat.name, digits: this.#attemptOf(seat)?.digits })),
       consent: consentAt(invitation, store),

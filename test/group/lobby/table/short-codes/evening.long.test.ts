@@ -99,7 +99,7 @@ test('of two who come together, the second gets digits with the first by a tap',
   await scene.untilBreak(people);
   await scene.pass(20_000);
   expect(knockAt(eva, finn)).toEqual({ digits: undefined, isComing: true, missing: ['Finn'] });
-  expect(checksOf(finn)).toMatchObject({ own: { digits: first }, canRenew: true });
+  expect(checksOf(finn)).toMatchObject({ own: { digits: first }, canRenew: true, isRenewed: false });
 
   await scene.wait(renew(finn));
   expect(digitsAt(finn)).toBeUndefined();
@@ -109,6 +109,7 @@ test('of two who come together, the second gets digits with the first by a tap',
   await scene.until(() => finn.answer);
   expect(checksOf(finn).own).toEqual({ digits: second, isComing: false, missing: [] });
   expect(second).not.toBe(first);
+  expect(checksOf(finn).isRenewed).toBe(true);
 });
 
 test('without that tap, the second is told which seat cannot have its digits', async () => {
