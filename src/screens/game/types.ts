@@ -24,7 +24,7 @@ export interface GameResult {
 
 /** Options of `askMove`. `schema` and `random` must be the same at every member. */
 export interface MoveOptions<Move> {
-  /** The moves that are allowed now. A move is JSON of up to 1 KiB. What the schema refuses is a missed move. */
+  /** The moves that are allowed now. A move is JSON of up to 1 KiB. What the schema refuses, or turns into undefined, is a missed move. */
   readonly schema: Schema<Move>;
   /** How long a player may think. A unanimous table has no limit, because there a liar chooses when another's clock starts. */
   readonly timeoutMs: number;

@@ -79,6 +79,12 @@ describe('simultaneous moves', () => {
     ]);
   });
 
+  test('lack a move that the schema turns into undefined', async () => {
+    const options = { schema: v.fallback(v.literal(2), undefined), timeoutMs: 1_000 };
+    const steps = async (game) => (await game.askMoves('a', game.players, options)).moves.size;
+    expect(await outcomeOf(steps, quick, TWO)).toBe(0);
+  });
+
   test('can be asked of nobody, and still draw', async () => {
     const steps = async (game) => plain(await game.askMoves('a', [], MOVE));
     expect(await outcomeOf(steps, quick, TWO)).toEqual({ moves: {}, random: true, gaveUp: [] });
