@@ -40,9 +40,10 @@ const LOBBIES = [
   'src/lab/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
   'test/(?:group/lobby|screens)/',
+  'test/kit/screens\\.ts',
   'test/system/(?:browser|examples)/(?:dice|screens)',
   'test/released/0\\.(?![1-5]\\.)',
-  'docs/guides/(?:lobby|online|screens|table)\\.md',
+  'docs/guides/(?:game|lobby|online|players|table)\\.md',
 ];
 
 /** `createBroadcaster` is also a name of `quorumcast/protocols`. */
@@ -83,7 +84,7 @@ export const SUITES = [
       '(?:node24|newest)$',
       'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
       'test/system/(?:deploy/relay|signed-statements)',
-      'test/system/examples/(?:cards|ceremony|dice|relay|screens|sidecar|signing|sore|untimed)',
+      'test/system/examples/(?:cards|ceremony|dice|game|relay|screens|sidecar|signing|sore|untimed)',
       'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|screens|signing|table|websocket)',
       'test/released/(?:0\\.(?![1-5]\\.)|.*:data$)',
     ),
