@@ -1,14 +1,17 @@
 // The rules of Thirty-One with three open cards, also called Schwimmen. Every player runs them, and again after a reload.
 //
-// Rules cannot test hidden cards. So every move is legal with every hand, holding 31 does not end the hand, and a time-out is a
+// Rules cannot test hidden cards. So every move is legal with every hand, holding 31 does not end the hand, and a missed move is a
 // pass, which opens nothing. Whoever sits out or has given up still runs the rules, because every card needs every member's key.
-import { type JoinedGroup, type Question, seededRandom } from 'quorumcast/group';
+import { type JoinedGroup, seededRandom } from 'quorumcast/group';
+import type { Game, GameResult } from 'quorumcast/screens';
 import * as v from 'valibot';
-import { type MoveQuestion, movesWithGivingUp, UNTIMED_MS } from '../../template-group/give-up.ts';
 import type { Back, Cards } from './lib/cards.ts';
 
-/** Change `rules` whenever you change the rules or `lib/`. Pages that differ then refuse to play together. */
-export const TERMS = { rules: 'thirty-one 3', playersMin: 2, playersMax: 6 };
+/** Change this whenever you change the rules or `lib/`. Pages that differ then refuse to play together. */
+export const VERSION = 'thirty-one 4';
+export const PLAYERS_MAX = 6;
+/** Cards need a unanimous group, where moves have no time limit. */
+const UNTIMED_MS = 2 ** 31 - 1;
 
 /** A card's value is 8 × suit + rank. */
 export const DECK = Array.from({ length: 32 }, (_, value) => value);
@@ -31,12 +34,12 @@ export function scoreOf(values: readonly number[]): number {
 }
 
 const POSITION = v.pipe(v.number(), v.values([0, 1, 2]));
-/** A swap names positions in the lists of `Game`, however the page arranges them. */
+/** A swap names positions in the lists of `Hand`, however the page arranges them. */
 const MOVE = v.union([v.picklist(['pass', 'knock', 'all']), v.object({ give: POSITION, take: POSITION })]);
 export type Move = v.InferOutput<typeof MOVE>;
 
 /** What all players know of one hand. They are named as in `group.members`. */
-export interface Game {
+export interface Hand {
   /** Counts the hands at this table, from 1. */
   readonly number: number;
   /** In the order of play. Empty until the cards are dealt. */
@@ -50,7 +53,7 @@ export interface Game {
   /** Whose move it is. */
   player?: string;
   knocker?: string;
-  /** Without a `move` the time was up. `isRenewed` says that all have passed, and that the middle has new cards. */
+  /** Without a `move` the player has sent an invalid one. `isRenewed` says that all have passed, and that the middle has new cards. */
   last?: { readonly player: string; readonly move?: Move | 'give up'; readonly isRenewed?: boolean };
   /** Their cards stay hidden, and they get no score. */
   readonly gaveUp: string[];
@@ -58,27 +61,20 @@ export interface Game {
   scores?: Map<string, number>;
 }
 
-/** How the rules reach this player's page. It gets copies, which it may change. */
-export interface View {
-  /** How long a player may think. Only tests set it, because a liar chooses when the next player's clock starts. */
-  readonly turnMs?: number;
-  show(game: Game): void;
-  /** The cards that are dealt to this player. */
-  onDealt(values: Map<Back, number>): void;
-  onMove(question: MoveQuestion<Move>): void;
-  /** This player can answer it at any time. */
-  onGiveUp?(question: Question<true>): void;
+/** What one player knows of a hand. It is a copy, which the page may change. */
+export interface View extends Hand {
+  /** The cards that were dealt to this player. */
+  readonly dealt: ReadonlyMap<Back, number>;
 }
 
 /** Plays one hand, and resolves to its last state. `deck` needs three cards for each player and for the middle. */
 export async function playHand(
   group: JoinedGroup,
   cards: Cards,
-  view: View,
-  number: number,
-  { players = group.members, deck = DECK }: { players?: readonly string[]; deck?: readonly number[] } = {},
-): Promise<Game> {
-  const game: Game = {
+  { number, players, askMove, show: showView }: Game<View, Move>,
+  deck: readonly number[] = DECK,
+): Promise<Hand> {
+  const game: Hand = {
     number,
     hands: new Map(),
     middle: [],
@@ -87,17 +83,12 @@ export async function playHand(
     turn: 0,
     gaveUp: [],
   };
-  const { askMove, endMoves } = movesWithGivingUp(
-    group,
-    number,
-    view.turnMs === undefined ? players : [],
-    view.onGiveUp,
-  );
-  const show = (): void => view.show(structuredClone(game));
+  const dealt = new Map<Back, number>();
+  const show = (): void => showView(structuredClone({ ...game, dealt }));
 
   async function deal(hand: Back[], holder: string): Promise<void> {
-    const values = await cards.show(hand, holder);
-    if (values !== undefined) view.onDealt(new Map(hand.map((back, at) => [back, values[at]])));
+    const values = (await cards.show(hand, holder)) ?? [];
+    for (const [at, value] of values.entries()) dealt.set(hand[at], value);
   }
   async function turnUp(backs: readonly Back[]): Promise<void> {
     const hidden = backs.filter((back) => !game.open.has(back));
@@ -110,18 +101,18 @@ export async function playHand(
   const members = seededRandom(await group.random(`order ${number}`)).shuffled(players);
   const hands = members.map(() => game.stock.splice(0, 3));
   game.middle = game.stock.splice(0, 3);
-  // Awaited before the first question, or a liar could spend a player's time by withholding its shares.
+  // Awaited before the first question, so that nobody is asked to move without cards.
   await Promise.all([...hands.map((hand, seat) => deal(hand, members[seat])), turnUp(game.middle)]);
   game.hands = new Map(members.map((member, seat) => [member, hands[seat]]));
 
-  const question = { schema: MOVE, timeoutMs: view.turnMs ?? UNTIMED_MS, onChange: view.onMove };
+  const question = { schema: MOVE, timeoutMs: UNTIMED_MS };
   const remaining = (): string[] => members.filter((member) => !game.gaveUp.includes(member));
   /** Asks until the player has moved. Resolves to undefined once the player is out, or the only one left. */
   async function turnOf(player: string): Promise<{ move?: Move } | undefined> {
     while (remaining().includes(player) && remaining().length > 1) {
       game.player = player;
       show();
-      const { move, gaveUp } = await askMove(`move ${number} ${game.turn}`, player, question);
+      const { move, gaveUp } = await askMove(`turn ${game.turn}`, player, question);
       if (gaveUp === undefined) return { move };
       game.gaveUp.push(gaveUp);
       game.last = { player: gaveUp, move: 'give up' };
@@ -152,7 +143,6 @@ export async function playHand(
     isExhausted = haveAllPassed && !isRenewed;
   }
 
-  endMoves();
   const shown = [...game.hands].filter(([member]) => remaining().includes(member));
   await turnUp(shown.flatMap(([, hand]) => hand));
   const valuesOf = (hand: Back[]): number[] => hand.flatMap((back) => game.open.get(back) ?? []);
@@ -160,6 +150,12 @@ export async function playHand(
   game.scores = new Map(shown.map(([member, hand]) => [member, scoreOf(valuesOf(hand))]));
   show();
   return game;
+}
+
+/** The best hands win. */
+export function resultOf({ scores = new Map() }: Hand): GameResult {
+  const best = Math.max(...scores.values());
+  return { winners: [...scores.keys()].filter((player) => scores.get(player) === best), scores };
 }
 
 /** Exchanges in place the cards that `move` names, if any. */

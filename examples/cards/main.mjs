@@ -39,12 +39,12 @@ function readOptions() {
 /** @param {Options} options */
 async function main({ help, serve, phones = false, liar = false, json }) {
   if (help) return console.log(USAGE);
-  const folder = mkdtempSync(join(tmpdir(), 'quorumcast-cards-'));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM']))
     process.on(signal, () => process.exit(serve || phones ? 0 : 128 + constants.signals[signal]));
-  if (serve || phones) return (await import('./site.mjs')).servePage(folder, phones);
+  if (serve || phones) return (await import('./server/site.mjs')).servePage(phones);
 
+  const folder = mkdtempSync(join(tmpdir(), 'quorumcast-cards-'));
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const say = json ? () => {} : console.log;
   say('This example is unaudited. Play for no stakes.\n');
   const { runInTerminal } = await import('./terminal/run.mjs');
@@ -58,6 +58,9 @@ async function main({ help, serve, phones = false, liar = false, json }) {
 }
 
 await main(readOptions()).catch((error) => {
-  console.error(`Cannot play: ${error.message}`);
+  const advice = ['EADDRINUSE', 'ERR_ADDRESS_IN_USE'].includes(error.code)
+    ? 'set PORT to a free port'
+    : error.hint;
+  console.error(`Cannot play: ${error.message}${advice ? `; ${advice}` : ''}`);
   process.exit(1);
 });

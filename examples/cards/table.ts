@@ -1,48 +1,41 @@
-// Runs the rules at one player's seat, and keeps what the page shows of them. The seat is the template's.
-import type { MoveQuestion } from '../../template-group/give-up.ts';
-import { type Place, type Play, type Seat, takeSeat } from '../../template-group/seat.ts';
-import { outcomesOf } from '../../template-group/standings.ts';
-import { type Game, type Move, playHand, TERMS, type View } from './game.ts';
-import { type Back, LIMITS, openCards } from './lib/cards.ts';
+// What `mountTable` needs to know of Thirty-One.
+import type { JoinedGroup } from 'quorumcast/group';
+import type { Game, GameResult } from 'quorumcast/screens';
+import { type Move, PLAYERS_MAX, playHand, resultOf, VERSION, type View } from './game.ts';
+import { CheatError, LIMITS, openCards } from './lib/cards.ts';
 import type { CardsOptions } from './lib/protocol.ts';
 
-export interface Settings extends Place, Pick<CardsOptions, 'cache' | 'compute'> {}
-
-interface State {
-  game: Game;
-  dealt: ReadonlyMap<Back, number>;
+/** What the board draws. */
+export interface TableView {
+  /** All members, in the order in which they shuffle. */
+  readonly members: readonly string[];
+  /** Undefined while they exchange keys. */
+  readonly hand?: View;
   /** Who shuffles the cards at present. */
-  shuffler: string;
-  move: MoveQuestion<Move>;
+  readonly shuffler?: string;
+  readonly caught?: Pick<CheatError, 'cheat' | 'kind'>;
 }
 
-export type Table = Seat<State>;
-
-/** `onChange` is called when `state` or `status()` changes. */
-export function openTable(
-  { cache, compute, ...place }: Settings,
-  invitation: string,
-  onChange: () => void,
-): Promise<Table> {
-  // If a cheat is caught, this throws, and the table stops. Dealing again would let a liar choose among hands.
-  const play: Play<State> = async (group, { number, players }, update) => {
-    const view: View = {
-      show: (game) => update({ game, move: undefined }),
-      onDealt: (dealt) => update({ dealt }),
-      onMove: (move) => update({ move }),
-      onGiveUp: (giveUp) => update({ giveUp }),
-    };
-    const cards = await openCards(group, { cache, compute, onShuffle: (shuffler) => update({ shuffler }) });
-    return outcomesOfHand(await playHand(group, cards, view, number, { players }));
-  };
-  // Unanimous at every size that a table allows, so that nobody can weaken it by inventing guests.
-  return takeSeat({ ...place, unanimousUpTo: 64, group: LIMITS }, TERMS, invitation, play, onChange);
-}
-
-/** They include the cards of the showdown, so that a page can draw it after a reload. */
-export function outcomesOfHand({ hands, open, scores = new Map() }: Game): ReturnType<typeof outcomesOf> {
-  const outcomes = outcomesOf([...hands.keys()], scores);
-  for (const [player, outcome] of outcomes)
-    if (scores.has(player)) outcome.shown = hands.get(player)?.flatMap((back) => open.get(back) ?? []) ?? [];
-  return outcomes;
+export function tableOptions(device: Pick<CardsOptions, 'cache' | 'compute'>) {
+  async function play(group: JoinedGroup, game: Game<TableView, Move>): Promise<GameResult> {
+    let view: TableView = { members: group.members };
+    function update(fields: Partial<TableView>): void {
+      view = { ...view, ...fields };
+      game.show(view);
+    }
+    update({});
+    try {
+      const cards = await openCards(group, { ...device, onShuffle: (shuffler) => update({ shuffler }) });
+      return resultOf(await playHand(group, cards, { ...game, show: (hand) => update({ hand }) }));
+    } catch (error) {
+      if (!(error instanceof CheatError)) throw error;
+      update({ caught: error });
+      // The table stops. The board names the cheat, since the rules do not know what it has typed.
+      throw new Error('this hand cannot go on, and dealing again would let a cheat choose among hands', {
+        cause: error,
+      });
+    }
+  }
+  // Unanimous at every size, so that nobody can weaken the table by inventing guests.
+  return { version: VERSION, play, seatsMax: PLAYERS_MAX, unanimousUpTo: 64, group: LIMITS };
 }

@@ -1,56 +1,25 @@
-// The page during a hand, and between two.
+// The board, in each step of a hand. The screens of quorumcast surround it.
 import type { ReactNode } from 'react';
-import { Break } from '../../../template-group/page/break.tsx';
-import { Notices } from '../../../template-group/page/notices.tsx';
-import { Prose, useHasLasted } from '../../../template-group/page/parts.tsx';
-import { presenceAt } from '../../../template-group/page/presence.ts';
-import { delayOf, listOf, STOPPED } from '../../../template-group/page/words.ts';
-import { TERMS } from '../game.ts';
-import { CheatError } from '../lib/cards.ts';
-import type { Table } from '../table.ts';
+import { PLAYERS_MAX } from '../game.ts';
 import { Fan } from './card.tsx';
-import { FormerPlayers, Showdown } from './showdown.tsx';
+import { type CardsBoard, nameIn, Prose, STOPPED } from './prose.tsx';
+import { Showdown } from './showdown.tsx';
 import { Turn } from './turn.tsx';
 
-/** The table usually agrees on a result in less than this. */
-const AGREEMENT_MS = 5_000;
-
-export function Board({ table }: { table: Table }): ReactNode {
-  const { state, games } = table.status();
-  const { error } = table.state;
-  const isPlaying = state === 'playing';
-  const game = table.state.game?.number === games + 1 ? table.state.game : undefined;
-  const isOverdue = useHasLasted(isPlaying && game?.scores !== undefined, AGREEMENT_MS);
-  const isCaught = isPlaying && error instanceof CheatError;
-  function scene(): ReactNode {
-    if (isCaught) return <Cheat table={table} error={error} />;
-    if (!isPlaying || game?.scores) return <Showdown table={table} />;
-    return game?.player ? <Turn table={table} game={game} /> : <Shuffling table={table} />;
-  }
-  return (
-    <>
-      {scene()}
-      {isOverdue && <small className="aside">Not all pages have confirmed this hand.</small>}
-      {!isPlaying && (
-        <div className="turn" id="break">
-          <Break seat={table} />
-          <FormerPlayers table={table} />
-        </div>
-      )}
-      <Notices seat={table} hasReason={isCaught} />
-    </>
-  );
-}
-
-function Cheat({ table, error: { cheat, kind } }: { table: Table; error: CheatError }): ReactNode {
-  return (
-    <section id="cheat" role="alert">
-      <h2>
-        <Prose text={`The player ${listOf(table, [cheat])} has sent an invalid ${kind}`} />
-      </h2>
-      <p>This page has refused it, and has ended the game. A correct page never sends one.</p>
-    </section>
-  );
+export function Stage({ board }: { board: CardsBoard }): ReactNode {
+  const { hand, caught } = board.view ?? {};
+  if (caught !== undefined)
+    return (
+      <section id="cheat" role="alert">
+        <h2>
+          <Prose text={`The player ${nameIn(board, caught.cheat)} has sent an invalid ${caught.kind}`} />
+        </h2>
+        <p>This page has refused it, and has ended the game. A correct page never sends one.</p>
+      </section>
+    );
+  if (hand?.scores !== undefined) return <Showdown board={board} hand={hand} />;
+  if (!board.isPlaying) return null;
+  return hand?.player === undefined ? <Shuffling board={board} /> : <Turn board={board} game={hand} />;
 }
 
 export function Welcome(): ReactNode {
@@ -72,22 +41,21 @@ export function Rules(): ReactNode {
         new cards. After a knock the others move once more.
       </p>
       <small>
-        For {TERMS.playersMin} to {TERMS.playersMax} players. Every seat's page must stay open. The
-        cryptography has had no audit: play for no stakes.
+        For 2 to {PLAYERS_MAX} players. Every seat's page must stay open. The cryptography has had no audit:
+        play for no stakes.
       </small>
     </div>
   );
 }
 
-function Shuffling({ table }: { table: Table }): ReactNode {
-  const { shuffler, game, group } = table.state;
-  const members = group?.members ?? [];
-  const isStopped = presenceAt(table).halt !== undefined;
-  let doneCount = game === undefined ? 0 : members.length;
-  let heading = game === undefined ? 'Exchanging keys…' : 'Dealing…';
+function Shuffling({ board }: { board: CardsBoard }): ReactNode {
+  const { shuffler, hand, members = [] } = board.view ?? {};
+  const { isStopped } = board;
+  let doneCount = hand === undefined ? 0 : members.length;
+  let heading = hand === undefined ? 'Exchanging keys…' : 'Dealing…';
   if (shuffler !== undefined) {
     doneCount = members.indexOf(shuffler);
-    heading = shuffler === group?.name ? 'You are shuffling…' : `${listOf(table, [shuffler])} is shuffling…`;
+    heading = shuffler === board.member ? 'You are shuffling…' : `${nameIn(board, shuffler)} is shuffling…`;
   }
   return (
     <section className={isStopped ? 'felt stage stopped' : 'felt stage'} id="shuffling">
@@ -99,13 +67,11 @@ function Shuffling({ table }: { table: Table }): ReactNode {
         {members.map((member, at) => (
           <span key={member} aria-current={member === shuffler} translate="no">
             {at < doneCount && '✓ '}
-            <bdi>{table.nameOf(member)}</bdi>
+            <bdi>{board.nameOf(member)}</bdi>
           </span>
         ))}
       </div>
-      <small>
-        <Prose text={delayOf(table) ?? 'Each player shuffles, and proves that no card has changed.'} />
-      </small>
+      <small>Each player shuffles, and proves that no card has changed.</small>
     </section>
   );
 }

@@ -1,17 +1,18 @@
-import { startPage } from '../../../template-group/page/app.tsx';
-import { TERMS } from '../game.ts';
+import { mountTable } from 'quorumcast/screens';
+import { createRoot } from 'react-dom/client';
 import { computeInWorker } from '../lib/in-worker.ts';
-import { openTable } from '../table.ts';
-import { Board, Rules, Welcome } from './board.tsx';
+import { tableOptions } from '../table.ts';
+import { Rules, Stage, Welcome } from './board.tsx';
 import { localCache } from './cache.ts';
 
-await startPage({
-  title: 'Thirty-One',
-  terms: TERMS,
-  phonesCommand: 'npm run cards -- --phones',
-  open: (place, invitation, onChange) =>
-    openTable({ ...place, cache: localCache, compute: computeInWorker() }, invitation, onChange),
-  Welcome,
-  Rules,
-  Board,
+const byId = (id: string) => document.getElementById(id) as HTMLElement;
+createRoot(byId('welcome')).render(<Welcome />);
+createRoot(byId('rules')).render(<Rules />);
+const root = createRoot(byId('game'));
+
+mountTable(byId('table'), {
+  ...tableOptions({ cache: localCache, compute: computeInWorker() }),
+  relay: import.meta.env.VITE_RELAY || undefined,
+  relays: import.meta.env.VITE_RELAYS?.match(/[^\s,]+/g) ?? undefined,
+  onChange: (board) => root.render(<Stage board={board} />),
 });

@@ -1,23 +1,23 @@
 // The table while the players move.
-import { type ReactNode, useState } from 'react';
-import { Action, Prose } from '../../../template-group/page/parts.tsx';
-import { presenceAt } from '../../../template-group/page/presence.ts';
-import { delayOf, listOf, STOPPED } from '../../../template-group/page/words.ts';
-import { type Game, type Move, scoreOf, swap } from '../game.ts';
+import { type ReactNode, useEffect, useState } from 'react';
+import { type Move, scoreOf, swap, type View } from '../game.ts';
 import type { Back } from '../lib/cards.ts';
-import type { Table } from '../table.ts';
 import { Card, cardName, Fan, scoreText } from './card.tsx';
+import { type CardsBoard, nameIn, Prose, STOPPED } from './prose.tsx';
+
+/** An ordinary step between two moves takes less than this. */
+const MOMENT_MS = 3_000;
 
 interface Props {
-  readonly table: Table;
-  readonly game: Game;
+  readonly board: CardsBoard;
+  readonly game: View;
 }
 
-function newsOf({ table, game: { last, knocker, number, hands, middle, open } }: Props): string {
+function newsOf({ board, game: { last, knocker, number, hands, middle, open } }: Props): string {
   if (last === undefined) return `Hand ${number} is dealt.`;
   if (last.isRenewed) return 'All have passed, so the middle is new.';
-  const { player, move = 'late' } = last;
-  const who = player === table.status().member ? 'You' : listOf(table, [player]);
+  const { player, move = 'invalid' } = last;
+  const who = player === board.member ? 'You' : nameIn(board, player);
   // Both sides of a swap have lain in the middle, so they are open.
   const named = (...backs: Back[]): string =>
     backs
@@ -30,25 +30,23 @@ function newsOf({ table, game: { last, knocker, number, hands, middle, open } }:
   if (move === 'all') return `${who} swapped all three for ${named(...hand)}.`;
   const deeds = {
     'give up': 'gave up',
-    late: 'ran out of time',
+    invalid: 'missed the move',
     pass: 'passed',
     knock: player === knocker ? 'knocked' : 'passed',
   };
   return `${who} ${deeds[move]}.`;
 }
 
-export function Turn({ table, game }: Props): ReactNode {
-  const { state } = table;
-  const { member = '' } = table.status();
+export function Turn({ board, game }: Props): ReactNode {
+  const { member = '', isStopped } = board;
   const { turn, knocker, player = '' } = game;
-  const answer = state.move?.answer;
-  const isStopped = presenceAt(table).halt !== undefined;
+  const answer = board.move?.answer;
   const isPlayer = game.hands.has(member) && !game.gaveUp.includes(member);
   const [picked, setPicked] = useState<{ turn: number; give?: number; take?: number }>({ turn });
   const { give, take } = picked.turn === turn ? picked : {};
   const chosen = give === undefined || take === undefined ? undefined : { give, take };
   const valuesOf = (backs: readonly Back[] = []): number[] =>
-    backs.flatMap((back) => game.open.get(back) ?? state.dealt?.get(back) ?? []);
+    backs.flatMap((back) => game.open.get(back) ?? game.dealt.get(back) ?? []);
   const hand = valuesOf(game.hands.get(member));
   const middle = valuesOf(game.middle);
 
@@ -73,12 +71,25 @@ export function Turn({ table, game }: Props): ReactNode {
     ));
   }
 
-  const isThinking = state.move !== undefined && state.move.awaited.length > 0;
-  const delay = answer ? undefined : delayOf(table);
-  let heading = player === member ? 'Your turn' : `${listOf(table, [player])} is playing`;
+  function buttonFor(move: Move | undefined, text: string, className?: string): ReactNode {
+    // It is never `disabled` in HTML, which would drop the keyboard's focus.
+    return (
+      <button
+        type="button"
+        className={className}
+        aria-disabled={!answer || move === undefined}
+        onClick={() => move && answer?.(move)}
+      >
+        <Prose text={text} />
+      </button>
+    );
+  }
+
+  const isAwaited = board.move?.awaited.includes(player) === true;
+  const isHeldUp = useIsHeldUp(player === member ? answer !== undefined : isAwaited);
+  let heading = player === member ? 'Your turn' : `${nameIn(board, player)} is playing`;
   // After a move, any member can withhold its shares.
-  if (delay !== undefined && !isThinking) heading = 'Turning cards up…';
-  else if (delay !== undefined && player === member) heading = 'One moment…';
+  if (isHeldUp) heading = isAwaited ? 'One moment…' : 'Turning cards up…';
   if (isStopped) heading = STOPPED;
   const lastMoves = knocker ? ' Last moves!' : '';
   return (
@@ -87,7 +98,7 @@ export function Turn({ table, game }: Props): ReactNode {
         <h2>
           <Prose text={heading} />
         </h2>
-        <Opponents table={table} game={game} />
+        <Opponents board={board} game={game} />
         <fieldset id="middle" aria-label="The middle">
           <span className="card back" role="img" aria-label={`${game.stock.length} cards in the stock`}>
             <b>{game.stock.length}</b>
@@ -95,7 +106,7 @@ export function Turn({ table, game }: Props): ReactNode {
           {cardsTo('take', middle)}
         </fieldset>
         <p role="status" className="news">
-          <Prose text={newsOf({ table, game })} />
+          <Prose text={newsOf({ board, game })} />
           <span className="spoken">
             <Prose text={` The middle has ${middle.map(cardName).join(', ')}. ${heading}.${lastMoves}`} />
           </span>
@@ -116,38 +127,38 @@ export function Turn({ table, game }: Props): ReactNode {
       </section>
       {isPlayer && (answer || !isStopped) && (
         <div id="moves">
-          <Action look="main" disabled={!answer || !chosen} run={() => chosen && answer?.(chosen)}>
-            {chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Pick a card in each row to swap'}
-          </Action>
-          <Action disabled={!answer} run={() => answer?.('all')}>
-            Swap all
-          </Action>
-          <Action disabled={!answer} run={() => answer?.('pass')}>
-            Pass
-          </Action>
-          <Action disabled={!answer || knocker !== undefined} run={() => answer?.('knock')}>
-            Knock
-          </Action>
+          {buttonFor(
+            chosen,
+            chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Pick a card in each row to swap',
+            'main',
+          )}
+          {buttonFor('all', 'Swap all')}
+          {buttonFor('pass', 'Pass')}
+          {buttonFor(knocker === undefined ? 'knock' : undefined, 'Knock')}
         </div>
-      )}
-      {delay && (
-        <small className="aside">
-          <Prose text={delay} />
-        </small>
       )}
     </>
   );
 }
 
+/** Whether nobody has been thinking for a while. */
+function useIsHeldUp(isThinking: boolean): boolean {
+  const [isHeldUp, setHeldUp] = useState(false);
+  useEffect(() => {
+    if (isThinking) return setHeldUp(false);
+    const timer = setTimeout(() => setHeldUp(true), MOMENT_MS);
+    return () => clearTimeout(timer);
+  }, [isThinking]);
+  return isHeldUp && !isThinking;
+}
+
 /** The others, beginning with the one who moves after this player. */
-function Opponents({ table, game }: Props): ReactNode {
+function Opponents({ board, game }: Props): ReactNode {
   const members = [...game.hands.keys()];
-  const own = members.indexOf(table.status().member ?? '');
+  const own = members.indexOf(board.member ?? '');
   const others = own < 0 ? members : [...members.slice(own + 1), ...members.slice(0, own)];
-  const { away, checking } = presenceAt(table);
   function noteOn(member: string): string {
-    if (checking.includes(member)) return 'checking the code';
-    if (away.includes(member)) return 'away';
+    if (board.standings.some((row) => row.member === member && row.isAway)) return 'away';
     if (game.gaveUp.includes(member)) return 'gave up';
     return member === game.knocker ? 'knocked' : '';
   }
@@ -157,7 +168,7 @@ function Opponents({ table, game }: Props): ReactNode {
         <div key={member}>
           <Fan />
           <bdi aria-current={member === game.player} translate="no">
-            {table.nameOf(member)}
+            {board.nameOf(member)}
           </bdi>
           <small>{noteOn(member)}</small>
         </div>

@@ -1,7 +1,8 @@
 // One player in a process of its own. It plays through the relay, and tells its parent only what to print.
 import { once } from 'node:events';
 import { generateKey, type JoinedGroup, joinGroup, webSocketTransport } from 'quorumcast/group';
-import { faceOf, type Game, type Move, playHand, scoreOf, swap, type View } from '../game.ts';
+import { type Game, runGame } from 'quorumcast/screens';
+import { faceOf, type Move, playHand, resultOf, scoreOf, swap, type View } from '../game.ts';
 import { type Back, CheatError, LIMITS, openCards } from '../lib/cards.ts';
 import { computeHere } from '../lib/jobs.ts';
 import { withAceUpTheSleeve } from './liar.ts';
@@ -45,44 +46,43 @@ function chooseMove(hand: readonly number[], middle: readonly number[], mayKnock
 
 async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
   const me = group.name;
-  let game: Game;
-  let dealt = new Map<Back, number>();
+  let hand: View | undefined;
   const valuesOf = (backs: readonly Back[] = []): number[] =>
-    backs.flatMap((back) => game.open.get(back) ?? dealt.get(back) ?? []);
+    backs.flatMap((back) => hand?.open.get(back) ?? hand?.dealt.get(back) ?? []);
   const answered = new Set<string>();
-  const view: View = {
-    show(shown) {
-      game = shown;
-      const score = game.scores?.get(me);
-      if (score === undefined) return;
-      const hasWon = score === Math.max(...(game.scores?.values() ?? []));
-      say(`shows ${textOf(valuesOf(game.hands.get(me)))}: ${score} points${hasWon ? ', and wins' : ''}`);
-    },
-    onDealt(values) {
-      dealt = values;
-      say(`holds ${textOf([...values.values()])}, which no other player can read`);
-    },
-    onMove({ topic, answer }) {
-      if (answer === undefined || answered.has(topic)) return;
-      answered.add(topic);
-      const [hand, middle] = [game.hands.get(me), game.middle].map(valuesOf);
-      const move = chooseMove(hand, middle, game.knocker === undefined);
-      const deed =
-        typeof move === 'object'
-          ? `swaps ${textOf([hand[move.give]])} for ${textOf([middle[move.take]])}`
-          : { all: 'swaps all three', knock: 'knocks', pass: 'passes' }[move];
-      say(`sees ${textOf(middle)} in the middle, and ${deed}`);
-      void answer(move);
-    },
-  };
+  function show(view: View): void {
+    if (view.dealt.size > 0 && !hand?.dealt.size)
+      say(`holds ${textOf([...view.dealt.values()])}, which no other player can read`);
+    hand = view;
+    const score = view.scores?.get(me);
+    if (score === undefined) return;
+    const hasWon = resultOf(view).winners?.includes(me);
+    say(`shows ${textOf(valuesOf(view.hands.get(me)))}: ${score} points${hasWon ? ', and wins' : ''}`);
+  }
+  function nextMove(): Move {
+    const [own, middle] = [hand?.hands.get(me), hand?.middle].map(valuesOf);
+    const move = chooseMove(own, middle, hand?.knocker === undefined);
+    const deed =
+      typeof move === 'object'
+        ? `swaps ${textOf([own[move.give]])} for ${textOf([middle[move.take]])}`
+        : { all: 'swaps all three', knock: 'knocks', pass: 'passes' }[move];
+    say(`sees ${textOf(middle)} in the middle, and ${deed}`);
+    return move;
+  }
   const cards = await openCards(group, {
     compute: isLiar ? withAceUpTheSleeve : computeHere,
     onShuffle(member) {
       const deed = isLiar ? 'slips in an A♥' : 'proves that none has changed';
-      if (member === me) say(`shuffles the ${game.scores ? 'votes' : 'cards'}, and ${deed}`);
+      if (member === me) say(`shuffles the ${hand?.scores ? 'votes' : 'cards'}, and ${deed}`);
     },
   });
-  const { hands, scores = [] } = await playHand(group, cards, view, 1);
+  const rules = async (_: JoinedGroup, game: Game<View, Move>) =>
+    resultOf(await playHand(group, cards, { ...game, show }));
+  const { scores = [] } = await runGame(group, { number: 1, players: group.members }, rules, ({ move }) => {
+    if (move?.answer === undefined || answered.has(move.topic)) return;
+    answered.add(move.topic);
+    void move.answer(nextMove());
+  });
   const { counts = [] } = await cards.ballot('again', {
     choices: ['yes', 'no'],
     timeoutMs: 600_000,
@@ -94,7 +94,7 @@ async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
     },
   });
   return {
-    hands: byName([...hands].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
+    hands: byName([...(hand?.hands ?? [])].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
     scores: byName(scores),
     votes: Object.fromEntries(counts),
   };

@@ -1,11 +1,9 @@
 // The page of examples/cards at 360 × 640 pixels, played by keyboard. With SCREENSHOTS=FOLDER the tests save a picture of each scene.
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { TERMS } from '../../../examples/cards/game.ts';
 import { computeHere } from '../../../examples/cards/lib/jobs.ts';
-import { openTable } from '../../../examples/cards/table.ts';
+import { tableOptions } from '../../../examples/cards/table.ts';
 import { withAceUpTheSleeve } from '../../../examples/cards/terminal/liar.ts';
-import { invite } from '../../../template-group/seat.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { serve } from '../../kit/dice.ts';
 import { missingEngines, openIn } from '../../kit/engines.ts';
@@ -23,12 +21,12 @@ const openTab = useBrowser();
 /** Serves the page, and seats a player in Chromium, which translates the page, beside players in Node, which pass whenever they may. */
 async function openWith(names: string[], { compute = computeHere, colorScheme = 'light' } = {}) {
   const { url } = await serve(ROOT, ['node', 'examples/cards/main.mjs', '--serve'], { PORT: '0', TMPDIR });
-  const settings = {
-    relay: `${url.replace('http', 'ws')}relay/`,
-    storage: 'memory',
-    compute,
-  };
-  const others = await seatAll({ TERMS, invite, openTable }, settings, names, acceptAndAnswer('pass'));
+  const { unanimousUpTo, group, ...game } = tableOptions({ compute });
+  const place = { relay: `${url.replace('http', 'ws')}relay/`, storage: 'memory', unanimousUpTo, group };
+  // Whoever accepts a list at once leaves the others no time to make digits.
+  let hasCompared = false;
+  const act = (seat) => hasCompared && acceptAndAnswer('pass')(seat);
+  const others = await seatAll(game, place, names, act);
   const viewport = { width: 360, height: 640 };
   const { page, complaints, strangers } = await openTab(url, {
     viewport,
@@ -39,7 +37,9 @@ async function openWith(names: string[], { compute = computeHere, colorScheme = 
   page.setDefaultTimeout(PATIENT.timeout);
   // The table logs what the rules throw.
   onTestFinished(() =>
-    expect([...complaints.filter((text) => !text.includes('invalid shuffle')), ...strangers]).toEqual([]),
+    expect([...complaints.filter((text) => !text.includes('this hand cannot go on')), ...strangers]).toEqual(
+      [],
+    ),
   );
   await page.addInitScript(recordJobs);
   await page.addInitScript(`setInterval(() => document.body && (${translate})(document), 100)`);
@@ -54,6 +54,8 @@ async function openWith(names: string[], { compute = computeHere, colorScheme = 
   async function start(count = names.length + 1) {
     await startTable(others[0], count);
     await press('Yes to both: play');
+    hasCompared = true;
+    for (const seat of others) act(seat);
   }
   return { page, press, link, others, start };
 }
@@ -108,7 +110,7 @@ test(
         200,
       );
     });
-    await page.locator('h2', { hasText: /Ben. is shuffling/ }).waitFor();
+    await page.locator('h2', { hasText: /Ben is shuffling/ }).waitFor();
     await inspect(page, 'shuffling');
     release();
 
@@ -116,7 +118,7 @@ test(
     await second.see('#hand');
     const hand = await page.evaluate(cardsIn, '#hand');
     const middle = await page.evaluate(cardsIn, '#middle');
-    const cardsSeen = async () => new Set([...hand, ...(await second.evaluate(cardsIn, 'main'))]).size;
+    const cardsSeen = async () => new Set([...hand, ...(await second.evaluate(cardsIn, '#game'))]).size;
     await expect.poll(cardsSeen).toBe(9);
     expect(await page.evaluate('[...jobs]')).toEqual(
       expect.arrayContaining(['shuffle', 'checkShuffle', 'giveShares', 'checkShares']),
@@ -140,15 +142,16 @@ test(
     await page.locator('#break').waitFor();
     await inspect(page, 'showdown');
     await second.see('#break');
+    expect(await second.evaluate(cardsIn, '#showdown')).toEqual(await page.evaluate(cardsIn, '#showdown'));
     await second.reload();
     await second.click('button', 'Sit out');
-    expect(await second.evaluate(cardsIn, '#showdown')).toEqual(await page.evaluate(cardsIn, '#showdown'));
     await others[0].ready();
     await press('Play again');
     await second.see('small', 'You are out of this hand');
-    page.on('dialog', (dialog) => dialog.accept());
-    await press('Give up');
-    await page.locator('#showdown', { hasText: /Ben. wins.*gave up/ }).waitFor();
+    await page.locator('summary', { hasText: 'Give up' }).press('Enter');
+    await press('Yes, give up');
+    await page.locator('#result', { hasText: /Ben.? wins/ }).waitFor();
+    await page.locator('#showdown', { hasText: /Ben.*Zoë.*gave up/ }).waitFor();
     await page.locator('#break').waitFor();
     await inspect(page, 'end');
   },
@@ -157,7 +160,7 @@ test(
 test('a cheat is named by its typed name, and nothing is dealt again', SLOW, async () => {
   const { page, start } = await openWith(['<img src=x>'], { compute: withAceUpTheSleeve });
   await start();
-  await page.locator('h2', { hasText: /<img src=x>. has sent an invalid shuffle/ }).waitFor();
+  await page.locator('h2', { hasText: /<img src=x> has sent an invalid shuffle/ }).waitFor();
   await page.getByRole('button', { name: 'Open a new table' }).waitFor();
   expect(await page.evaluate('[...jobs]')).not.toContain('giveShares');
   await inspect(page, 'cheat');

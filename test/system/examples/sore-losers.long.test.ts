@@ -1,10 +1,13 @@
 // ben is losing a game, and tries to win it while anna has walked away from her page.
 import { expect, test } from 'vitest';
+import { playHand } from '../../../examples/cards/game.ts';
+import { LIMITS, openCards } from '../../../examples/cards/lib/cards.ts';
+import { ASK } from '../../../src/group/ask/ask.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 import { runGame } from '../../../src/screens/game/run-game.ts';
 import { playDice, TURN_MS } from '../../../template-group/game.ts';
 
-const DUEL = { members: ['anna', 'ben'], group: { unanimous: true } };
+const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS } };
 
 /** `before` precedes each of ben's moves, and `groupOf` replaces what his rules take for the group. */
 const TRICKS = [
@@ -12,7 +15,10 @@ const TRICKS = [
   { trick: 'reloads', before: (player) => player.reloads < 2 && player.reload() },
   {
     trick: "says that anna's time is up",
-    groupOf: (group) => ({ ...group, status: () => ({ ...group.status(), unanimous: false }) }),
+    groupOf: (group) => ({
+      ...group,
+      [ASK]: (topic, options) => group[ASK](topic, { ...options, timeoutMs: 900 }),
+    }),
   },
 ];
 
@@ -40,4 +46,14 @@ test.each(TRICKS)('anna loses no roll of the dice if ben $trick', async (trick) 
   const random = (topic) => ({ anna: 6, ben: 5 })[topic.split(' ').at(-2)];
   const { scores } = await duel(playDice, rollOnce, { random }, trick);
   expect(Object.fromEntries(scores)).toEqual({ anna: 18, ben: 15 });
+});
+
+test.each(TRICKS)('anna keeps her last move at cards if ben $trick', async (trick) => {
+  async function play(group, game) {
+    const { last } = await playHand(group, await openCards(group), game, [...Array(9).keys()]);
+    return { winners: last.move === 'all' ? [last.player] : [] };
+  }
+  const moveAt = ({ turn }) => (turn === 0 ? 'knock' : 'all');
+  const benBegins = () => 1;
+  expect(await duel(play, moveAt, { random: benBegins }, trick)).toEqual({ winners: ['anna'] });
 });

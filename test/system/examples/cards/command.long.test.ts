@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../../kit/cli.ts';
 import { serve } from '../../../kit/dice.ts';
 import { canMakeNetwork, makeNetwork } from '../../../kit/namespaces.ts';
-import { ROOT } from '../../../kit/tree.ts';
+import { ROOT, read, tree } from '../../../kit/tree.ts';
 
 const TMPDIR = temporaryFolder();
 
@@ -56,6 +56,26 @@ test('--phones serves the page with HTTPS until Ctrl-C', { skip: !canMakeNetwork
   const get = `https.get('${url}', { rejectUnauthorized: false }, (page) => page.pipe(process.stdout))`;
   expect(phone.run('node', '-e', get)).toContain('<title>Thirty-One</title>');
   expect(await stop('SIGINT')).toBe(0);
+});
+
+test('--serve builds the relays of the environment into the page, and serves nothing else', async () => {
+  const relays = { VITE_RELAY: 'ws://127.0.0.1:1/first', VITE_RELAYS: 'ws://127.0.0.1:1/second' };
+  const { url, stop } = await serve(ROOT, ['node', 'examples/cards/main.mjs', '--serve'], {
+    PORT: '0',
+    ...relays,
+  });
+  const page = await (await fetch(url)).text();
+  const script = await (await fetch(new URL(/src="(.*?)"/.exec(page)[1], url))).text();
+  expect(Object.values(relays).filter((relay) => !script.includes(relay))).toEqual([]);
+  expect(await (await fetch(`${url}%23link?player=2`)).text()).toBe(page);
+  for (const path of ['main.tsx', 'certificate.crt']) expect((await fetch(url + path)).status).toBe(404);
+  expect(await stop('SIGTERM')).toBe(0);
+});
+
+test('the example imports nothing from the template, and its copy of the certificates is current', () => {
+  const code = tree('examples/cards').filter((path) => !path.endsWith('.md'));
+  expect(code.filter((path) => read(path).includes('template-group'))).toEqual([]);
+  expect(read('examples/cards/server/certificate.js')).toBe(read('template-group/server/certificate.js'));
 });
 
 test.each(['--lair', '--serve --liar', 'three'])('%s is wrong usage', async (line) => {

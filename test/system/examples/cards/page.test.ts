@@ -1,9 +1,7 @@
 // What the cards page says in each state of a table. Every screen is also drawn on a translated page, which must read alike.
 import { expect, test } from 'vitest';
-import { TERMS } from '../../../../examples/cards/game.ts';
-import { CheatError } from '../../../../examples/cards/lib/cards.ts';
-import { Board, Rules } from '../../../../examples/cards/page/board.tsx';
-import { AtTable } from '../../../../template-group/page/app.tsx';
+import { VERSION } from '../../../../examples/cards/game.ts';
+import { Stage } from '../../../../examples/cards/page/board.tsx';
 import { openPage } from '../../../kit/screens.ts';
 
 const NAMES = ['Anna', 'Ben', 'Liar'];
@@ -17,12 +15,19 @@ const game = {
   middle: [...'abc'],
   stock: [],
   gaveUp: [],
+  dealt: new Map(),
   open: new Map([...'abcdef'].map((back, value) => [back, value])),
 };
 const ended = { ...game, scores: new Map([ANNA, BEN, LIAR].map((member, at) => [member, 20 + at])) };
 
-const open = () => openPage(AtTable, { terms: TERMS, Board, Rules, phonesCommand: 'phones' }, NAMES);
-const caught = () => ({ error: new CheatError(LIAR, 'key') });
+/** Of a `state`, `move` and `error` go to the seat, and the rest is the view. */
+function open() {
+  const page = openPage({ version: VERSION, Board: Stage }, NAMES);
+  const show = (status, { move, error, game: hand, ...view }) =>
+    page.show(status, { move, error, view: { members: [ANNA, BEN, LIAR], hand, ...view } });
+  return { ...page, show };
+}
+const caught = () => ({ caught: { cheat: LIAR, kind: 'key' }, error: new Error('this hand cannot go on') });
 
 test.each([
   ['a shuffle', () => ({ game, shuffler: LIAR })],
@@ -52,7 +57,7 @@ test('a translated page shows each step of a hand, and keeps the ranks of cards'
     [moved('pass', { hands: betterHand }), 'You have 24 points'],
     [moved('knock', { knocker: BEN }), 'You have 30 points · Last moves!'],
     [moved('give up', { gaveUp: [BEN] }), 'Ben gave up.'],
-    [{ game: ended }, 'Liar wins'],
+    [{ game: ended }, 'Liar10JQ22Ben'],
   ]) {
     expect(await show(PLAYING, state)).toContain(text);
     expect(translatable()).not.toMatch(/\b[JQ]\b/);
@@ -66,11 +71,11 @@ test.each([ANNA, BEN])(
     const turn = /Your turn|is playing/;
     const showWith = (move) => show(WAITING, { game: { ...game, player }, move });
     expect(await showWith({ awaited: [player] })).toMatch(turn);
-    await after(5);
     // After a reload the page never hears of a closed question.
     for (const move of [{ awaited: [] }, undefined]) {
-      expect(await showWith(move)).toContain('Waiting for Liar');
-      expect(await showWith(move)).not.toMatch(turn);
+      await showWith(move);
+      expect(await after(5)).toMatch(/Turning cards up.*Waiting for Liar/);
+      expect(await after(0)).not.toMatch(turn);
     }
   },
 );
@@ -83,14 +88,13 @@ test('nobody reads "Your turn" together with "Waiting for"', async () => {
   expect(await after(5)).toContain('Your turn');
   expect(await after(0)).not.toContain('Waiting for');
   expect(await showWith(undefined)).toContain('Waiting for Liar');
-  expect(await after(0)).not.toContain('Your turn');
+  expect(await after(3)).not.toContain('Your turn');
 });
 
 test.each([
   ['the keys', undefined, 'The game has stopped'],
   ['the shuffle', game, 'The game has stopped'],
   ['a turn', { ...game, player: LIAR }, 'The game has stopped'],
-  ['the result', ended, 'Liar wins'],
 ])('a connected liar that stalls %s makes the page offer a new table', async (_, shown, heading) => {
   const { show, after, button, main } = open();
   await show(PLAYING, { game: shown });
@@ -106,7 +110,7 @@ test('a cheat cannot hide behind the name Nobody, and nothing is dealt again', a
   const { show, main, button } = open();
   await show({ ...PLAYING, seats: { Liar: { name: 'Nobody' } } }, caught());
   expect(main.querySelector('#cheat .name').textContent).toContain('Nobody');
-  expect([button('Try again'), button('Play again')]).toEqual([undefined, undefined]);
+  expect(button('Play again')).toBeUndefined();
   expect(button('Open a new table')).toBeDefined();
 });
 
@@ -117,16 +121,13 @@ test('whoever sits out sees all players, and has no moves', async () => {
   expect([main.querySelectorAll('#opponents bdi').length, button('Pass')]).toEqual([2, undefined]);
 });
 
-test('after a reload, a break shows the cards of the last hand and the wins', async () => {
-  const { show, main, tap } = open();
-  const rows = [
-    { name: 'Ben', wins: 2, last: { hasWon: true, score: 30.5, shown: [0, 8, 16] } },
-    { name: 'Liar', wins: 1, last: { hasWon: false } },
-    { name: 'Zoë', wins: 1 },
-  ];
-  expect(await show({ result: { rules: TERMS.rules, rows } })).toMatch(
-    /Ben winsBen2 wins77730½Liar1 wingave up.*Former players: Zoë with 1 win/,
-  );
-  expect(main.querySelector('#showdown svg').getAttribute('aria-label')).toBe('7 of clubs');
-  expect(await tap('Play again')).toEqual([['ready']]);
+test('a break shows the cards of the last hand, and hides those of a player who has given up', async () => {
+  const { main, seat, after } = open();
+  const scores = new Map([
+    [ANNA, 30],
+    [BEN, 30.5],
+  ]);
+  seat.set({}, { view: { hand: { ...game, gaveUp: [LIAR], scores } }, standings: {} });
+  expect(await after(0)).toContain('Ben10JQ30½Anna10JQ30Liargave up');
+  expect(main.querySelector('#showdown .winner bdi').textContent).toBe('Ben');
 });
