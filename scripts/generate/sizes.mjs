@@ -16,7 +16,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const README = join(ROOT, 'README.md');
 const BLOCK = /(?<=<!-- sizes: npm run sizes -->\n)[\s\S]*?(?=<!-- end of sizes -->)/;
 /** The entry points for the pages of groups. */
-const ENTRIES = ['group', 'lobby'];
+const ENTRIES = ['group', 'lobby', 'screens'];
 
 /** All exports of an entry point with its dependencies, minified and compressed. @param {string} entry */
 async function kilobytesOf(entry) {
