@@ -76,8 +76,23 @@ export function openPage({ version, Board = () => null }, names?: string[]) {
   vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] });
   const html = '<main><div id="screens"></div><div id="game"></div></main>';
   const windows = [0, 1].map(() => new JSDOM(html, { url: 'https://dice.example/' }).window);
-  for (const name of ['window', 'document', 'location', 'localStorage', 'AbortController'])
+  for (const name of [
+    'window',
+    'document',
+    'location',
+    'localStorage',
+    'AbortController',
+    'MutationObserver',
+  ])
     vi.stubGlobal(name, windows[0][name]);
+  for (const name of ['addEventListener', 'removeEventListener']) vi.stubGlobal(name, () => {});
+  vi.stubGlobal(
+    'ResizeObserver',
+    class {
+      observe() {}
+      disconnect() {}
+    },
+  );
   vi.stubGlobal('IS_REACT_ACT_ENVIRONMENT', true);
   // Node's digest ends on another thread, so one page could have its result before the other.
   const digest = vi
@@ -119,6 +134,7 @@ export function openPage({ version, Board = () => null }, names?: string[]) {
     );
   return {
     main,
+    windows,
     seat,
     button,
     /** What a translator would change. */

@@ -141,3 +141,53 @@ test('a knocker makes new digits only by a tap', async () => {
   await tap('Somebody has no digits');
   expect(await after(0)).toContain('CCCC DDDD');
 });
+
+test('a list of one that is not certified has no Yes, since nobody could confirm it', async () => {
+  const { ask, after, tap } = open(['Anna'], false);
+  await ask({ own: NONE });
+  const text = await after(10);
+  expect(text).toContain('nobody can confirm it');
+  expect(text).not.toMatch(/Yes to|long code/);
+  expect(await tap('Refuse this list')).toEqual([['answer', false]]);
+  expect(await ask({ own: DIGITS })).toContain('only if your other device has shown 482 913');
+});
+
+test.each([
+  ['has read them out', [], false],
+  ['has read the long code instead', ['Somebody has no digits', 'Back to the digits'], true],
+])('a newcomer who %s is told whether a "same" counts for its digits', async (_, taps, isWarned) => {
+  const { show, tap, seat } = open();
+  await show({ state: 'knocking', code: CODE, checks: { own: DIGITS } }, { hasSat: false });
+  for (const text of taps) await tap(text);
+  const state = { ...seat.state, check: { isFirst: true, roster: seat.status() } };
+  const textWith = (own) => show({ state: 'confirming', checks: { own } }, state);
+  expect((await textWith(DIGITS)).includes('another code does not count')).toBe(isWarned);
+  expect(await textWith({ ...DIGITS, digits: '000111' })).toContain('another code does not count');
+});
+
+test('the owner of a seat is not told to say "same" to a stranger who asks for it', async () => {
+  const knocks = [{ name: 'anna', code: CODE, replaces: 'id-Anna', approvedBy: [] }];
+  const text = await open().show({ knocks, checks: { knocks: { [CODE]: DIGITS } } });
+  expect(text).toMatch(
+    /asks for your seat.*not your own new device, say so, and do not read these digits aloud/,
+  );
+});
+
+test('a button that another knock has pushed along ignores the next tap', async () => {
+  const { show, after, tap, windows } = open();
+  // jsdom has no layout, so a character above an element counts as a pixel.
+  for (const { Element } of windows)
+    Element.prototype.getBoundingClientRect = function () {
+      const above = this.ownerDocument.createRange();
+      above.setStart(this.ownerDocument.body, 0);
+      above.setEndBefore(this);
+      return { top: `${above}`.length, height: this.textContent.length };
+    };
+  const knocks = ['Eva', 'Fay'].map((name) => ({ name, code: name, approvedBy: [] }));
+  await show({ knocks, checks: { knocks: { Eva: COMING, Fay: DIGITS } } });
+  await after(9);
+  await after(1);
+  expect(await tap('Same digits: let Fay in')).toEqual([]);
+  await after(1);
+  expect(await tap('Same digits: let Fay in')).toEqual([['approve', 'Fay']]);
+});

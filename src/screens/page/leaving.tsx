@@ -3,8 +3,9 @@ import type { ComponentChild } from 'preact';
 import { isGameOn, presenceAt } from '../table/presence.ts';
 import type { Seat } from '../table/seat.ts';
 import { removableAt } from './break.tsx';
-import { Action, Fold, type SeatProps, Settled, useHasLasted } from './parts.tsx';
+import { Action, Fold, type SeatProps, useHasLasted } from './parts.tsx';
 import { LastWinners } from './result.tsx';
+import { Settled } from './settled.tsx';
 import { fewOf, listOf, winsAt } from './words.ts';
 
 /** An ordinary farewell takes less than this. */

@@ -1,11 +1,8 @@
 // Small parts of the screens.
-import type { ComponentChild, ComponentChildren } from 'preact';
+import type { ComponentChild, ComponentChildren, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Seat } from '../table/seat.ts';
 import { sentence } from './words.ts';
-
-/** A button that has just appeared or moved ignores taps for this long, since they were meant for another. */
-const SETTLE_MS = 1_000;
 
 export interface SeatProps {
   readonly seat: Seat;
@@ -67,15 +64,22 @@ export function Problem({
   return <p role="alert">{`${sentence(`${error.message}`)} ${sentence(`${error.hint ?? ''}`)}`}</p>;
 }
 
-interface ActionProps {
+export interface ActionProps {
   readonly run: () => unknown;
   readonly look?: 'main' | 'plain' | 'quiet';
   readonly disabled?: boolean;
+  readonly button?: RefObject<HTMLButtonElement | null>;
   readonly children: string;
 }
 
 /** A button that waits for its work, and shows what went wrong. It is never `disabled` in HTML, which would drop the keyboard's focus. */
-export function Action({ run, look = 'plain', disabled = false, children }: ActionProps): ComponentChild {
+export function Action({
+  run,
+  look = 'plain',
+  disabled = false,
+  button,
+  children,
+}: ActionProps): ComponentChild {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
   async function onClick(): Promise<void> {
@@ -87,17 +91,18 @@ export function Action({ run, look = 'plain', disabled = false, children }: Acti
   }
   return (
     <>
-      <button type="button" className={look} aria-disabled={disabled || isBusy} onClick={onClick}>
+      <button
+        type="button"
+        ref={button ?? null}
+        className={look}
+        aria-disabled={disabled || isBusy}
+        onClick={onClick}
+      >
         {children}
       </button>
       <Problem error={error} />
     </>
   );
-}
-
-/** An `Action` that others can make appear or move. Give it a `key` that changes when it moves. */
-export function Settled({ disabled = false, ...rest }: ActionProps): ComponentChild {
-  return <Action {...rest} disabled={!useHasLasted(true, SETTLE_MS) || disabled} />;
 }
 
 interface FoldProps {

@@ -34,6 +34,11 @@ export function checksOfList(status: TableStatus, { fingerprint }: Roster): Chec
   return status.fingerprint === fingerprint ? checksOf(status) : NO_CHECKS;
 }
 
+/** Whoever is left alone has nobody to ask. But liars can sign such a list too, with any result. */
+export function isLeftAlone(status: TableStatus, roster: Roster): boolean {
+  return roster.seats.length === 1 && checksOfList(status, roster).consent !== undefined;
+}
+
 export function shortCodeOfKnock(status: TableStatus, code: string): ShortCode {
   return checksOf(status).knocks[code] ?? NO_CODE;
 }

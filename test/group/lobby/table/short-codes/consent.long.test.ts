@@ -1,6 +1,7 @@
 // When a weaker list needs only consent, and when liars could have signed it.
 import { expect, test } from 'vitest';
 import { CHECKS } from '../../../../../src/group/lobby/table/checks.ts';
+import { isLeftAlone } from '../../../../../src/screens/table/checks.ts';
 import { variants } from '../../../../kit/runs.ts';
 import { asked, CodeScene, checksOf, falseSeat, holderOf, seatFor } from './scene.ts';
 
@@ -91,4 +92,14 @@ test('a list that a page without short codes has stored needs the fingerprint', 
   await scene.until(() => anna.answer);
   await anna.reload();
   expect([anna.status.state, checksOf(anna).consent]).toEqual(['confirming', undefined]);
+});
+
+test('the screens accept a list of one unasked only if it is certified', async () => {
+  const {
+    honest: [anna],
+    forgeFor,
+  } = await decline(3, 1);
+  await forgeFor(anna, { seats: [seatFor(holderOf(anna))] });
+  expect([anna.status.games, anna.status.seats.length]).toEqual([9, 1]);
+  expect(isLeftAlone(anna.status, anna.status)).toBe(false);
 });
