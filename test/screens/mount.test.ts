@@ -36,6 +36,8 @@ test.each([
   [{ seatsMax: 1 }, '`seatsMax` must be an integer from 2 to 12'],
   [{ seatsMin: 5, seatsMax: 4 }, '`seatsMin` must be an integer from 1 to 4'],
   [{ unanimousUpTo: 2 }, '`unanimousUpTo` must be an integer from 3 to 64'],
+  [{ group: 5 }, '`group` of mountTable takes its options as one object'],
+  [{ group: { quota: 1 } }, '`group` of mountTable has no option "quota"'],
   [{ relay: 'https://relay.example/' }, '`relay` must be a wss: or ws: URL'],
   [{ relays: 'wss://relay.example/' }, '`relays` must be a list'],
   [{ relays: ['wss://a.example/, wss://b.example/'] }, 'each of `relays` must be'],

@@ -426,3 +426,41 @@ test('a first list that claims earlier games shows them, since a lying host can 
   expect(await show(status, { check })).toContain('5 games');
   expect(await show(status, { check: { ...check, isFirst: false } })).not.toContain('5 games');
 });
+
+test.each(['break', 'playing'])(
+  'a page that has lost its only relay says so, and blames nobody: %s',
+  async (state) => {
+    const { show, after, seat, button } = open(FOUR);
+    await show({ state, seats: { Ben: AWAY, Cleo: AWAY, Dan: AWAY } }, { view: turnOf('Ben') });
+    seat.status().waitingFor = 'relay';
+    await after(0);
+    for (const seconds of [5, 30]) {
+      const text = await after(seconds);
+      expect(text).toContain('No relay answers');
+      expect(text).not.toMatch(/No connection to|Waiting for (Ben|3)|leave, and ask/);
+    }
+    expect(button('Open a new table')).toBeUndefined();
+  },
+);
+
+test('everybody learns who has given up, during the game and after it', async () => {
+  const { show } = open();
+  expect(await show(PLAYING, { view: turnOf('Ben'), gaveUp: ['id-Anna'] })).toContain('You have given up.');
+  expect(await show({ result: RESULT }, { gaveUp: ['id-Anna'] })).toContain('You have given up.');
+  // It came after the last move, and so did not count.
+  expect(await show({ result: RESULT }, { gaveUp: ['id-Ben'] })).not.toContain('given up');
+  expect(
+    await show({ result: RESULT }, { gaveUp: ['id-Anna'], about: { number: 0, seats: [] } }),
+  ).not.toContain('given up');
+});
+
+test('a board that has failed gets a notice', async () => {
+  expect(await open().show(PLAYING, { boardError: new Error('x is undefined') })).toContain(
+    'The board may be out of date, since drawing it has failed: x is undefined',
+  );
+});
+
+test('a second tab is told in plain words to close the first', async () => {
+  const error = Object.assign(new Error('this member is running'), { code: 'ERR_DATA_DIR_LOCKED' });
+  expect(await open().show({ state: 'ended', error })).toMatch(/^This table is open in another tab/);
+});

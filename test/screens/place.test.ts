@@ -14,6 +14,8 @@ test.each([
   [`#${LINK}.`, true],
   [`#${LINK.slice(0, 40)}`, true],
   [`%23${LINK}`, true],
+  ['#04a1b2c3d4e5', true],
+  [`%23watch-2${LINK}`, true],
   ['', false],
   ['#', false],
   ['#rules', false],

@@ -63,7 +63,8 @@ async function playerAt(urls: string[], { items = new Map(), link = LINK } = {})
   const close = () => sending.abort();
   onTestFinished(close);
   const storage = { getItem: (key) => items.get(key) ?? null, setItem: (key, text) => items.set(key, text) };
-  return { show: await publish(urls, link, SCENE, sending.signal, storage), close };
+  const publisher = await publish(urls, link, SCENE, sending.signal, storage);
+  return { ...publisher, publisher, show: (scene) => publisher.show(() => scene), close };
 }
 
 test('a watcher drops forgeries, garbage, other versions, malformed scenes and replays', async () => {
@@ -136,6 +137,26 @@ test.each([
 ])('a scene that watchers would drop is an error at the player (%#)', async (scene, message) => {
   const { show } = await playerAt([]);
   expect(() => show(scene)).toThrow(message);
+});
+
+test('a player whose scene has failed stops repeating the last one', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const items = new Map();
+  const { show, publisher } = await playerAt([], { items });
+  const stampAfterRepeat = () => void vi.advanceTimersByTime(2_000) ?? [...items.values()].join();
+  show(sceneWith('old'));
+  expect(stampAfterRepeat()).not.toBe(stampAfterRepeat());
+  expect(() => publisher.show(() => JSON.parse('{'))).toThrow(SyntaxError);
+  expect(stampAfterRepeat()).toBe(stampAfterRepeat());
+});
+
+test('a player learns why no relay carries its scenes', async () => {
+  const relay = await openRelay();
+  const { problem } = await playerAt([relay.url]);
+  await expect.poll(problem, PATIENT).toBe('');
+  await relay.close();
+  await expect.poll(problem, PATIENT).not.toBe('');
 });
 
 test.each([

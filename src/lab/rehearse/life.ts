@@ -27,6 +27,8 @@ export interface Wait {
   readonly reader?: object;
   /** How long it may take by design. */
   readonly ms?: number;
+  /** Ends it. A round that its caller has aborted was not forgotten. */
+  readonly signal?: { readonly aborted: boolean } | undefined;
 }
 
 /** Why a run fails. */
@@ -111,7 +113,7 @@ export class Life {
 
   /** An open round that may lack an `await`. Beside older ones the rules have awaited other calls, as in a race. */
   get freshRound(): Wait | undefined {
-    return this.#freshRounds[0];
+    return this.#freshRounds.find(({ signal }) => !signal?.aborted);
   }
 
   beginCallback(): void {

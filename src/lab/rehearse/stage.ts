@@ -196,13 +196,15 @@ export class Stage {
       const open = life.freshRound;
       const aside =
         open === undefined ? '' : `\n${open.what} was still open, so an \`await\` may be missing.`;
+      const { code, hint } = (error ?? {}) as { code?: unknown; hint?: unknown };
+      const advice = code === 'ERR_USAGE' && hint ? `\nHint: ${hint}.` : '';
       // The stack of an error that the group has made may lack the rules.
       const failed = [...life.steps.values()].find(
         (step) => step.error !== undefined && step.site.cause === error,
       );
       life.report(
         'threw',
-        `the rules threw at ${life.label}: ${reasonOf(error)}${aside}`,
+        `the rules threw at ${life.label}: ${reasonOf(error)}${advice}${aside}`,
         failed?.site ?? error,
       );
     }

@@ -55,10 +55,13 @@ function Content({ setup, code, isInvited, seat, failure }: AppProps): Component
   );
 }
 
-function Failure({ error }: { readonly error: Error }): ComponentChild {
+function Failure({ error }: { readonly error: Error & { code?: string } }): ComponentChild {
+  const isLocked = error.code === 'ERR_DATA_DIR_LOCKED';
   return (
     <section>
-      <Problem error={error} />
+      <Problem
+        error={isLocked ? new Error('This table is open in another tab. Play there, or close it.') : error}
+      />
       <Action run={() => location.reload()}>Try again</Action>
       <a href={home()}>Begin a new game</a>
     </section>

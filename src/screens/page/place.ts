@@ -1,9 +1,9 @@
 // The address of this page. Its fragment names the table, or a link for watching.
 
 /** Some mail filters turn a link's # into %23. `joinTable` refuses such a link, and says what to do. */
-const FRAGMENT = /(#|%(25)*23(?=[0-9a-z]{24})).*/i;
-/** Longer than the words of an anchor or a route, so that a link that was cut or wrapped still counts, and gets its error. */
-const INVITATION = /[0-9a-z]{24}/i;
+const FRAGMENT = /(#|%(25)*23(?=[0-9a-z]{24}|watch-\d)).*/i;
+/** A word that is too long for an anchor or a route, or the start of version 1. So a link that was cut or wrapped gets its error. */
+const INVITATION = /[0-9a-z]{24}|^#0[4-7][0-9a-z]{6}/i;
 
 const fragment = (): string => FRAGMENT.exec(location.href)?.[0] ?? '';
 

@@ -65,7 +65,7 @@ export function Link({ seat }: SeatProps): ComponentChild {
 
 /** One of several relays is enough, so only the loss of all is a warning. */
 export function Relays({ seat }: SeatProps): ComponentChild {
-  const { transports = [] } = seat.status();
+  const { waitingFor, transports = [{ connected: waitingFor !== 'relay' }] } = seat.status();
   const down = transports.filter(({ connected }) => !connected).length;
   const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
   if (!useHasLasted(down > 0, PATIENCE_MS)) return null;

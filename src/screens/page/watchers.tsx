@@ -4,9 +4,9 @@ import { useEffect, useState } from 'preact/hooks';
 import { publicBoardOf } from '../table/board.ts';
 import { relaysOf, type Seat, type Setup } from '../table/seat.ts';
 import type { Watchers } from '../table/types.ts';
-import { publish, watch } from '../watch/channel.ts';
+import { type Publisher, publish, watch } from '../watch/channel.ts';
 import { createLink, type WatchLink } from '../watch/link.ts';
-import { Action, Fold, Problem, type SeatProps } from './parts.tsx';
+import { Action, Fold, Problem, type SeatProps, useHasLasted } from './parts.tsx';
 import { Address } from './share.tsx';
 import { useWakeLock } from './wake-lock.ts';
 
@@ -34,7 +34,7 @@ export function useSharing(seat: Seat): Sharing {
   const [member, setMember] = useState<string>();
   const item = watchers && member && `quorumcast/watch/2 ${member}`;
   const [link, setLink] = useState<WatchLink>();
-  const [sender, setSender] = useState<{ show?: (scene: unknown) => void; error?: Error }>({});
+  const [sender, setSender] = useState<{ publisher?: Publisher; error?: Error }>({});
   const seated = state.hasSat ? seat.status().member : undefined;
   useEffect(() => void (seated && setMember(seated)), [seated]);
   useEffect(() => {
@@ -46,19 +46,19 @@ export function useSharing(seat: Seat): Sharing {
     if (link === undefined || watchers === undefined || seated === undefined) return undefined;
     const sending = new AbortController();
     publish(relaysOf(seat), link, watchers.schema, sending.signal, sessionStorage).then(
-      (show) => setSender({ show }),
+      (publisher) => setSender({ publisher }),
       (error) => sending.signal.aborted || setSender({ error }),
     );
     return () => sending.abort();
   }, [link, seated]);
   useEffect(() => {
-    const { show, error } = sender;
+    const { publisher, error } = sender;
     try {
-      show?.(watchers?.sceneOf(publicBoardOf(seat)));
-      if (show && error) setSender({ show });
+      publisher?.show(() => watchers?.sceneOf(publicBoardOf(seat)));
+      if (publisher && error) setSender({ publisher });
     } catch (thrown) {
-      if (show && !error)
-        setSender({ show, error: thrown instanceof Error ? thrown : new Error(`${thrown}`) });
+      if (publisher && !error)
+        setSender({ publisher, error: thrown instanceof Error ? thrown : new Error(`${thrown}`) });
       if (!error) reportError(thrown);
     }
   });
@@ -69,7 +69,9 @@ export function useSharing(seat: Seat): Sharing {
     else localStorage.removeItem(item);
     setLink(storedLink(item));
   }
-  return { link, error: sender.error, toggle };
+  const problem = sender.publisher?.problem() ?? '';
+  const isCutOff = useHasLasted(problem !== '', SILENCE_MS);
+  return { link, error: isCutOff ? new Error(`watchers get nothing: ${problem}`) : sender.error, toggle };
 }
 
 export function ShareWithWatchers({

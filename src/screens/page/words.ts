@@ -33,7 +33,23 @@ export function winsAt(seat: Seat): string {
 /** Says why the game does not move, if the group knows. */
 export function delayOf(seat: Seat): string | undefined {
   const { awaited, halt } = presenceAt(seat);
+  if (seat.status().waitingFor === 'relay') return undefined;
   return awaited.length > 0 && halt === undefined ? `Waiting for ${fewOf(seat, awaited)}` : undefined;
+}
+
+/** Who has given up the running game or the last; empty if nobody has. After the last move it no longer counts. */
+export function resignationsAt(seat: Seat): string {
+  const { games, member } = seat.status();
+  const { about, gaveUp = [], standings } = seat.state;
+  const isOn = isGameOn(seat);
+  if (about?.number !== (isOn ? games + 1 : games)) return '';
+  const rows = isOn ? (standings?.rows ?? []) : rowsAt(seat);
+  const quitters = about.seats
+    .filter((one) => gaveUp.includes(one.member))
+    .filter(({ name }) => !rows.some((row) => row.name === name && row.last?.hasWon));
+  const names = quitters.map((one) => (one.member === member ? 'you' : isolated(one.name)));
+  if (names.length === 0) return '';
+  return sentence(`${joined(names)} ${names.length > 1 || names[0] === 'you' ? 'have' : 'has'} given up`);
 }
 
 /** What stands beside a member's name. */

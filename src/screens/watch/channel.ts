@@ -62,17 +62,21 @@ function encodeScene(schema: Schema<unknown>, json: string | undefined): string 
   return json;
 }
 
-/**
- * Resolves to a function that shows a scene until the next one, or until `signal` aborts. That function throws ERR_USAGE for a scene
- * that watchers would drop.
- */
+export interface Publisher {
+  /** Shows what `sceneOf` returns, until the next call. @throws what that throws, or ERR_USAGE for a scene that watchers would drop */
+  show(sceneOf: () => unknown): void;
+  /** Why no relay carries the scenes; empty while one does. */
+  problem(): string;
+}
+
+/** Sends until `signal` aborts. */
 export async function publish(
   relays: readonly string[],
   link: WatchLink,
   schema: Schema<unknown>,
   signal: AbortSignal,
   storage?: Pick<Storage, 'getItem' | 'setItem'>,
-): Promise<(scene: unknown) => void> {
+): Promise<Publisher> {
   const sign = await signerOf(link);
   const { key, transports } = await channelOf(relays, link.code);
   signal.throwIfAborted();
@@ -96,13 +100,19 @@ export async function publish(
   }
   const timer = setInterval(() => send().catch(console.warn), REPEAT_MS);
   signal.addEventListener('abort', () => clearInterval(timer));
-  return (scene) => {
-    const json = JSON.stringify(scene);
-    if (json === latest && json !== undefined) return;
-    // Watchers must not take an old scene for the present one.
-    latest = undefined;
-    latest = encodeScene(schema, json);
-    send().catch(console.warn);
+  return {
+    show(sceneOf) {
+      const before = latest;
+      // After an error, watchers must not take the old scene for the present one.
+      latest = undefined;
+      const json = JSON.stringify(sceneOf());
+      latest = json === before && json !== undefined ? json : encodeScene(schema, json);
+      if (latest !== before) send().catch(console.warn);
+    },
+    problem() {
+      const states = transports.map((transport) => transport.status());
+      return states.some(({ connected }) => connected) ? '' : (states[0]?.reason ?? '');
+    },
   };
 }
 

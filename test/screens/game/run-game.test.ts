@@ -201,3 +201,11 @@ test('a vote with a silent member ends with its mean', async () => {
     scores: new Map([['anna', 11 / 3]]),
   });
 });
+
+test('a rehearsal of a duel gives the hint of a mistake, and does not blame the questions for giving up', async () => {
+  const rules = (group) =>
+    runGame(group, { number: 1, players: group.members }, async () => new Map(), quick);
+  const { message } = await rehearse(rules, TWO).catch((error) => error);
+  expect(message).toMatch(/must return a plain object.*\n.*winners/);
+  expect(message).not.toContain('may be missing');
+});

@@ -183,11 +183,11 @@ test('a screen shows the scene of a liar as text, and names a damaged link', SLO
   onTestFinished(() => sending.abort());
   const text = '<img src=x>';
   const player = { name: text, note: text, isMarked: true };
-  (await publish([relay], link, SCENE, sending.signal))({
+  (await publish([relay], link, SCENE, sending.signal)).show(() => ({
     headline: text,
     news: text,
     players: [player, player],
-  });
+  }));
   const screen = await open(`${url}#watch-${code}`);
   expect(await screen.textContent('#screen h2')).toBe(text);
   expect(await screen.locator('img').count()).toBe(0);
