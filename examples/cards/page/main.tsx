@@ -4,6 +4,7 @@ import { computeInWorker } from '../lib/in-worker.ts';
 import { tableOptions } from '../table.ts';
 import { Rules, Stage, Welcome } from './board.tsx';
 import { localCache } from './cache.ts';
+import { SCENE, sceneOf, Watching } from './watching.tsx';
 
 const byId = (id: string) => document.getElementById(id) as HTMLElement;
 createRoot(byId('welcome')).render(<Welcome />);
@@ -15,4 +16,9 @@ mountTable(byId('table'), {
   relay: import.meta.env.VITE_RELAY || undefined,
   relays: import.meta.env.VITE_RELAYS?.match(/[^\s,]+/g) ?? undefined,
   onChange: (board) => root.render(<Stage board={board} />),
+  watchers: {
+    schema: SCENE,
+    sceneOf,
+    onChange: (scene, isLive) => root.render(<Watching scene={scene} isLive={isLive} />),
+  },
 });

@@ -8,40 +8,12 @@ import { missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
 import { translate } from '../../kit/translator.ts';
 import { finish, PATIENT } from './dice-players.ts';
+import { see, sit, tap, textOf } from './evening.ts';
 import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
 const PHONE = { viewport: { width: 360, height: 640 }, reducedMotion: 'reduce' };
 const project = join(temporaryFolder(), 'dice');
 const openTab = useBrowser();
-
-// Playwright's pages and the tabs of other engines have only `evaluate` in common.
-const textIn = ([selector]) =>
-  globalThis
-    .queryAll(selector)
-    .map((element) => element.textContent.replace(/[\u2068\u2069]/g, ''))
-    .join(' | ');
-const textOf = (tab, selector: string) => tab.evaluate(textIn, [selector]);
-const see = (tab, selector: string, text: string) =>
-  expect.poll(() => textOf(tab, selector), PATIENT).toContain(text);
-
-function tapIn([text]) {
-  const button = globalThis
-    .queryAll('button:not([aria-disabled=true]), summary')
-    .find(
-      (one) =>
-        one.textContent.replace(/[\u2068\u2069]/g, '') === text &&
-        !one.closest('details:not([open]) > :not(summary)'),
-    );
-  button?.click();
-  return button ? 'tapped' : globalThis.queryAll('.frame')[0]?.innerText;
-}
-const tap = (tab, text: string) => expect.poll(() => tab.evaluate(tapIn, [text]), PATIENT).toBe('tapped');
-
-async function sit(tab, name: string): Promise<void> {
-  await see(tab, 'label', 'Your name');
-  await tab.fill('#name', name);
-  await tap(tab, 'Sit down');
-}
 
 /** The wins of each name, and who has won the last game. */
 const standingsIn = () =>

@@ -2,6 +2,8 @@
 import { expect, test } from 'vitest';
 import { VERSION } from '../../../../examples/cards/game.ts';
 import { Stage } from '../../../../examples/cards/page/board.tsx';
+import { sceneOf } from '../../../../examples/cards/page/watching.tsx';
+import { publicBoardOf } from '../../../../src/screens/table/board.ts';
 import { openPage } from '../../../kit/screens.ts';
 
 const NAMES = ['Anna', 'Ben', 'Liar'];
@@ -130,4 +132,17 @@ test('a break shows the cards of the last hand, and hides those of a player who 
   seat.set({}, { view: { hand: { ...game, gaveUp: [LIAR], scores } }, standings: {} });
   expect(await after(0)).toContain('Ben10JQ30½Anna10JQ30Liargave up');
   expect(main.querySelector('#showdown .winner bdi').textContent).toBe('Ben');
+});
+
+test('watchers get the middle and the showdown, and never a card that was only dealt', async () => {
+  const { show, seat } = open();
+  const hidden = {
+    hands: new Map(game.hands).set(ANNA, [...'xyz']),
+    dealt: new Map([...'xyz'].map((back, at) => [back, 20 + at])),
+  };
+  await show(PLAYING, { game: { ...game, ...hidden, player: BEN } });
+  const { middle, rows } = sceneOf(publicBoardOf(seat));
+  expect([middle, rows.flatMap(({ cards }) => cards)]).toEqual([[0, 1, 2], []]);
+  await show(PLAYING, { game: { ...game, ...hidden, gaveUp: [ANNA], scores: new Map([[BEN, 21]]) } });
+  expect(sceneOf(publicBoardOf(seat)).rows.map(({ cards }) => cards)).toEqual([[], [3, 4, 5], []]);
 });
