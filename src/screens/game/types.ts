@@ -2,7 +2,7 @@
 
 import type { AskOptions, JoinedGroup } from '../../group.ts';
 
-/** A synchronous and pure Standard Schema, such as one of Valibot, zod or ArkType. */
+/** A synchronous and pure Standard Schema, such as one of Valibot, zod or ArkType. Its input and output have the same type. */
 export type Schema<Value> = NonNullable<AskOptions<Value>['schema']>;
 
 /** The rules of one game. Every member runs them, and runs them again from the start after a reload. */
