@@ -149,7 +149,9 @@ test('a list of one that is not certified has no Yes, since nobody could confirm
   expect(text).toContain('nobody can confirm it');
   expect(text).not.toMatch(/Yes to|long code/);
   expect(await tap('Refuse this list')).toEqual([['answer', false]]);
-  expect(await ask({ own: DIGITS })).toContain('only if your other device has shown 482 913');
+  expect(await ask({ own: DIGITS })).toMatch(
+    /only if your other device has shown 482 913(?!.*has no digits)/,
+  );
 });
 
 test.each([

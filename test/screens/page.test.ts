@@ -1,6 +1,6 @@
 // What the screens say and offer in each state of a table, around the dice game. Each is also drawn on a translated page, which must read alike.
 import * as v from 'valibot';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { needsScreen } from '../../src/screens/page/wake-lock.ts';
 import { publicBoardOf } from '../../src/screens/table/board.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
@@ -463,4 +463,45 @@ test('a board that has failed gets a notice', async () => {
 test('a second tab is told in plain words to close the first', async () => {
   const error = Object.assign(new Error('this member is running'), { code: 'ERR_DATA_DIR_LOCKED' });
   expect(await open().show({ state: 'ended', error })).toMatch(/^This table is open in another tab/);
+});
+
+test('knocks cannot move the buttons of a vote, since they are hidden meanwhile', async () => {
+  const { show, after, tap } = open(FOUR);
+  expect(await show({ knocks: [{ name: 'Fay', code: CODE, approvedBy: [] }] })).toContain('Fay asks');
+  await tap('Vote somebody out');
+  expect(await after(1)).not.toContain('Fay asks');
+  await tap('Vote somebody out');
+  expect(await after(1)).toContain('Fay asks');
+});
+
+test('a host removes nobody by a tap on a button that has just come, and a removed guest can ask again', async () => {
+  const { show, after, tap, seat } = open();
+  seat.isHost = true;
+  await show({ state: 'seated' }, { hasSat: false });
+  await tap('Remove somebody');
+  expect(await tap('Remove Ben')).toEqual([]);
+  await after(1);
+  expect(await tap('Remove Ben')).toEqual([['remove', 'id-Ben']]);
+  await show(
+    { state: 'ended', error: Object.assign(new Error('turned away'), { reason: 'removed' }) },
+    { hasSat: false },
+  );
+  vi.stubGlobal('location', { href: location.href, reload() {} });
+  expect(await tap('Ask for a seat again')).toEqual([['leave']]);
+});
+
+test('the result of a list that is neither certified nor confirmed is not shown', async () => {
+  const { show, seat } = open();
+  const check = { isFirst: false, roster: seat.status() };
+  expect(await show({ state: 'confirming', result: RESULT }, { check, isDoubtful: true })).not.toContain(
+    'Ben wins',
+  );
+  const text = await show({ state: 'ended', result: RESULT }, { isLeaving: true, isDoubtful: true });
+  expect(text).toMatch(/^You have left the table(?!.*Zoë)/);
+});
+
+test('a seated player is asked before leaving, also after a reload at a check', async () => {
+  const { show, tap, seat } = open();
+  await show({ state: 'confirming' }, { hasSat: false, check: { isFirst: false, roster: seat.status() } });
+  expect(await tap('Leave')).toEqual([]);
 });

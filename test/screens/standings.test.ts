@@ -50,6 +50,7 @@ test.each([
   ['other rules', dataOf('other')],
   ['a name that is too long as JSON', [row('"'.repeat(65))]],
   ['a name that ends its isolation', [row('Ben\u2069 has cheated')]],
+  ['a name with a line separator', [row('none.\u2028Tap Yes')]],
   ['a name twice', [row('Ben'), row('Ben')]],
   ['negative wins', [row('Ben', -1)]],
   ['too many rows', Array.from({ length: ROWS_MAX + 1 }, (_, at) => row(`${at}`))],

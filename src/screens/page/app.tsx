@@ -1,5 +1,7 @@
 // The frame of the page: which screen shows when, and where the game's slots are.
 import type { ComponentChild } from 'preact';
+import { useState } from 'preact/hooks';
+import type { LobbyError } from '../../lobby.ts';
 import { isGameOn } from '../table/presence.ts';
 import { hasLeft, invite, objectionTo, type Seat, type Setup } from '../table/seat.ts';
 import { useRememberedStandings } from './carried.ts';
@@ -68,12 +70,26 @@ function Failure({ error }: { readonly error: Error & { code?: string } }): Comp
   );
 }
 
+/** The host has turned this key away for good, so only a new one can get a seat. */
+function Removed({ seat }: SeatProps): ComponentChild {
+  return (
+    <section>
+      <p role="alert">The host has removed you from this table.</p>
+      <Action run={() => seat.leave().then(() => location.reload())}>Ask for a seat again</Action>
+      <a href={home()}>Begin a new game</a>
+    </section>
+  );
+}
+
 function AtTable({ seat }: SeatProps): ComponentChild {
   const { state, waitingFor, error } = seat.status();
   const { isLeaving, check } = seat.state;
   useWakeLock(needsScreen(seat));
   useRememberedStandings(seat);
   const sharing = useSharing(seat);
+  const [isVoting, setVoting] = useState(false);
+  if (state === 'ended' && (error as LobbyError | undefined)?.reason === 'removed')
+    return <Removed seat={seat} />;
   if (state === 'ended') return <Failure error={error ?? new Error('This page has closed its table.')} />;
   const isSeated = state === 'break' || state === 'playing';
   const objection = isSeated ? objectionTo(seat.status(), seat.terms) : undefined;
@@ -83,10 +99,10 @@ function AtTable({ seat }: SeatProps): ComponentChild {
         {/* A game that has begun meanwhile may need the leaver, who helps only after a check of its list. */}
         {check && <Checking key={check.roster.fingerprint} seat={seat} check={check} />}
         <Leaving seat={seat} />
-        <VoteOut seat={seat} />
+        <VoteOut seat={seat} onToggle={setVoting} />
         {!check &&
           seat.state.hasSat &&
-          (isGameOn(seat) ? <Stage seat={seat} /> : <LastWinners seat={seat} />)}
+          (isGameOn(seat) ? <Stage seat={seat} isVoting={isVoting} /> : <LastWinners seat={seat} />)}
       </>
     );
   if (objection !== undefined)
@@ -103,11 +119,11 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   return (
     <>
       {waitingFor === 'relay' && !isSeated && <NoRelay seat={seat} />}
-      {isSeated ? <Stage seat={seat} /> : <Entrance seat={seat} />}
+      {isSeated ? <Stage seat={seat} isVoting={isVoting} /> : <Entrance seat={seat} />}
       {(waitingFor !== 'relay' || isSeated) && <Relays seat={seat} />}
       {isSeated ? <About seat={seat} /> : <slot name="rules" />}
       <ShareWithWatchers seat={seat} sharing={sharing} />
-      <VoteOut seat={seat} />
+      <VoteOut seat={seat} onToggle={setVoting} />
       <Exits seat={seat} />
     </>
   );

@@ -1,5 +1,6 @@
 // The ways out of a game and of a table.
 import type { ComponentChild } from 'preact';
+import { useEffect } from 'preact/hooks';
 import { isGameOn, presenceAt } from '../table/presence.ts';
 import type { Seat } from '../table/seat.ts';
 import { removableAt } from './break.tsx';
@@ -16,7 +17,7 @@ function warningAt(seat: Seat): string | undefined {
   const back = 'To come back, you must ask the others to let you in.';
   if (state === 'playing')
     return `${seat.state.giveUp ? 'You give up this game, and' : 'You'} leave when the game has ended. ${back}`;
-  if (seat.state.hasSat) return back;
+  if (seat.state.hasSat || state === 'confirming') return back;
   return seat.isHost && state === 'seated' ? 'This closes the table for everybody.' : undefined;
 }
 
@@ -51,15 +52,20 @@ export function Exits({ seat }: SeatProps): ComponentChild {
 }
 
 /** A player who is connected can hold up every game and every farewell too. Enough votes of the others free that seat. */
-export function VoteOut({ seat }: SeatProps): ComponentChild {
+export function VoteOut({
+  seat,
+  onToggle,
+}: SeatProps & { readonly onToggle: (isOpen: boolean) => void }): ComponentChild {
   const { state, seats, member } = seat.status();
   const { away, spare } = presenceAt(seat);
   const removable = removableAt(seat);
   const others = seats.filter((one) => one.member !== member && !removable.includes(one.member));
   const isBreak = state === 'break' || (state === 'leaving' && !isGameOn(seat));
-  if (!isBreak || member === undefined || spare === 0 || away.length > spare) return null;
+  const isOffered = isBreak && member !== undefined && spare > 0 && away.length <= spare;
+  useEffect(() => () => onToggle(false), [isOffered, onToggle]);
+  if (!isOffered) return null;
   return (
-    <Fold title="Vote somebody out">
+    <Fold title="Vote somebody out" onToggle={onToggle}>
       <section>
         <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
         {others.map((one, at) => (
@@ -117,7 +123,7 @@ export function Leaving({ seat }: SeatProps): ComponentChild {
 
 /** What somebody who has left still knows of the evening. */
 export function Farewell({ seat }: SeatProps): ComponentChild {
-  const wins = seat.state.hasSat ? winsAt(seat) : '';
+  const wins = seat.state.hasSat && !seat.state.isDoubtful ? winsAt(seat) : '';
   return (
     <>
       {seat.state.hasSat && <LastWinners seat={seat} />}

@@ -2,6 +2,7 @@
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import { Action, Chip, Fold, Problem, type SeatProps } from './parts.tsx';
+import { Settled } from './settled.tsx';
 import { Link } from './share.tsx';
 import { isolated, sentence } from './words.ts';
 
@@ -41,9 +42,9 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
         <Fold title="Remove somebody">
           <section>
             {seats.slice(1).map((guest) => (
-              <Action key={guest.member} run={() => seat.remove(guest.member)}>
+              <Settled key={guest.member} run={() => seat.remove(guest.member)}>
                 {`Remove ${isolated(guest.name)}`}
-              </Action>
+              </Settled>
             ))}
           </section>
         </Fold>

@@ -107,12 +107,14 @@ export function Action({
 
 interface FoldProps {
   readonly title: string;
+  readonly onToggle?: (isOpen: boolean) => void;
   readonly children: ComponentChildren;
 }
 
 /** Content that a tap on its title shows. It scrolls into view then, since most folds are at the end of the page. */
-export function Fold({ title, children }: FoldProps): ComponentChild {
+export function Fold({ title, onToggle, children }: FoldProps): ComponentChild {
   function reveal({ currentTarget }: { readonly currentTarget: HTMLDetailsElement }): void {
+    onToggle?.(currentTarget.open);
     if (currentTarget.open) currentTarget.scrollIntoView({ block: 'nearest' });
   }
   return (

@@ -35,11 +35,12 @@ export function useSharing(seat: Seat): Sharing {
   const item = watchers && member && `quorumcast/watch/2 ${member}`;
   const [link, setLink] = useState<WatchLink>();
   const [sender, setSender] = useState<{ publisher?: Publisher; error?: Error }>({});
-  const seated = state.hasSat ? seat.status().member : undefined;
-  useEffect(() => void (seated && setMember(seated)), [seated]);
+  const own = seat.status().member;
+  const seated = state.hasSat && !state.isDoubtful ? own : undefined;
+  useEffect(() => void (own && setMember(own)), [own]);
   useEffect(() => {
     setLink(storedLink(item));
-    return () => void (item && state.isLeaving && localStorage.removeItem(item));
+    return () => void (item && state.isLeaving && storedLink(item) && localStorage.removeItem(item));
   }, [item, state]);
   useEffect(() => {
     setSender({});
