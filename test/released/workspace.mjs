@@ -111,6 +111,9 @@ export function unpack(release, product, checkout) {
     tools.push(`export const CHECKOUT = ${JSON.stringify(`${pathToFileURL(checkout)}/`)};`);
   }
   writeFileSync(join(folder, 'data/released/tools.mjs'), tools.join('\n'));
+  // Apart from the tools, since jsdom is slow to load.
+  const window = `export * from ${JSON.stringify(import.meta.resolve('./window.mjs'))};`;
+  writeFileSync(join(folder, 'data/released/window.mjs'), window);
   return folder;
 }
 

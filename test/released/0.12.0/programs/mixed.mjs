@@ -1,19 +1,23 @@
 // Pages of this release, and processes and a page of the later one, meet in a lobby and play in its group. Both releases call every round.
 // Each release is host and relay twice: for an ordinary group, of seven or of four, and for a unanimous group of three. Then both relays serve one table.
-// At last both releases spend an evening at `joinTable`, and send bundles to the other's relay.
+// Then both releases spend an evening at `joinTable`, and send bundles to the other's relay. At last they play with the screens.
 import * as inNode from 'quorumcast/group';
 import * as lobbyInNode from 'quorumcast/lobby';
 import * as laterRelay from 'quorumcast/relay';
+import { runGame } from 'quorumcast/screens';
 import * as released from '../data/released/library.mjs';
 import * as releasedRelay from '../data/released/tools.mjs';
 import { STATES } from '../data/states.mjs';
 import { answering, drawnOf, endOf, gatheredOf, hex, namesAt, patterned, PEOPLE, resultOf, shown, summaryOf, upTo } from '../data/views.mjs';
+import { bundleScreens } from './copies.mjs';
 import { alike, bounded, ends, say, take, until } from './kit.mjs';
+import { sayDigits, sayMoves } from './mixed-screens.mjs';
 import { sayBundles, sayEvening } from './mixed-tables.mjs';
 import { forBrowsers } from './page.mjs';
+import { sayStoredGame } from './stored-game.mjs';
 
 const RELEASED = { ...released, storage: 'indexeddb' };
-const NODE = { ...inNode, ...lobbyInNode, storage: 'mixed' };
+const NODE = { ...inNode, ...lobbyInNode, runGame, storage: 'mixed' };
 const PAGE = { ...(await forBrowsers('group')), ...(await forBrowsers('lobby')), storage: 'indexeddb' };
 /** Unlike `releasedRelay`, which is the example's, the plain relay counts the messages that it receives. */
 const releasedPlainRelay = await import(new URL('dist/relay.js', releasedRelay.CHECKOUT));
@@ -170,4 +174,14 @@ await sayEvening('an evening', RELEASED, NODE, laterRelay);
 await sayEvening('another evening', PAGE, RELEASED, releasedRelay);
 await sayBundles('this release sends bundles', RELEASED, laterRelay);
 await sayBundles('the later release sends bundles', PAGE, releasedPlainRelay);
+await sayMoves('moves of three', [RELEASED, NODE, RELEASED], true);
+await sayMoves('moves of four', [RELEASED, NODE, RELEASED, NODE], false);
+{
+  const relay = await laterRelay.startRelay({ port: 0, limits: { joinMs: 300_000 } });
+  const [own, later] = [import.meta.resolve('../data/released/library.mjs'), await bundleScreens('mixed-screens.mjs')];
+  await sayDigits('this release leads to the digits', relay, [own, later], 0);
+  await sayDigits('the later release leads to the digits', relay, [later, own], 1);
+  await sayStoredGame('this release is watched', relay, [own, later, later]);
+  await sayStoredGame('the later release is watched', relay, [later, own, own]);
+}
 process.exit();

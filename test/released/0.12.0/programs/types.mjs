@@ -12,7 +12,7 @@ if (missing.length > 0) {
   process.exit();
 }
 // The kits of earlier releases check the declarations themselves.
-const compilerOptions = { target: 'es2023', module: 'nodenext', lib: ['es2023', 'esnext.disposable'], strict: true, noEmit: true, skipLibCheck: true, types: ['node'], typeRoots: [dirname(nodeTypes)] };
+const compilerOptions = { target: 'es2023', module: 'nodenext', lib: ['es2023', 'esnext.disposable', 'dom'], strict: true, noEmit: true, skipLibCheck: true, types: ['node'], typeRoots: [dirname(nodeTypes)] };
 writeFileSync('tsconfig.types.json', JSON.stringify({ compilerOptions, files: ['programs/types.ts'] }));
 function compile(label, args, cwd) {
   const { stdout, status } = spawnSync(process.execPath, [`${compiler}/bin/tsc`, ...args, '--pretty', 'false'], { cwd, encoding: 'utf8' });
