@@ -144,7 +144,7 @@ describe('beside 0.10.0', () => {
     const load = (name) => import(pathToFileURL(resolve(`./dist/${name}.js`)).href);
     const cluster = ['testing/options', 'testing/process', 'testing/storage', 'virtual-ports/endpoint'];
     const modules = await Promise.all(
-      [...cluster.map((name) => `lab/${name}`), 'node/event-reporter'].map(load),
+      [...cluster.map((name) => `lab/${name}`), 'node/event-reporter', 'host/storage/file-store'].map(load),
     );
     old = Object.assign({}, ...modules, (await load('lab/virtual/group-world')).NODE_CODE);
   });
@@ -175,7 +175,7 @@ describe('beside 0.10.0', () => {
     'its member in a %s accuses nobody, and learns a late decision',
     async (kind) => {
       const buildOf = (id) => (id === 6 ? old : undefined);
-      const { scene, scheduler } = await stalled({ kind, n: 7, buildOf }, 32);
+      const { scene, scheduler } = await stalled({ kind, n: 7, buildOf, isOnDisk: true }, 32);
       // One liar returns to the protocol, so that five members take part in the late phases.
       const { passes } = scene;
       scene.passes = (from, to, message) => from === 1 || to === 1 || passes(from, to, message);
