@@ -32,17 +32,22 @@ function useIsStill(element: RefObject<HTMLElement | null>): boolean {
       clearTimeout(timer);
       timer = setTimeout(setStill, SETTLE_MS, true);
     }
+    /** A button that sticks to the window moves in the frame while the person scrolls. */
+    function follow(): void {
+      const now = measure();
+      if (now.height === last.height) last = now;
+    }
     // The first sees the screens change, and the second the board.
     const mutations = new MutationObserver(check);
     mutations.observe(frame, { childList: true, subtree: true });
     const sizes = new ResizeObserver(check);
     sizes.observe(frame);
-    addEventListener('scroll', check, { capture: true, passive: true });
+    addEventListener('scroll', follow, { capture: true, passive: true });
     return () => {
       clearTimeout(timer);
       mutations.disconnect();
       sizes.disconnect();
-      removeEventListener('scroll', check, { capture: true });
+      removeEventListener('scroll', follow, { capture: true });
     };
   }, [element]);
   return isStill;
