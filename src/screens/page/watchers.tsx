@@ -2,7 +2,7 @@
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { publicBoardOf } from '../table/board.ts';
-import { relaysOf, type Seat, type Setup } from '../table/seat.ts';
+import { asError, relaysOf, type Seat, type Setup } from '../table/seat.ts';
 import type { Watchers } from '../table/types.ts';
 import { type Publisher, publish, watch } from '../watch/channel.ts';
 import { createLink, type WatchLink } from '../watch/link.ts';
@@ -58,8 +58,7 @@ export function useSharing(seat: Seat): Sharing {
       publisher?.show(() => watchers?.sceneOf(publicBoardOf(seat)));
       if (publisher && error) setSender({ publisher });
     } catch (thrown) {
-      if (publisher && !error)
-        setSender({ publisher, error: thrown instanceof Error ? thrown : new Error(`${thrown}`) });
+      if (publisher && !error) setSender({ publisher, error: asError(thrown) });
       if (!error) reportError(thrown);
     }
   });
