@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { expect, test, vi } from 'vitest';
 import { needsScreen } from '../../src/screens/page/wake-lock.ts';
-import { publicBoardOf } from '../../src/screens/table/board.ts';
+import { boardOf, publicBoardOf } from '../../src/screens/table/board.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
 import { VERSION } from '../../template-group/game.ts';
 import { Stage } from '../../template-group/page/board.tsx';
@@ -496,6 +496,7 @@ test('the result of a list that is neither certified nor confirmed is not shown'
   expect(await show({ state: 'confirming', result: RESULT }, { check, isDoubtful: true })).not.toContain(
     'Ben wins',
   );
+  expect(boardOf(seat).standings).toEqual([]);
   const text = await show({ state: 'ended', result: RESULT }, { isLeaving: true, isDoubtful: true });
   expect(text).toMatch(/^You have left the table(?!.*Zoë)/);
 });
@@ -504,4 +505,18 @@ test('a seated player is asked before leaving, also after a reload at a check', 
   const { show, tap, seat } = open();
   await show({ state: 'confirming' }, { hasSat: false, check: { isFirst: false, roster: seat.status() } });
   expect(await tap('Leave')).toEqual([]);
+});
+
+test.each([
+  ['stays if the table closes', {}, 1],
+  ['is deleted once the player has left', { isLeaving: true }, 0],
+])('the key of a link for watching %s', async (_, state, count) => {
+  const { show, seat } = open();
+  const item = 'quorumcast/watch/2 id-Anna';
+  localStorage.setItem(item, JSON.stringify({ code: 'code', publicKey: '01', privateKey: '02' }));
+  seat.watchers = { schema: SCENE, sceneOf };
+  // A page that has not taken part yet sends no scene, and so needs no relay.
+  await show({}, { hasSat: false });
+  await show({ state: 'ended', member: undefined }, state);
+  expect(Object.keys(localStorage).filter((name) => name === item)).toHaveLength(count);
 });

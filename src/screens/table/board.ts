@@ -16,7 +16,7 @@ export function rowsAt(seat: Seat): (Row & { readonly member: string | undefined
 
 export function boardOf(seat: Seat): Board {
   const { games, member } = seat.status();
-  const { about, view, move, standings } = seat.state;
+  const { about, view, move, standings, isDoubtful } = seat.state;
   const { away, spare, halt } = presenceAt(seat);
   const isOn = isGameOn(seat);
   const isCurrent = about?.number === (isOn ? games + 1 : games);
@@ -30,7 +30,7 @@ export function boardOf(seat: Seat): Board {
     member,
     isPlaying,
     isStopped: halt !== undefined,
-    standings: rowsAt(seat).map(({ name, member, wins, last }) => {
+    standings: (isDoubtful ? [] : rowsAt(seat)).map(({ name, member, wins, last }) => {
       return { name, member, isAway: member !== undefined && away.includes(member), wins, last };
     }),
     nameOf: (member) => about?.seats.find((one) => one.member === member)?.name ?? seat.nameOf(member),

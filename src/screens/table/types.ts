@@ -15,7 +15,7 @@ export interface Board<View = unknown, Move = unknown> {
   readonly isPlaying: boolean;
   /** Whether the screens say that the table has stopped. Keep the buttons all the same: it may go on, and a liar can fake the stop. */
   readonly isStopped: boolean;
-  /** Each seat, and some former players, who have no `member`. The most wins come first. */
+  /** Each seat, and some former players, who have no `member`. The most wins come first. Empty until this person has accepted an unknown list. */
   readonly standings: readonly {
     /** What the person has typed. Show it as text. */
     readonly name: string;
