@@ -23,6 +23,7 @@ const RULES = `
   }`;
 const PLAIN = `${RULES}
   function onChange({ move }) {
+    globalThis.onBoard?.();
     for (const button of document.querySelectorAll('button'))
       Object.assign(button, { hidden: !move?.answer, onclick: () => move.answer(Number(button.value)) });
   }
@@ -136,8 +137,14 @@ test('a plain page and one in strict React play under a strict policy', SLOW, as
   await expect(anna.evaluate("mount(document.querySelector('#tabel'))")).rejects.toThrow(
     'must be an element',
   );
-  await anna.evaluate("void mount(document.querySelector('#table'))");
+  await anna.evaluate("void (unmount = mount(document.querySelector('#table')))");
   await anna.waitForSelector('#result:has-text("You win!")');
+
+  // A page may also remove the screens in its `onChange`.
+  await anna.evaluate('void (onBoard = () => { unmount(); globalThis.isUnmounted = true; })');
+  await ben.close();
+  await expect.poll(() => anna.evaluate('globalThis.isUnmounted'), SLOW).toBe(true);
+  expect(await anna.locator('.frame').count()).toBe(0);
   expect([...complaints, ...others]).toEqual([]);
 });
 
