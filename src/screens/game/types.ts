@@ -30,7 +30,10 @@ export interface MoveOptions<Move> {
   readonly timeoutMs: number;
   /** Whether the result has `random`: 32 bytes that nobody can bias, or know before the moves are fixed. Default false. */
   readonly random?: boolean | undefined;
-  /** The move of a player who has tapped Leave. Default: it misses the move at once. At a unanimous table it gives up instead. */
+  /**
+   * The move of a player who has tapped Leave in `mountTable`; nobody leaves in `runGame`. Default: it misses the move at once. At a
+   * unanimous table it gives up instead.
+   */
   readonly whenLeaving?: Move | undefined;
 }
 
