@@ -65,7 +65,7 @@ export const agreements = route({
   method: 'GET',
   path: '/v1/agreements',
   operationId: 'getAgreements',
-  summary: 'All agreements: open ones first, then the newest first',
+  summary: 'The open agreements, and then the latest decided ones, newest first',
   parameters: {
     query: {
       topic: optional('this topic only', /^[^\0]{1,128}$/u, 'release 7 goes out'),
