@@ -66,7 +66,7 @@ export const SUITES = [
       'docs$',
       'test/house/',
       'test/group/(?:install|package|types)\\.',
-      'test/system/(?:browser/group-auction|examples/hostile-commands)\\.',
+      'test/system/(?:browser/(?:game-guide|group-auction)|examples/hostile-commands)\\.',
       'test/cli/group-package\\.',
       'test/system/process/(?:samples|examples)\\.',
     ),

@@ -2,10 +2,12 @@ import { expect, test } from 'vitest';
 import { allChecks } from '../../scripts/check/ci/checks.mjs';
 import { loadedBy } from '../../scripts/check/imports.mjs';
 import { reads, SUITES, suiteOf } from '../../scripts/check/suites.mjs';
-import { ROOT } from '../kit/tree.ts';
+import { ROOT, read } from '../kit/tree.ts';
 import { filesOf } from './tiers.mjs';
 
 const checks = allChecks();
+/** A page of the manual that a test names by its path from the root. */
+const PAGE = /(?<=')(?:docs\/[\w/-]+|README)\.md(?=')/g;
 
 /** The test files that a check runs, as far as it has any. */
 function testsOf({ name }): string[] {
@@ -15,7 +17,7 @@ function testsOf({ name }): string[] {
 }
 
 test.each(SUITES.filter(({ ignores }) => ignores !== undefined))(
-  'the suite $name imports no file that it ignores',
+  'the suite $name imports no file and names no page that it ignores',
   (suite) => {
     const tests = checks.filter((check) => suiteOf(check) === suite).flatMap(testsOf);
     const loaded = loadedBy(ROOT, tests, (path) => reads(suite, path));
@@ -25,6 +27,10 @@ test.each(SUITES.filter(({ ignores }) => ignores !== undefined))(
       ignored.map(([path, importer]) => `${importer} loads ${path}`),
       'correct scripts/check/suites.mjs',
     ).toEqual([]);
+    const pages = [...loaded.keys()]
+      .filter((path) => path.endsWith('.test.ts'))
+      .flatMap((path) => (read(path).match(PAGE) ?? []).map((page) => ({ path, page })));
+    expect(pages.filter(({ page }) => !reads(suite, page))).toEqual([]);
     const imported = [...loaded].filter(([path, importer]) => path.endsWith('.test.ts') && importer);
     expect(imported, 'the change of a test must affect no other').toEqual([]);
   },
