@@ -45,6 +45,10 @@ jobs:
   full-size:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
+    # A missing tool fails these tests. As root on Debian, .ci/run installs them all, and tests may mount disks.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init --shm-size 2g
     timeout-minutes: 120
     strategy:
       fail-fast: false
@@ -55,10 +59,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
-          cache: npm
+      # The checkout belongs to the runner's user, and the command clones it.
+      - run: git config --global --add safe.directory '*'
       - uses: actions/setup-go@v5
         with:
           go-version: '1.26'

@@ -5,6 +5,7 @@ import { runsOf, secondsIn } from './checks.mjs';
 import { cloneOf, copyFor } from './clones.mjs';
 import { duration, progress, Stop } from './command.mjs';
 import { savePass } from './passes.mjs';
+import { logOf } from './sitting.mjs';
 
 /**
  * @typedef {import('./passes.mjs').Judged} Judged
@@ -18,10 +19,12 @@ const STRICT = { QUORUMCAST_BUILT: '1', QUORUMCAST_GO: 'required', QUORUMCAST_SE
 /** The kinds that run side by side are those that do so in `.ci/run all`. */
 const BACKGROUND = ['simulations', 'proofs'];
 const FIRST = ['short', 'demo', 'processes', 'full-size'];
-const THEN = [['released'], ['browser', 'node24', 'newest'], ['docs']];
+const THEN = [['released'], ['browser', 'full-size-browser', 'node24', 'newest'], ['docs']];
 
 /** Each run is a session of its own, and Linux may share the processor equally among sessions, whatever `nice` says. */
 const YIELDING = ['bash', '-c', '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec "$@"', 'bash'];
+
+const SIGN_OF_LIFE_MS = 60_000;
 
 /** @param {readonly Judged[]} checks */
 const dueOf = (checks) => checks.filter(({ state }) => state === 'due');
@@ -44,7 +47,7 @@ function overview(checks) {
       .map((state) => [own.filter((check) => check.state === state).length, state])
       .filter(([count]) => count > 0);
     const [first] = dueOf(own);
-    const why = first === undefined ? '' : ` (${first.name}: ${first.reason})`;
+    const why = first === undefined ? '' : `. For example ${first.name} is due, since ${first.reason}`;
     return `${suite.name}: ${counts.map((count) => count.join(' ')).join(', ')}${why}`;
   });
   return [...lines, `Due: about ${duration(secondsIn(dueOf(checks)))} of processor time.`].join('\n');
@@ -71,17 +74,38 @@ function commandFor(sitting, steps) {
   return ['.ci/run', `--plan=${plan}`, `--tools=${tools}`];
 }
 
+/**
+ * What a run has left out, by its output. Its exit code does not tell: a test may lack a tool, and vitest passes over a file that it does not find.
+ * @param {Run} run @param {string} text @returns {string[]}
+ */
+function omissionsIn({ kind, checks }, text) {
+  const said = text.match(/^NOT RUN: .*|.* (?:was|were) NOT tried\b.*/gm) ?? [];
+  if (!text.includes(`== ${kind}: passed `)) return [...said, `NOT RUN: ${kind}, which has no result`];
+  const files = checks.map(({ name }) => name).filter((name) => name.endsWith('.test.ts'));
+  const silent = files.filter((name) => !text.includes(` s  ${name}\n`));
+  return [...said, ...silent.map((name) => `NOT RUN: ${name}, which has no result`)];
+}
+
 /** @param {Sitting} sitting @param {string} cwd @param {Run} run */
-async function perform(sitting, cwd, { name, kind, checks }) {
+async function perform(sitting, cwd, run) {
+  const { name, kind, checks } = run;
   const startedMs = performance.now();
+  const seconds = () => Math.round((performance.now() - startedMs) / 1_000);
   const command = commandFor(sitting, { [kind]: checks.flatMap(({ args }) => args) });
   const prefix = [...BACKGROUND, 'docs'].includes(kind) ? YIELDING : [];
-  const { code, log, text } = await sitting.run(name, cwd, [...prefix, ...command], STRICT);
-  const problems = [...new Set(text.match(/^(?:NOT RUN|failed): .*/gm))];
+  const timer = setInterval(
+    () => progress(`still running after ${duration(seconds())}: ${name}. See ${logOf(name)}`),
+    SIGN_OF_LIFE_MS,
+  );
+  const { code, log, text } = await sitting
+    .run(name, cwd, [...prefix, ...command], STRICT)
+    .finally(() => clearInterval(timer));
+  const omissions = omissionsIn(run, text);
+  const problems = [...new Set([...(text.match(/^failed: .*/gm) ?? []), ...omissions])];
   return {
     name,
-    hasPassed: code === 0 && !/^NOT RUN: /m.test(text),
-    seconds: Math.round((performance.now() - startedMs) / 1_000),
+    hasPassed: code === 0 && omissions.length === 0,
+    seconds: seconds(),
     processorSeconds: Number(/^== together: \d+ s, (\d+) s of processor/m.exec(text)?.[1] ?? 0),
     problems,
     log,
@@ -107,7 +131,7 @@ export async function check(sitting, checks, commit) {
     progress(`cloning, installing and building ${commit.slice(0, 8)}`);
     const built = await cloneOf(sitting, 'built', commit);
     // Two runs side by side could not both install packages of the system.
-    const needsServers = runs.some(({ kind }) => ['released', 'browser'].includes(kind));
+    const needsServers = runs.some(({ kind }) => ['released', 'browser', 'full-size-browser'].includes(kind));
     await sitting.step('install', built, commandFor(sitting, needsServers ? { servers: [] } : {}));
     for (const suite of new Set(runs.map((run) => run.suite)))
       copies.set(suite, await copyFor(sitting, built, suite));
@@ -116,7 +140,7 @@ export async function check(sitting, checks, commit) {
   /** @param {readonly string[]} kinds */
   async function lane(kinds) {
     for (const run of runs.filter(({ kind }) => kinds.includes(kind))) {
-      progress(`[${outcomes.length}/${runs.length}] running: ${run.name}`);
+      progress(`running: ${run.name}, for about ${duration(secondsIn(run.checks))} of processor time`);
       const outcome = await perform(sitting, copies.get(run.suite), run);
       if (outcome.hasPassed) savePass(run, commit);
       outcomes.push(outcome);

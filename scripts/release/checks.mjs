@@ -1,5 +1,12 @@
 // The checks of a release and of the weekly run, and the runs into which they are put together.
-import { filesOf, isTimed, needsLean, scalesWithLoops } from '../../test/house/tiers.mjs';
+import {
+  filesOf,
+  isTimed,
+  needsBrowser,
+  needsLean,
+  scalesWithLoops,
+  testFiles,
+} from '../../test/house/tiers.mjs';
 import { partsOf, RELEASES } from '../../test/released/releases.mjs';
 import { allChecks, nameOfRelease, RELEASED_ALWAYS, readCosts, secondsOf } from '../check/ci/checks.mjs';
 import { SUITES, suiteOf } from '../check/suites.mjs';
@@ -61,15 +68,15 @@ export function releaseChecks() {
 export function weeklyChecks() {
   const costs = readCosts();
   const long = filesOf('ci');
-  return filesOf('long')
+  return [...filesOf('long'), ...testFiles().filter(needsBrowser)]
     .filter((file) => scalesWithLoops(file) && !needsLean(file))
     .map((file) => {
       const name = `test/${file}`;
-      const isLong = long.includes(file);
+      const isLong = long.includes(file) || needsBrowser(file);
       const seconds = isLong ? FULL_SIZE_FACTOR * secondsOf([{ name }], costs) : SHORT_FILE_SECONDS;
       return {
         name,
-        kind: 'full-size',
+        kind: needsBrowser(file) ? 'full-size-browser' : 'full-size',
         args: [name],
         suite: suiteOf(isLong ? { name } : { name: 'short' }),
         seconds,

@@ -12,6 +12,13 @@ import { ROOT, Stop } from './command.mjs';
 export function cleanHead() {
   const changes = git(ROOT, 'status', '--porcelain', '--untracked-files=normal');
   if (changes !== '') throw new Stop('refused', `Commit or remove these changes first:\n${changes}`);
+  // The checks are found in the checkout, so it must have every file as the commit has it.
+  const [hidden] = /(?<=^[a-zS] ).*/m.exec(git(ROOT, 'ls-files', '-v')) ?? [];
+  if (hidden !== undefined)
+    throw new Stop(
+      'refused',
+      `Git is told to overlook ${hidden}, as in a sparse checkout. Use a plain clone.`,
+    );
   if (git(ROOT, 'rev-parse', '--is-shallow-repository') === 'true')
     throw new Stop('refused', 'Earlier releases are built from the history. Run `git fetch --unshallow`.');
   return git(ROOT, 'rev-parse', 'HEAD');

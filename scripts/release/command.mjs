@@ -7,6 +7,12 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const EXIT_CODES = { failed: 1, usage: 64, refused: 65, interrupted: 130 };
 
+/** Without `--`, npm keeps an option for itself and says so only in the environment. The command would then do all its work. */
+const KEPT_BY_NPM = ['dry_run', 'list', 'shard'];
+
+/** Git sets these for hooks and for `rebase --exec`. They would make every command in a clone act on the checkout. */
+const PLACES_OF_GIT = ['GIT_DIR', 'GIT_WORK_TREE', 'GIT_INDEX_FILE', 'GIT_COMMON_DIR'];
+
 /** Ends a command with a message and no stack. */
 export class Stop extends Error {
   /** @param {keyof typeof EXIT_CODES} status @param {string} message */
@@ -42,11 +48,19 @@ export async function runCommand(script, ownOptions, main) {
   try {
     const { positionals, values } = parseArgs({ options, allowPositionals: true });
     if (values.help) return console.log(openingComment(new URL(script)));
+    const kept = KEPT_BY_NPM.find((name) => process.env[`npm_config_${name}`]);
+    if (kept !== undefined)
+      throw new Stop(
+        'usage',
+        `npm has taken --${kept.replace('_', '-')} for itself. Put options after \`--\`.`,
+      );
+    for (const name of PLACES_OF_GIT) delete process.env[name];
     result = await main(positionals, values);
   } catch (error) {
     const isUsage = String(error.code).startsWith('ERR_PARSE_ARGS_');
     const status = error instanceof Stop ? error.status : isUsage ? 'usage' : 'failed';
-    const text = error instanceof Stop || isUsage ? error.message : error.stack;
+    const isFromSystem = error.syscall !== undefined || error.stderr !== undefined;
+    const text = error instanceof Stop || isUsage || isFromSystem ? error.message : error.stack;
     result = { status, text, error: text };
   }
   const { text, ...fields } = result;

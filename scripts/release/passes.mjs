@@ -47,9 +47,10 @@ function readPasses() {
     .flatMap((name) => {
       try {
         const pass = JSON.parse(readFileSync(join(FOLDER, name), 'utf8'));
-        return pass.format === 1 && /^[0-9a-f]+$/.test(pass.commit) && Array.isArray(pass.checks)
-          ? [pass]
-          : [];
+        // A list that ignores the manifest, such as an empty pattern, would keep a pass for ever.
+        const hasList = pass.ignores === undefined || !new RegExp(pass.ignores).test('package.json');
+        const isWhole = pass.format === 1 && /^[0-9a-f]+$/.test(pass.commit) && Array.isArray(pass.checks);
+        return isWhole && hasList ? [pass] : [];
       } catch {
         return [];
       }

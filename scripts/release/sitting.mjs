@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import {
   chmodSync,
   closeSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   openSync,
@@ -30,7 +31,8 @@ const GRACE_SECONDS = 10;
 const WATCHED = `{ read -r _ <&3; trap '' TERM; kill -TERM 0; sleep ${GRACE_SECONDS}; kill -KILL 0; } & exec "$@" 3<&-`;
 
 /** The caller's settings that would change what a check does, or keep a cause out of its log. */
-const SETTINGS = /^(?:RUNS_FACTOR|STRIDE|NODE_ENV|QUORUMCAST_(?:BUILT|QUICK)|npm_config_loglevel)$/;
+const SETTINGS =
+  /^(?:RUNS_FACTOR|STRIDE|SEED_OFFSET|PATIENCE_MS|REWRITE|UPDATE_GOLDEN|SCREENSHOTS|NODE_ENV|QUORUMCAST_(?!BROWSER$).*|npm_config_(?:loglevel|json))$/;
 
 /** Returns whether the group still had a process. @param {number} group @param {NodeJS.Signals | 0} signal */
 function signalGroup(group, signal) {
@@ -49,16 +51,19 @@ async function endGroup(group) {
   signalGroup(group, 'SIGKILL');
 }
 
+/** Where a link leads; undefined if it is missing or no link. @param {string} link */
+const targetOf = (link) =>
+  lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(link) : undefined;
+
 /** Removes the temporary folder to which a link leads, and the link. @param {string} link */
 function removeFolderOf(link) {
-  try {
-    const folder = readlinkSync(link);
-    if (basename(folder).startsWith(PREFIX)) rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-    rmSync(link);
-  } catch (error) {
-    if (error.code !== 'ENOENT') throw error;
-  }
+  const folder = targetOf(link) ?? '';
+  if (basename(folder).startsWith(PREFIX)) rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  rmSync(link, { recursive: true, force: true });
 }
+
+/** @param {string} name of a run or a step */
+export const logOf = (name) => join(STATE, 'logs', `${name.replace(/[^\w.]+/g, '-')}.log`);
 
 export class Sitting {
   /** The running process groups, each with its end once that has begun. @type {Map<number, Promise<void> | undefined>} */
@@ -78,7 +83,7 @@ export class Sitting {
     if (!tryLock(lock) && !tryLock(lock))
       throw new Stop(
         'refused',
-        `Process ${readlinkSync(lock)} is checking already. If it is not, delete ${lock}.`,
+        `Process ${targetOf(lock) ?? 'unknown'} is checking already. If it is not, delete ${lock}.`,
       );
     // `npm pack` stores the modes of files.
     process.umask(0o022);
@@ -113,7 +118,7 @@ export class Sitting {
    */
   async run(name, cwd, command, settings = {}) {
     this.#requireGoingOn();
-    const log = join(STATE, 'logs', `${name.replace(/[^\w.]+/g, '-')}.log`);
+    const log = logOf(name);
     const output = openSync(log, 'w');
     const inherited = Object.entries(process.env).filter(([key]) => !SETTINGS.test(key));
     const child = spawn('bash', ['-c', WATCHED, 'bash', ...command], {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import { ROOT } from '../kit/tree.ts';
-import { folderForTest, write } from '../kit/workshop.ts';
+import { folderForTest, run, write } from '../kit/workshop.ts';
 
 test('the summary names the checks that could not run: a released one that lacks a tool, and a Node that the registry does not give', async () => {
   const registry = createServer((_, response) => response.writeHead(404).end('{}')).listen(0, '127.0.0.1');
@@ -60,4 +60,37 @@ test('a given plan runs without the planner and without a build, and finds the t
   const env = { ...process.env, QUORUMCAST_BUILT: '1' };
   const { stdout } = await promisify(execFile)('bash', args, { cwd, env });
   expect(stdout).toMatch(/^== together: \d+ s, \d+ s of processor time\n1 passed, 0 failed\n$/m);
+});
+
+/** Runs a plan with stand-ins for these programs, and returns what it has printed. */
+function runWith(programs: Record<string, string>, plan: Record<string, string>): string {
+  const cwd = folderForTest();
+  write(join(cwd, 'plan'), plan);
+  mkdirSync(join(cwd, 'bin'));
+  const harmless = ['npx', 'go', 'apt-get', 'dpkg', 'promtool', 'nats-server', 'nginx', 'initdb', 'chromium'];
+  const scripts = { ...Object.fromEntries(harmless.map((name) => [name, ''])), ...programs };
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(cwd, 'bin', name), `#!/bin/sh\n${script}`, { mode: 0o755 });
+  cpSync(join(ROOT, '.ci/run'), join(cwd, '.ci/run'));
+  const settings = ['-u', 'RUNS_FACTOR', `PATH=${cwd}/bin:${process.env['PATH']}`, 'QUORUMCAST_BUILT=1'];
+  return run(cwd, 'env', [...settings, 'bash', '.ci/run', `--plan=${cwd}/plan`]).text;
+}
+
+test.each([
+  ['strace', 'test/system/process/system-calls.long.test.ts'],
+  ['unshare', 'test/system/process/system-calls.long.test.ts'],
+  ['unshare', 'test/system/process/deploy.long.test.ts'],
+  ['python3', 'test/system/examples/sidecar/python.long.test.ts'],
+  ['promtool', 'test/system/deploy/alerts.test.ts'],
+])('without a working %s, %s would skip tests, so the summary says that', (tool, file) => {
+  const printed = runWith({ [tool]: 'exit 1' }, { processes: file });
+  expect(printed).toMatch(new RegExp(`^NOT RUN: .*${tool}`, 'm'));
+});
+
+test.each([
+  ['browser', '0.25'],
+  ['full-size-browser', '1'],
+])('the step %s runs its pages with loops at the factor %s', (kind, factor) => {
+  const printed = runWith({ npm: 'echo "$RUNS_FACTOR $*"' }, { [kind]: 'page.test.ts' });
+  expect(printed).toContain(`\n${factor} run --silent test:browser -- page.test.ts\n`);
 });

@@ -5,6 +5,7 @@ import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync } from '
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
+import { messageOf } from '../../scripts/release/history.mjs';
 import { ROOT } from '../kit/tree.ts';
 import { folderForTest, run, write } from '../kit/workshop.ts';
 import { filesOf } from './tiers.mjs';
@@ -28,8 +29,12 @@ set -e
 [ -n "$QUORUMCAST_BUILT" ] || exec bash build.sh
 for check in $(cat "\${1#--plan=}"/*); do
   echo "$check" >>"$OUTSIDE/ran"
-  [[ $check != *.test.ts ]] || bash -e "$check"
+  # Like vitest, it passes over a file that is not there.
+  [[ $check == *.test.ts && -f $check ]] || continue
+  bash -e "$check"
+  echo "     0.1 s     0.1 s  $check"
 done
+[ -f ends-early ] || echo "== $(ls "\${1#--plan=}"): passed 1, failed 0, in 1 s, 1 s of processor time"
 `;
 
 const BUILD = `mkdir -p dist/command dist/bundled dist/group/lobby
@@ -43,12 +48,14 @@ const FILES = {
   '.ci/costs.json': {},
   '.gitignore': '/.checks/\n/dist/\n/*.tgz\nuntracked\n',
   'build.sh': BUILD,
+  'test.sh': '',
   'package.json': {
     name: 'quorumcast',
     version: '0.11.0',
     files: ['dist', 'CHANGELOG.md'],
     scripts: {
       version: 'node scripts/generate/version.mjs',
+      test: 'bash -e test.sh',
       prepack: 'bash build.sh',
       'pack:group': 'cp dist/command/main.js quorumcast-group-$npm_package_version.tgz',
     },
@@ -70,8 +77,8 @@ const FILES = {
 /** A release 0.11.0, and a commit after it with these files and an entry in the changelog. */
 export function project(files: Record<string, string> = {}) {
   const outside = folderForTest();
-  const cwd = join(outside, 'checkout');
-  const temporary = join(outside, 'temporary');
+  const cwd = join(outside, 'a checkout');
+  const temporary = join(outside, 'temporary files');
   mkdirSync(temporary);
   const git = (...args: string[]) => run(cwd, 'git', args).text.trim();
 
@@ -83,9 +90,9 @@ export function project(files: Record<string, string> = {}) {
   }
 
   /** `ended` has the exit code, the printed result, and the checks that have begun since the last command ended. */
-  function start(line: string, { script = 'main', folder = cwd, umask = '022' } = {}) {
+  function start(line: string, { script = 'main', folder = cwd, umask = '022', settings = {} } = {}) {
     const command = `umask ${umask}; exec "$0" scripts/release/${script}.mjs --json ${line}`;
-    const env = { ...process.env, OUTSIDE: outside, TMPDIR: temporary };
+    const env = { ...process.env, OUTSIDE: outside, TMPDIR: temporary, ...settings };
     const child = spawn('bash', ['-c', command, process.execPath], { cwd: folder, env });
     onTestFinished(() => void child.kill('SIGKILL'));
     const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]).then(
@@ -107,7 +114,8 @@ export function project(files: Record<string, string> = {}) {
   git('init', '-b', 'main');
   const settings = { 'user.name': 'Anna', 'user.email': 'anna@example.org', 'commit.gpgsign': 'false' };
   for (const setting of Object.entries(settings)) git('config', ...setting);
-  commit(FILES, 'release: 0.11.0');
+  commit(FILES);
+  git('commit', '--amend', '-m', messageOf('0.11.0', git('rev-parse', 'HEAD^{tree}')));
   commit({ 'CHANGELOG.md': changelog('A fault.'), ...files });
   return { cwd, outside, temporary, git, commit, start, release, due };
 }

@@ -10,6 +10,7 @@ import { run, write } from '../kit/workshop.ts';
 import { changelog, OF_CLUSTERS, OF_GROUPS, project } from './release-project.ts';
 
 const textOf = (...path: string[]) => readFileSync(join(...path), 'utf8');
+const OTHER = 'test/group/other.long.test.ts';
 /** A test that waits while the file `hold` exists, after it has written its process id. */
 const HELD = '[ ! -f "$OUTSIDE/hold" ] || { echo $$ >"$OUTSIDE/pid"; exec sleep 300; }';
 const isRunning = (pid: string) => /^[^Z\s]/.test(run(ROOT, 'ps', ['-o', 'stat=', '-p', pid]).text.trim());
@@ -61,6 +62,7 @@ test('a release checks, numbers, tags and packs, and its commit gives the same b
 test.each([
   ['a failure', 'exit 1'],
   ['a check that could not run', "echo 'NOT RUN: the tests with NATS'"],
+  ['a test that leaves out a part', "echo 'A second device was NOT tried: no namespaces.' >&2"],
 ])('%s stops a release, and only its run is repeated', async (_, fault) => {
   const { cwd, git, commit, release, due } = project({ [OF_GROUPS]: fault });
   const head = git('rev-parse', 'HEAD');
@@ -72,6 +74,88 @@ test.each([
   commit({ [OF_GROUPS]: '' });
   expect(await due('minor')).toEqual(['short', 'docs', OF_GROUPS]);
   expect(readdirSync(cwd).filter((name) => name.endsWith('.tgz'))).toEqual([]);
+});
+
+test.each([
+  ['a file', { [OF_GROUPS]: `rm ${OTHER}`, [OTHER]: '' }, `NOT RUN: ${OTHER}`],
+  ['its step', { 'ends-early': '' }, 'NOT RUN: processes'],
+])('a run fails if it ends well without the result of %s', async (_, files, problem) => {
+  const { code, runs } = await project(files).release('minor --only test/group/');
+  expect([code, runs[0].problems]).toEqual([1, [expect.stringContaining(problem)]]);
+});
+
+test("the caller's settings neither change what a test does nor lead git to the checkout", async () => {
+  const { cwd, git, release } = project({ [OF_GROUPS]: '[ -z "$REWRITE$UPDATE_GOLDEN$SEED_OFFSET" ]' });
+  const settings = { REWRITE: '1', UPDATE_GOLDEN: '1', SEED_OFFSET: '9', GIT_DIR: join(cwd, '.git') };
+  const { code } = await release('minor --only test/group/', { settings });
+  expect([code, git('branch', '--show-current')]).toEqual([0, 'main']);
+});
+
+test('a long run says that it goes on, and where its log is', async () => {
+  const { outside, start } = project({ [OF_GROUPS]: HELD });
+  const hurry = 'const every = setInterval; globalThis.setInterval = (work) => every(work, 10);';
+  write(outside, { hold: '', 'hurry.cjs': hurry });
+  const settings = { NODE_OPTIONS: `--require "${join(outside, 'hurry.cjs')}"` };
+  const { child, ended } = start('minor --only test/group/', { settings });
+  let printed = '';
+  child.stderr.on('data', (chunk) => {
+    printed += chunk;
+  });
+  await expect
+    .poll(() => printed, { timeout: 60_000 })
+    .toMatch(/still running .*groups: processes.*groups-processes\.log/);
+  child.kill('SIGINT');
+  await ended;
+});
+
+test('the numbered commit is tested before it reaches the checkout', async () => {
+  const { git, release } = project({ 'test.sh': 'grep 0.11.0 package.json' });
+  const head = git('rev-parse', 'HEAD');
+  expect(await release('patch')).toMatchObject({ code: 1, error: expect.stringContaining('numbered') });
+  expect([git('rev-parse', 'HEAD'), git('tag')]).toEqual([head, '']);
+});
+
+test('on the commit of a release it makes what is missing, unless the commit or its tag has moved', async () => {
+  const { cwd, git, commit, release, due } = project();
+  git('switch', '--detach');
+  const { commit: released, packages, branch } = await release('patch');
+  expect(branch).toBe(null);
+  git('tag', '--delete', 'v0.11.1');
+  write(cwd, { [packages[0].file]: 'cut off' });
+  expect(await release('patch')).toMatchObject({ code: 0, ran: [], commit: released, packages });
+  expect(git('describe')).toBe('v0.11.1');
+
+  git('commit', '--amend', '--no-edit', '--date=2001-01-01T00:00:00');
+  expect(await release('patch')).toMatchObject({ code: 65, error: expect.stringContaining('tag v0.11.1') });
+
+  git('tag', '--delete', 'v0.11.1');
+  git('switch', 'main');
+  commit({ 'src/base/bytes.ts': '// never checked' });
+  git('cherry-pick', released);
+  expect(await release('patch')).toMatchObject({ code: 65, error: expect.stringContaining('not those') });
+  commit({ 'CHANGELOG.md': changelog('Another.') });
+  expect(await due('patch')).toContain(OF_CLUSTERS);
+});
+
+test('damage in .checks/ passes no check, and stops none', async () => {
+  const { cwd, git, commit, release } = project();
+  const pass = {
+    format: 1,
+    commit: git('rev-parse', 'HEAD'),
+    runtime: `${process.version} ${process.platform} ${process.arch}`,
+    checks: [`processes ${OF_GROUPS}`],
+  };
+  commit({ 'src/base/bytes.ts': '// changed' });
+  write(join(cwd, '.checks'), {
+    'passed/1.json': { ...pass, ignores: '(' },
+    'passed/2.json': { ...pass, ignores: '' },
+    temporary: 'no link',
+    lock: 'no link',
+  });
+  const line = 'minor --only test/group/';
+  expect(await release(line)).toMatchObject({ code: 65, error: expect.stringMatching(/delete .*lock/) });
+  rmSync(join(cwd, '.checks/lock'));
+  expect(await release(line)).toMatchObject({ code: 0, ran: [OF_GROUPS] });
 });
 
 test.each([
@@ -105,7 +189,7 @@ test.each([
 
 test('a commit during the checks is not released unchecked', async () => {
   const { git, release } = project({
-    [OF_GROUPS]: 'git -C "$OUTSIDE/checkout" commit --allow-empty -m later',
+    [OF_GROUPS]: 'git -C "$OUTSIDE/a checkout" commit --allow-empty -m later',
   });
   expect(await release('minor')).toMatchObject({ code: 65, error: expect.stringContaining('a new commit') });
   expect([git('log', '-1', '--format=%s'), git('tag')]).toEqual(['later', '']);
@@ -183,18 +267,31 @@ test('what cannot be released is refused before any check', async () => {
   expect(await release('major')).toMatchObject(refused(64, '`patch` or `minor`'));
   expect(await release('minor --lsit')).toMatchObject(refused(64, '--lsit'));
   expect(await release('minor --only gruops')).toMatchObject(refused(64, 'gruops'));
+  for (const flag of ['list', 'dry_run']) {
+    const settings = { [`npm_config_${flag}`]: 'true' };
+    expect(await release('minor', { settings })).toMatchObject(refused(64, 'after `--`'));
+  }
+  git('update-index', '--skip-worktree', OF_GROUPS);
+  expect(await release('minor')).toMatchObject(refused(65, OF_GROUPS));
+  git('update-index', '--no-skip-worktree', OF_GROUPS);
   git('tag', 'v0.12.0');
   expect(await release('minor')).toMatchObject(refused(65, 'v0.12.0 exists'));
   write(cwd, { 'CHANGELOG.md': '## Unreleased\n' });
   expect(await release('patch')).toMatchObject(refused(65, 'M CHANGELOG.md'));
   commit({});
   expect(await release('patch')).toMatchObject(refused(65, 'lists nothing'));
+  commit({ 'package.json': { version: '0.99.0' }, 'CHANGELOG.md': changelog('A fault.') });
+  expect(await release('minor')).toMatchObject(refused(65, 'Record 0.99.0'));
 });
 
 describe('the weekly run', () => {
   test('has the files that read the size of loops, short or long, and no others', () => {
     const names = weeklyChecks().map(({ name }) => name);
-    const growing = ['test/base/codec/fuzz.test.ts', 'test/cluster/epochs/quorum.long.test.ts'];
+    const growing = [
+      'test/base/codec/fuzz.test.ts',
+      'test/cluster/epochs/quorum.long.test.ts',
+      'test/system/browser/dice.test.ts',
+    ];
     expect(names).toEqual(expect.arrayContaining(growing));
     expect(names).not.toContain('test/house/ci.long.test.ts');
   });
