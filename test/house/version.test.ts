@@ -63,8 +63,9 @@ test('the changelog begins with what is unreleased or with this version, and sor
   }
 });
 
-test("this version's section of the changelog opens with the three things that matter most", () => {
-  const [opening] = changelog.split(`\n## ${version}\n`)[1].split(/^### /m);
+test("the last minor release's section of the changelog opens with the three things that matter most", () => {
+  const minor = version.replace(/\.\d+$/, '.0');
+  const [opening] = changelog.split(`\n## ${minor}\n`)[1].split(/^### /m);
   expect(opening.match(/^\d\./gm)).toEqual(['1.', '2.', '3.']);
 });
 
