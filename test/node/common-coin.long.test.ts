@@ -2,14 +2,18 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
-import { dealCoin } from '../../src/host/membership/coin-share.ts';
+import { dealCoin, writeCoinKeyShare } from '../../src/host/membership/coin-share.ts';
+import { describeChanges } from '../../src/host/membership/definition/changes.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
 } from '../../src/host/membership/definition/definition.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { createNode } from '../../src/index.ts';
+import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { createNode, signCluster } from '../../src/index.ts';
 import { AGREEMENT_LIARS } from '../../src/simulator.ts';
+import { quorumcast } from '../kit/cli.ts';
+import { EpochCluster, NAMES } from '../kit/epochs.ts';
 import { errorOf, TestCluster, until } from '../kit/node.ts';
 
 /** Counted from the call on. */
@@ -71,6 +75,41 @@ test('a restarted member repeats its statements, with its share of the coin', as
   const values = (await Promise.all(resumed)).map((each) => each?.value);
   expect(new Set(values).size).toBe(1);
   for (const node of again) expect(node.evidence()).toEqual([]);
+});
+
+test('members restart with their old settings after a change has ended the coin', async () => {
+  const stage = await EpochCluster.make(NAMES);
+  const { definition, shares } = await dealCoin(stage.before.unsigned());
+  const first = NAMES.map((name) => stage.key(name)).reduce(signCluster, definition);
+  const coinOf = (name: string) => join(stage.folder, `${name}.coin`);
+  for (const share of shares) await writeCoinKeyShare(share, coinOf(share.name));
+  const warnings = [];
+  const logger = { debug() {}, info() {}, error() {}, warn: (event) => warnings.push(event) };
+  const startAll = () =>
+    Promise.all(NAMES.map((name) => stage.start(name, { cluster: first, coin: coinOf(name), logger })));
+
+  const nodes = await startAll();
+  await nodes[0].changeEpoch(stage.next({}, [], first));
+  await until(() => nodes.every((node) => node.cluster.epoch === 2));
+  for (const node of nodes) await node.close();
+  expect(warnings).not.toContain('coin.ended');
+
+  // The file still has the first definition. The commands that check settings accept what a start accepts.
+  writeFileSync(join(stage.folder, 'cluster.json'), serializeClusterDefinition(first));
+  await writeIdentity(stage.key('p0'), join(stage.folder, 'p0.key'));
+  for (const coin of [{}, { QUORUMCAST_COIN: 'p0.coin' }]) {
+    const env = { QUORUMCAST_IDENTITY: 'p0.key', QUORUMCAST_DATA_DIR: 'p0', ...coin };
+    const checked = await quorumcast(['config', 'check'], { cwd: stage.folder, env });
+    expect(checked.code, checked.stderr).toBe(0);
+    const examined = await quorumcast(['doctor'], { cwd: stage.folder, env });
+    expect(examined.stdout + examined.stderr).toMatch(/is that of p0(?!.*\bcoin\b)/s);
+  }
+
+  const again = await startAll();
+  const decided = await bits(again, 'x', [1, 1, 1, 1]);
+  expect(decided.map(({ value }) => value)).toEqual([1, 1, 1, 1]);
+  expect(again[0].agreement('x')?.coin).toBe('own');
+  expect(warnings.filter((event) => event === 'coin.ended')).toHaveLength(4);
 });
 
 describe('a node refuses a share of the coin', () => {
@@ -142,6 +181,7 @@ describe('dealing a coin', () => {
     expect(
       nextCluster(definition, { addresses: new Map([['p0', ['127.0.0.1:99']]]) }).coinKeys,
     ).toBeUndefined();
+    expect(describeChanges(definition, nextCluster(definition, {})).join()).toContain('with a pause');
     const both = serializeClusterDefinition(definition).replace(
       '"faulty":',
       `"previous": "${'00'.repeat(32)}", "faulty":`,

@@ -5,7 +5,7 @@ import { isLoopback } from '../../base/loopback.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { checkDataDir, startingMember } from '../../cluster/epochs/epochs-on-disk.ts';
 import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
-import { openCoin } from '../../host/membership/coin-share.ts';
+import { openCoinAtStart } from '../../host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
@@ -67,8 +67,7 @@ async function checkFiles(config: Config, attempt: Attempt, warn: (text: string)
   if (cluster !== undefined && identity !== undefined) {
     // The key may have changed by a vote, which leaves the file as it is.
     const member = await attempt(() => startingMember(config.dataDir, cluster, requireIdentity(config)));
-    const self = member && cluster.memberNamed(identity.name);
-    if (self !== undefined) await attempt(() => openCoin(cluster, self.id, config.coin));
+    if (member !== undefined) await attempt(() => openCoinAtStart(member, config.coin));
     if (member !== undefined) await attempt(() => requireTwoPorts(config, member.cluster, member.identity));
   }
   await attempt(() => requireDataDir(config, cluster, identity));

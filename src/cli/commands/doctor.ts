@@ -8,7 +8,7 @@ import {
   startingMember,
 } from '../../cluster/epochs/epochs-on-disk.ts';
 import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
-import { openCoin } from '../../host/membership/coin-share.ts';
+import { openCoinAtStart } from '../../host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
@@ -108,8 +108,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   });
   if (member !== undefined) report.add(ok('key', `${config.identity} is that of ${member.identity.name}`));
   const self = member && cluster?.memberNamed(member.identity.name);
-  const coin =
-    cluster && self && (await report.attempt('coin', () => openCoin(cluster, self.id, config.coin)));
+  const coin = member && (await report.attempt('coin', () => openCoinAtStart(member, config.coin)));
   if (coin !== undefined) report.add(ok('coin', `${config.coin} holds this member's share`));
   const rules = await report.attempt('rules', async () => {
     if (cluster !== undefined) requireOrder(cluster, config.machines);

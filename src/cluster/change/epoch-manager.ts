@@ -3,7 +3,7 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { EvidenceStore } from '../../host/evidence/evidence.ts';
-import { openCoin } from '../../host/membership/coin-share.ts';
+import { openCoinAtStart } from '../../host/membership/coin-share.ts';
 import { requireSuccessor } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
@@ -267,7 +267,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       const hasher = new PayloadHasher(nativeSha256, cluster.digest, nativeSha256Begin, isDurable);
       // A common coin belongs to one epoch. Members use local coins in later ones until they restart with a new one.
       const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
-      const coin = await openCoin(cluster, self, coinFile);
+      const coin = await openCoinAtStart({ cluster, identity }, coinFile);
+      if (coinFile !== undefined && coin === undefined)
+        this.#logger?.warn('coin.ended', { epoch: cluster.epoch, hint: 'remove the setting `coin`' });
       const evidence = await this.#options.evidence.open(cluster, hasher);
       const stored = cluster.changes === 'quorum' ? await this.quorum.prepare() : {};
       await recordKeys.beginEpoch(cluster, identity);

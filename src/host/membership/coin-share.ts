@@ -8,9 +8,11 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { parseStrictJson } from '../platform/strict-json.ts';
 import type { ClusterDefinition } from './definition/definition.ts';
+import { requireMember } from './definition/signatures.ts';
 import {
   digestField,
   fileKind,
+  type Identity,
   keyField,
   nameField,
   readSecretFile,
@@ -125,6 +127,15 @@ export async function dealCoin(cluster: ClusterDefinition): Promise<CoinDeal> {
     secret: secrets[id] ?? new Uint8Array(0),
   }));
   return { definition, shares };
+}
+
+/** As `openCoin`, for a member that starts. A running change ends the coin and leaves the setting, which must not stop a start. */
+export function openCoinAtStart(
+  { cluster, identity }: { readonly cluster: ClusterDefinition; readonly identity: Identity },
+  setting: string | undefined,
+): Promise<Coin | undefined> {
+  const path = cluster.previous === undefined ? setting : undefined;
+  return openCoin(cluster, requireMember(cluster, identity).id, path);
 }
 
 /**

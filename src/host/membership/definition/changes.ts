@@ -91,6 +91,10 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     changes.push(`WARNING: the machine "${name}" is dropped: ${effect}`);
   }
   if (now.coinKeys !== undefined)
-    changes.push('the common coin ends: `quorumcast cluster deal` deals a new one');
+    changes.push(
+      next.previous === undefined
+        ? 'the common coin ends: `quorumcast cluster deal` deals a new one'
+        : 'the common coin ends, and a new one needs a change with a pause',
+    );
   return changes;
 }
