@@ -9,6 +9,8 @@ const CONNECT_MS = 6 * LEG_MS;
 /** What WebSocket and TLS add to a message. */
 const HEADER_BYTES = 30;
 const DOWNLINK_FACTOR = 10;
+/** All pages share one, since the relay is never busy here. */
+const ADDRESS = '127.0.0.1';
 /** The relay's rate and timers follow the real clock, so they are put out of reach. */
 const UNLIMITED = { bytesPerSecond: 2 ** 50, joinMs: 2 ** 31 - 1, idleMs: 2 ** 31 - 1 };
 
@@ -65,7 +67,7 @@ function socketClass({ world, page, rooms, relays }) {
     constructor(url) {
       const { hostname, pathname } = new URL(url);
       page.after(CONNECT_MS, () => {
-        rooms.enter(this.#far, `/${hostname}${pathname}`);
+        rooms.enter(this.#far, `/${hostname}${pathname}`, ADDRESS, () => {});
         this.onopen();
       });
     }
