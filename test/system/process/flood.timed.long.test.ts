@@ -21,8 +21,15 @@ const COUNTED: Readonly<Record<string, string>> = {
   babble: 'tls-failed',
 };
 
+/**
+ * A member limits these only once it has read 49,152 more than the 12,288 a second that it allows. Within 2 s that takes 37,000 a
+ * second, which a busy machine does not reach.
+ */
+const SECONDS = { horizons: 12 };
+
 function flood(attack: string): Promise<Record<string, unknown>> {
-  const child = spawn(process.execPath, [MAIN, '--json', '--seconds', '2', '--attack', attack]);
+  const seconds = String(SECONDS[attack] ?? 2);
+  const child = spawn(process.execPath, [MAIN, '--json', '--seconds', seconds, '--attack', attack]);
   let stdout = '';
   let stderr = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
