@@ -40,7 +40,7 @@ const LOBBIES = [
   'src/lab/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
   'test/(?:group/lobby|screens)/',
-  'test/kit/screens\\.ts',
+  'test/kit/(?:race|screens)\\.ts',
   'test/system/(?:browser|examples)/(?:dice|screens)',
   'test/released/0\\.(?![1-5]\\.)',
   'docs/guides/(?:game|lobby|online|players|table)\\.md',

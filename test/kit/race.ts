@@ -31,7 +31,7 @@ createRoot(document.body.appendChild(document.createElement('main'))).render(<St
 
 export async function createRace(project: string): Promise<void> {
   await createDice(project);
-  execFileSync('sh', ['-c', /^rm .*$/m.exec(blockOf('quorumcast new'))[0]], { cwd: project });
+  execFileSync('sh', ['-c', /^rm .*$/m.exec(blockOf('--template group'))[0]], { cwd: project });
   save(project, {
     'game.ts': blockOf("'race 1'"),
     'game.test.ts': blockOf("from 'vitest'"),
