@@ -7,7 +7,7 @@ import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
 import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
 import { HOST } from '../../cluster/epochs/internals.ts';
 import { admit } from '../../cluster/votes/admission.ts';
-import { openCoin } from '../../host/membership/coin-share.ts';
+import { openCoinAtStart } from '../../host/membership/coin-share.ts';
 import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
 import { describeChanges } from '../../host/membership/definition/changes.ts';
 import {
@@ -15,7 +15,6 @@ import {
   loadClusterDefinition,
   serializeClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
-import { requireMember } from '../../host/membership/definition/signatures.ts';
 import {
   generateIdentity,
   type Identity,
@@ -208,7 +207,7 @@ async function prepareStart(
   }
   requireOrder(next, machines);
   refuseAgreed(next, await loadMachines(machines));
-  await openCoin(next, requireMember(next, identity).id, coin);
+  await openCoinAtStart({ cluster: next, identity }, coin);
   if (signIn !== undefined && loaded.config.public.listen !== false) {
     // Only members that sign in users load the libraries for that.
     const { loadUserIds } = await import('../../server/sign-in/ids.ts');
