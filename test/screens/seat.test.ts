@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createInvitation, joinLobby } from '../../dist/lobby.js';
 import { startRelay } from '../../dist/relay.js';
+import { boardOf } from '../../dist/screens/table/board.js';
 import { objectionTo } from '../../src/screens/table/seat.ts';
 import { accept, seatAll, sitDown, start } from '../kit/seats.ts';
 import { until } from '../kit/until.ts';
@@ -33,6 +34,18 @@ test("a player can decline the list of an older page's lobby, but not accept it"
   expect(guest.state.check).toBeDefined();
   guest.state.check.answer(false);
   expect(guest.state.check).toBeUndefined();
+});
+
+test('no board has the standings of an unknown list before its person has accepted it', async () => {
+  const offered = [];
+  const [anna, ben] = await seatAll(GAME, await newPlace(), ['Anna', 'Ben'], (seat) => {
+    if (seat.status().state === 'confirming') offered.push(...boardOf(seat).standings);
+    accept(seat);
+  });
+  await start(anna, 2);
+  await until(() => anna.state.hasSat && ben.state.hasSat);
+  expect(offered).toEqual([]);
+  expect(boardOf(ben).standings).toHaveLength(2);
 });
 
 test.each([

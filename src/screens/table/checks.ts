@@ -21,6 +21,7 @@ const NO_CHECKS: Checks = {
   isRenewed: false,
   knocks: {},
   arrivals: [],
+  isUnconfirmed: false,
   consent: undefined,
 };
 

@@ -70,6 +70,7 @@ export class ShortCodes {
       isRenewed: store.ownSeat === undefined && this.#attempts.countIn(this.#era) > 1,
       knocks: Object.fromEntries(knocks.map(([code, knock]) => [code, this.#codeOfKnock(knock)])),
       arrivals: this.#arrivals.map((seat) => ({ name: seat.name, digits: this.#attemptOf(seat)?.digits })),
+      isUnconfirmed: store.ownSeat === undefined ? offered !== undefined : !store.record.isConfirmed,
       consent: consentAt(invitation, store),
     };
   }
