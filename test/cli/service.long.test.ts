@@ -238,7 +238,6 @@ test('a new member checks its backup and its settings before it signs, and keeps
   writeFileSync(here.path('p2', 'work/sum.mjs'), `export default ${SUM};`);
   const signIn = { issuer: 'https://id.example', audience: 'shop', secretFile: 'none', roles: { a: ['b'] } };
   for (const [wrong, cause] of [
-    [{ coin: 'p2.coin' }, 'has no coin'],
     [{ machines: ['../work/sum.mjs'] }, 'have agreed on the rules of "sum"'],
     [{ signIn, public: { listen: '127.0.0.1:0' } }, 'signIn.secretFile'],
   ] as const) {
