@@ -166,11 +166,12 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
   expect(await p1.cli('state', 'get', 'batches', '--sync')).toMatchObject({ exit: 0, value: BATCHES });
 
   // p3 loses its state after its log has lost its beginning. Alone it cannot get another.
-  for (let sent = 0; !((await p3.cli('status')).order.first > 1); sent++) {
-    expect(sent).toBeLessThan(60);
+  for (let sent = 0; sent < 16; sent++) {
     const filler = { method: 'POST', body: 'x'.repeat(1_000_000) };
     expect((await fetch(`${p3.url}/v1/broadcasts?wait=ordered&timeout=60s`, filler)).status).toBe(200);
   }
+  // The log keeps what follows the order's last saved checkpoint, and the order saves one only every ten seconds.
+  await until(async () => (await p3.cli('status')).order.first > 1);
   expect(await Promise.all(members.map((member) => member.end('SIGINT')))).toEqual([0, 0, 0, 0]);
   for (const name of ['rows.state', 'rows.outcomes']) rmSync(join(p3.dataDir, name), { recursive: true });
   p3.start('v1.mjs');
