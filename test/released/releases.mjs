@@ -168,6 +168,23 @@ export const RELEASES = [
       usedBy: ['mixed'],
     },
   },
+  {
+    version: '0.12.0',
+    commit: '756b427ad3f493afbd1cf54a5160008480d5919b',
+    lanes: [
+      ['data', 'decisions', 'farewells', 'secrets', 'screens', 'types'],
+      ['mixed', 'project'],
+    ],
+    stored: ['decisions', 'knocks', 'secrets', 'screens', 'project', 'game'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';
+        export * from './dist/bundled/screens.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The minor release of a version, if its record is missing. A patch needs none: it adds no name and no format. @param {string} version */

@@ -4,7 +4,7 @@ import { bundleScreens } from './copies.mjs';
 import { jsonOf, say, until } from './kit.mjs';
 import { forBrowsers, newBrowser } from './page.mjs';
 import { sayStoredGame } from './stored-game.mjs';
-import { openTab, standingsOf, untilBoards } from './tabs.mjs';
+import { openTab, untilBoards } from './tabs.mjs';
 
 const relay = await startRelay({ port: 0, limits: { joinMs: 300_000 } });
 const library = await bundleScreens('screens.mjs');
@@ -15,8 +15,8 @@ const { joinTable } = await forBrowsers('lobby');
 for (const moment of ['checking', 'consent']) {
   const { fragment, browsers: [browser] } = jsonOf(`screens/${moment}.json`);
   const tab = openTab(relay, fragment, { browser, library });
-  const [board] = await untilBoards([tab], 'it has the list', ({ standings }) => standings.length > 0);
-  say(`${moment}, the board`, [board.isPlaying, ...standingsOf(board)]);
+  const [board] = await untilBoards([tab], 'it has the list', ({ member }) => member !== undefined);
+  say(`${moment}, the board`, [board.isPlaying, board.name]);
   await newBrowser(JSON.stringify((await tab.call('save')).databases));
   await tab.close();
 
