@@ -106,7 +106,7 @@ test('a new member that could not start does not sign, so the change waits for i
   await nodes[0].broadcast('meanwhile', { waitFor: 'ordered' });
   expect(nodes[0].proposals()).toMatchObject({ epoch: 1, proposals: [{ state: 'open' }] });
 
-  // The setting of a coin, as a member that returns may still have it, does not stop the start.
+  // A returning member may still have the setting of a coin that has ended. That must not stop its start.
   const { child, result } = begin(joining, { cwd, env: { QUORUMCAST_COIN: 'ended.coin' } });
   onTestFinished(async () => {
     child.kill('SIGKILL');

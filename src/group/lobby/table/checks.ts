@@ -42,7 +42,7 @@ export interface Checks {
   readonly knocks: Readonly<Record<string, ShortCode>>;
   /** The other seats that have not taken part yet, with the digits about which their people will ask. */
   readonly arrivals: readonly { readonly name: string; readonly digits: string | undefined }[];
-  /** Whether the status has a list that this person has not accepted. It does so before `confirm` is called. */
+  /** Whether the status has a list that this person has not accepted. True already before `confirm` asks about that list. */
   readonly isUnconfirmed: boolean;
   /** Set if the open question needs no comparison, since keys that this person trusts have signed its list. */
   readonly consent: Consent | undefined;
