@@ -317,6 +317,46 @@ describe('a call in a topic that a group has dropped', () => {
     expect(openTopics(life, CLEO).filter((topic) => topic.startsWith('price'))).toEqual([]);
   });
 
+  test('takes no place after two absences, and is closed when the absent peer returns', async () => {
+    const life = await open({ kind: 'group' });
+    life.scene.cutOff(CLEO);
+    await life.world.pass(LINKS_END_MS);
+    await life.agreeOnMany(WITHOUT_CLEO, 'price', 4, 'ten');
+    await life.agreeOnMany(WITHOUT_CLEO, 'first', 2, true);
+    life.scene.cutOff(ANN);
+    await life.world.pass(LINKS_END_MS);
+    life.scene.reconnect(CLEO);
+    await life.agreeOnMany([LIAR, BEN, CLEO], 'other', KEPT - 2, true);
+    life.scene.cutOff(LIAR);
+    life.scene.reconnect(ANN);
+    await life.restart(CLEO);
+    await life.world.pass(20_000);
+    const calls = range(4).map((at) => life.call(CLEO, `price ${at}`, 'nine'));
+    await life.world.pass(1_000);
+    expect(await life.agree(CORRECT, 'next', 'eleven')).toEqual(all(3, 'eleven'));
+    // Ben might be lying, so his word must not fail them.
+    expect(await life.outcomes(calls, 60_000)).toEqual(all(4, undefined));
+    await life.restart(CLEO);
+    await life.world.pass(20_000);
+    expect(await life.agree(CORRECT, 'after a restart', 'twelve')).toEqual(all(3, 'twelve'));
+    life.scene.reconnect(LIAR);
+    await life.world.pass(70_000);
+    expect(openTopics(life, CLEO)).toEqual([]);
+    expect(life.violations).toEqual([]);
+  });
+
+  test('gives its place back after a while if one peer has dropped it, and no other knows it', async () => {
+    const life = await open({ kind: 'group' });
+    const { agreements } = life.scene.member(BEN).node.current.engine;
+    agreements.isForgotten = (topic) => topic.startsWith('price');
+    life.scene.cutOff(LIAR);
+    const calls = range(4).map((at) => life.call(CLEO, `price ${at}`, 'nine'));
+    expect(await life.agree([CLEO], 'next', 'eleven')).toEqual(['ERR_BACKLOG_FULL']);
+    await life.world.pass(20_000);
+    expect(await life.agree(CORRECT, 'next', 'eleven')).toEqual(all(3, 'eleven'));
+    expect(calls.map(({ outcome }) => outcome)).toEqual(all(4, undefined));
+  });
+
   test('is not ended by the word of a liar alone', async () => {
     const life = await open({ kind: 'group' });
     await life.agreeOnMany(CORRECT, 'other', 2 * KEPT, true);
