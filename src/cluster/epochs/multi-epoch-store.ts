@@ -114,6 +114,10 @@ export class MultiEpochStore implements Store {
     return this.#store.bytesOnDisk + (this.#pastLogs?.bytes ?? 0);
   }
 
+  get countedBytes(): number {
+    return this.#store.countedBytes + (this.#pastLogs?.bytes ?? 0);
+  }
+
   get stats(): Store['stats'] {
     return this.#store.stats;
   }
@@ -311,7 +315,7 @@ export class MultiEpochStore implements Store {
   /** Returns how many of the oldest logs can be dropped now, and reports the consumers that prevent dropping more. */
   #due({ retention, nowMs, onNotice }: PastRetention): number {
     if (this.#awaitsNewMember) return 0;
-    const { bytesOnDisk: bytes, deliveredCount } = this.#store;
+    const { countedBytes: bytes, deliveredCount } = this.#store;
     const consumers = [...this.consumers()];
     const acknowledged = consumers.reduce((least, [, number]) => Math.min(least, number), deliveredCount);
     const present = {
@@ -324,7 +328,7 @@ export class MultiEpochStore implements Store {
     const { drop, heldBack } = planPastDrop(this.#rows, present, retention, nowMs());
     const heldUpTo = heldBack === 0 ? 0 : (this.#rows[drop + heldBack - 1]?.last ?? 0);
     const holding = consumers.filter(([, number]) => number < heldUpTo);
-    const room = Math.max(0, retention.bytes + retention.laggardBytes - this.bytesOnDisk);
+    const room = Math.max(0, retention.bytes + retention.laggardBytes - this.countedBytes);
     for (const [consumer, number] of holding.filter(([name]) => !this.#holding.has(name)))
       onNotice({ kind: 'consumer-holds-back', consumer, lag: deliveredCount - number, bytes: room });
     this.#holding = new Set(holding.map(([name]) => name));

@@ -88,7 +88,7 @@ export class OrderFollower {
     this.#book = book;
     this.#index = this.#savedIndex = book.savedIndex ?? 0;
     // A restart forgets how much the log has grown since the last save. That matters only if it will soon be trimmed.
-    const hasRoom = node.store.bytesOnDisk < options.plan.retentionBytes / 2;
+    const hasRoom = node.store.countedBytes < options.plan.retentionBytes / 2;
     this.#countedNumber = book.savedIndex === undefined || hasRoom ? -1 : node.store.deliveredCount;
     this.order = node.readers.order?.store.log as OrderLog;
     this.#restoredIndex = this.order.length;

@@ -2,7 +2,7 @@
 
 import { nameOf, storeRetention } from '../../host/options/store-notices.ts';
 import type { Disk, HeldDirectory } from '../../host/storage/disk.ts';
-import { FileStore } from '../../host/storage/file-store.ts';
+import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../host/storage/file-store.ts';
 import { filesIn } from '../../host/storage/files.ts';
 import { newLogIdentity, type StoreNotice } from '../../host/storage/open-log.ts';
 import { openOrderLog } from '../../host/storage/order-file.ts';
@@ -13,8 +13,6 @@ import type { GroupPlatform, GroupStorage } from './platform.ts';
 /** In a directory each start rewrites the newest file of the log, so files are longer than this only where there would be very many. */
 const SEGMENT_BYTES = 8_388_608;
 const SEGMENTS_MAX = 512;
-/** For the laboratory, whose retention is shorter than a group's can be. */
-const SHORTEST_SEGMENT_BYTES = 65_536;
 
 /** Options of `logStorage`. */
 export interface LogStorageOptions extends Pick<GroupPlatform, 'clock' | 'random'> {
@@ -36,6 +34,7 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
     ageSeconds: unlimited,
   };
   const { retention, segmentBytes: usual } = storeRetention(limits);
+  // Only in the laboratory is the retention that short.
   const longest =
     retentionBytes < SEGMENT_BYTES
       ? SHORTEST_SEGMENT_BYTES

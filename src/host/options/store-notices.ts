@@ -3,7 +3,7 @@ import { ORDERED_PREFIX } from '../../node/calls/deliveries.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { StoreNotice } from '../storage/open-log.ts';
-import type { Retention } from '../storage/retention.ts';
+import { DECISIONS_BYTES, exemptSegments, type Retention } from '../storage/retention.ts';
 import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
 import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
 import { RETENTION_DEFAULT } from './defaults.ts';
@@ -68,12 +68,13 @@ export function storeRetention({ bytes, messages, ageSeconds, laggardBytes }: Re
 
 /**
  * Upper bound for the bytes of the log. It adds the retained messages, the messages held back by slow consumers, the
- * newest segment with its largest group commit (twice, because it briefly exists twice at each start), and the records
- * that are appended again because they are still needed.
+ * newest segment with its largest group commit (twice, because it briefly exists twice at each start), the records
+ * that are appended again because they are still needed, and the decisions that each of these segments repeats.
  */
 export function diskBoundBytes(limits: RetentionLimits, turnBytesMax: number, openBytesMax: number): number {
-  const { segmentBytes } = storeRetention(limits);
-  return limits.bytes + limits.laggardBytes + 2 * (segmentBytes + turnBytesMax) + openBytesMax;
+  const { retention, segmentBytes } = storeRetention(limits);
+  const decisions = (exemptSegments(retention, segmentBytes) + 2) * DECISIONS_BYTES;
+  return limits.bytes + limits.laggardBytes + 2 * (segmentBytes + turnBytesMax) + openBytesMax + decisions;
 }
 
 /**

@@ -32,6 +32,7 @@ import { payloadOffset, type RecordFormat } from './record.ts';
 import { KEEP_ALL, type Retention } from './retention.ts';
 import { newSalt } from './salt.ts';
 import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment, segmentName } from './segment.ts';
+import { agreementBytesIn } from './topics.ts';
 import { Trimmer } from './trimmer.ts';
 
 export interface FileStoreOptions {
@@ -45,7 +46,10 @@ export interface FileStoreOptions {
    * The member's payload hasher for this cluster. Long payloads that it has already hashed are not checksummed again.
    */
   readonly hasher?: PayloadHasher;
-  /** The maximum size of a segment file, unless a single group commit is larger. 64 KiB to 1 GiB, default 64 MiB. */
+  /**
+   * The size at which a segment file is full, without the agreements in its summary. Its last group commit goes beyond that.
+   * 64 KiB to 1 GiB, default 64 MiB.
+   */
   readonly segmentBytes?: number;
   /** How much delivered data is retained. Default: everything. */
   readonly retention?: Retention;
@@ -75,6 +79,7 @@ export interface FileStoreOptions {
 }
 
 const SEGMENT_BYTES = 67_108_864;
+export const SHORTEST_SEGMENT_BYTES = 65_536;
 /** Idempotency keys of dropped messages may take up at most 1/KEYS_SHARE of a segment. */
 const KEYS_SHARE = 16;
 
@@ -174,12 +179,13 @@ export class FileStore extends IndexedStore implements Store {
     this.#position = recovered.nextSequence - 1;
     this.#deliveredCount = logIndex.deliveredCount;
     this.#group = new CommitGroup(this.#format, recovered.nextSequence);
-    const { dir, disk, retention, nowMs, onNotice } = parts;
+    const { dir, disk, retention, segmentBytes, nowMs, onNotice } = parts;
     this.#trimmer = new Trimmer({
       dir,
       disk,
       logIndex,
       retention,
+      segmentBytes,
       nowMs,
       onNotice,
       segments: recovered.segments,
@@ -202,7 +208,7 @@ export class FileStore extends IndexedStore implements Store {
   static async open(options: FileStoreOptions): Promise<FileStore> {
     const segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     assert(
-      segmentBytes >= 65_536 && segmentBytes <= 1_073_741_824,
+      segmentBytes >= SHORTEST_SEGMENT_BYTES && segmentBytes <= 1_073_741_824,
       "the log's segmentBytes setting is out of range",
     );
     assert(options.cluster.length === DIGEST_BYTES, 'a cluster digest must have 32 bytes');
@@ -269,6 +275,10 @@ export class FileStore extends IndexedStore implements Store {
 
   get bytesOnDisk(): number {
     return this.#trimmer.bytes;
+  }
+
+  get countedBytes(): number {
+    return this.#trimmer.countedBytes;
   }
 
   get stats(): StoreStats {
@@ -453,7 +463,7 @@ export class FileStore extends IndexedStore implements Store {
     const deliveredCount = this.#logIndex.deliveredCount;
     // Take the log's summary for the next segment before the write starts, so that it covers this group and no later
     // appends.
-    const isFull = this.#segment.end + group.bytes > this.#segmentBytes;
+    const isFull = this.#segment.end + group.bytes > this.#trimmer.lastBytesMax;
     const isWanted = isFull || this.#trimmer.lastIsOld || this.#mustRotate;
     const isDue = mayRotate && this.#hasRecordsBefore(group.nextSequence) && isWanted;
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
@@ -494,7 +504,7 @@ export class FileStore extends IndexedStore implements Store {
     for (const { row, offset, length } of group.kept) {
       this.#logIndex.payloads.place(row, this.#reader.segments - 1, this.#segment.end + offset, length);
     }
-    await this.#segment.write(group.parts, group.bytes, this.#segmentBytes);
+    await this.#segment.write(group.parts, group.bytes, this.#trimmer.lastBytesMax);
   }
 
   /**
@@ -508,10 +518,13 @@ export class FileStore extends IndexedStore implements Store {
     const withArchive = summary.archive !== undefined;
     const header = { ...this.#identity, firstSequence, chain: this.#chain, ...layout, withArchive };
     const front = encodeSummary(summary, withSkips, this.#storesHashes);
-    this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
+    const agreementBytes = agreementBytesIn(summary);
+    const bytesMax = this.#segmentBytes + agreementBytes;
+    this.#segment = await Segment.create(this.#dir, this.#disk, header, bytesMax, front);
     this.#mustRotate = false;
-    this.#reader.add(this.#segment.path);
-    this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);
+    const { path } = this.#segment;
+    this.#reader.add(path);
+    this.#trimmer.rotated(full.allocated, { path, agreementBytes, atMs: summary.atMs, watermark });
     await full.close();
   }
 

@@ -13,6 +13,7 @@ import { CHAIN_BYTES } from './record.ts';
 import { type LogEnd, type Owner, recover } from './recovery.ts';
 import type { RetentionNotice } from './retention.ts';
 import { FORMAT_VERSION, listSegments, removeTrimmed, removeUnfinished, Segment } from './segment.ts';
+import { agreementBytesIn } from './topics.ts';
 
 /** Conditions of the store that an operator should know about. */
 export type StoreNotice =
@@ -109,9 +110,10 @@ async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<Opened
   if (seed !== undefined) logIndex.begin(seed);
   await syncAbove(dir, disk);
   const segment = await Segment.create(dir, disk, header, segmentBytes, front);
+  const first = { path: segment.path, bytes: 0, agreementBytes: agreementBytesIn(seed) };
   const recovered: LogEnd = {
     identity,
-    segments: [{ path: segment.path, bytes: 0, atMs: seed?.atMs, watermark: logIndex.watermark }],
+    segments: [{ ...first, atMs: seed?.atMs, watermark: logIndex.watermark }],
     nextSequence: 1,
     chain,
     sealed: true,
@@ -179,9 +181,9 @@ export function unusable(dir: string, error: unknown): unknown {
     hint:
       codeOf(error) === 'ENOSPC'
         ? 'Free bytes or inodes, enlarge the disk, or move the whole directory; delete nothing in it. A start needs room for one more ' +
-          'file of the log (64 MiB at most) and for what the member has missed. A lower retention takes effect only after that.'
+          'file of the log (about 64 MiB at most) and for what the member has missed. A lower retention takes effect only after that.'
         : 'It must be a directory that this user can read and write, on a disk with room for one more file of the log ' +
-          '(64 MiB at most).',
+          '(about 64 MiB at most).',
     cause: error,
   });
 }

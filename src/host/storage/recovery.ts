@@ -41,6 +41,7 @@ import {
   type SegmentHeader,
   segmentName,
 } from './segment.ts';
+import { agreementBytesIn } from './topics.ts';
 
 /** The expected owner of a log. */
 export interface Owner {
@@ -135,7 +136,14 @@ export async function recover(
       state = { ...state, end: source.start };
     }
     const watermark = index === 0 ? { ...logIndex.watermark, firstRow: 0 } : logIndex.watermark;
-    segments.push({ path, bytes: source.bytes.length, atMs: source.summary?.atMs, watermark });
+    const agreementBytes = agreementBytesIn(source.summary);
+    segments.push({
+      path,
+      bytes: source.bytes.length,
+      agreementBytes,
+      atMs: source.summary?.atMs,
+      watermark,
+    });
     state = scanGroups(source, state, owner.committee, (found) => {
       if (firstSequence > 1) expectPayload(found.record, logIndex);
       replayRecord(source, index, found, logIndex);

@@ -8,7 +8,7 @@ import {
   VALUE_BYTES_MAX,
 } from '../../base/codec/agreement-frame.ts';
 import type { ByteReader } from '../../base/codec/byte-reader.ts';
-import type { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
 import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
 import type { AgreementMemory } from '../../protocol/member/agreements/agreements.ts';
@@ -32,6 +32,15 @@ export function writeTopics(writer: ByteWriter, { open, settled }: AgreementMemo
     const value = valueBytes(decision.value);
     writer.u32(decision.round).u16(value.length).raw(value);
   }
+}
+
+/** The bytes that the agreements take of this summary. */
+export function agreementBytesIn(summary: LogSummary | undefined): number {
+  if (summary === undefined) return 0;
+  const writer = new ByteWriter(1_024);
+  writeTopics(writer, summary.agreements);
+  for (const { topic, form } of summary.archive?.closed ?? []) writeSubject(writer, topic, form);
+  return writer.length;
 }
 
 /** Decodes the output of `writeTopics` into copies of its bytes. Sets the reader's error if the input is invalid. */

@@ -5,7 +5,15 @@ import type { Disk } from './disk.ts';
 import type { StoreNotice } from './open-log.ts';
 import type { PayloadReader } from './payload-reader.ts';
 import type { RetentionNotice } from './retention.ts';
-import { type LogState, planDrop, type Retention, type SegmentInfo } from './retention.ts';
+import {
+  countedSegments,
+  exemptSegments,
+  type LogState,
+  planDrop,
+  type Retention,
+  SEGMENTS_PER_AGE,
+  type SegmentInfo,
+} from './retention.ts';
 import { removeTrimmed, TRIMMED_ENDING } from './segment.ts';
 
 /** Options of `Trimmer`. */
@@ -16,6 +24,7 @@ export interface TrimmerOptions {
   readonly reader: PayloadReader;
   readonly segments: readonly SegmentInfo[];
   readonly retention: Retention;
+  readonly segmentBytes: number;
   /** The wall clock, milliseconds. */
   readonly nowMs: () => number;
   readonly onNotice: (notice: StoreNotice) => void;
@@ -88,23 +97,39 @@ export class Trimmer {
     return before + this.#options.lastBytes();
   }
 
+  /** The part of `bytes` that counts towards the retention. */
+  get countedBytes(): number {
+    return this.#counted().reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  #counted(): SegmentInfo[] {
+    const { retention, segmentBytes, lastBytes } = this.#options;
+    const last = this.#segments.slice(-1).map((segment) => ({ ...segment, bytes: lastBytes() }));
+    return countedSegments(
+      [...this.#segments.slice(0, -1), ...last],
+      exemptSegments(retention, segmentBytes),
+    );
+  }
+
+  /** The length beyond which the last segment is full. The agreements in its summary alone may exceed `segmentBytes`. */
+  get lastBytesMax(): number {
+    return this.#options.segmentBytes + (this.#segments.at(-1)?.agreementBytes ?? 0);
+  }
+
   /**
    * Whether the last segment is older than a tenth of the retention age, and should be rotated. Otherwise a rarely
    * written log would never expire.
    */
   get lastIsOld(): boolean {
     const { nowMs, retention } = this.#options;
-    return nowMs() - (this.#segments.at(-1)?.atMs ?? this.#openedMs) > retention.ageMs / 10;
+    return nowMs() - (this.#segments.at(-1)?.atMs ?? this.#openedMs) > retention.ageMs / SEGMENTS_PER_AGE;
   }
 
-  /**
-   * Records a rotation: the previous segment has the final length `bytes`, and the new one at `path` starts at
-   * `watermark`.
-   */
-  rotated(bytes: number, path: string, atMs: number, watermark: Watermark): void {
+  /** Records a rotation: the previous segment has the final length `bytes`. */
+  rotated(bytes: number, next: Omit<SegmentInfo, 'bytes'>): void {
     const last = this.#segments.pop();
     if (last !== undefined) this.#segments.push({ ...last, bytes });
-    this.#segments.push({ path, bytes: 0, atMs, watermark });
+    this.#segments.push({ ...next, bytes: 0 });
     this.start();
   }
 
@@ -132,8 +157,8 @@ export class Trimmer {
     const { logIndex, nowMs, retention } = this.#options;
     await this.#remove();
     const state = {
-      segments: this.#segments,
-      bytes: this.bytes,
+      segments: this.#counted(),
+      bytes: this.countedBytes,
       deliveredCount: this.#options.deliveredCount(),
       settledUntil: logIndex.settledUntil(this.#options.settled()),
       consumers: logIndex.consumers,
@@ -151,7 +176,7 @@ export class Trimmer {
     this.#reportAtMs = isHeld ? (this.#reportAtMs ?? nowMs() + HELD_MS_MAX) : undefined;
     if (this.#reportAtMs === undefined || nowMs() < this.#reportAtMs) return;
     this.#reportAtMs = Number.POSITIVE_INFINITY;
-    onNotice({ kind: 'held-back', bytes });
+    onNotice({ kind: 'held-back', bytes: this.bytes });
   }
 
   /**

@@ -47,6 +47,7 @@ export class MemoryStore extends IndexedStore implements Store {
   readonly logId: Uint8Array;
   readonly failed: QuorumcastError | undefined = undefined;
   readonly bytesOnDisk = 0;
+  readonly countedBytes = 0;
   readonly #logIndex: LogIndex;
   readonly #payloads: MemoryPayloads;
   readonly #horizon: MemoryRetention;

@@ -163,6 +163,8 @@ export interface Store extends NodeLog {
   readonly failed: QuorumcastError | undefined;
   /** Bytes that the log takes; 0 for a store in memory. */
   readonly bytesOnDisk: number;
+  /** The part of them that counts towards the retention: without the agreements that each file repeats. */
+  readonly countedBytes: number;
   readonly stats: StoreStats;
 
   /**

@@ -2,7 +2,7 @@
 
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Limits } from '../../../base/committee/limits.ts';
-import { FileStore } from '../../../host/storage/file-store.ts';
+import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../../host/storage/file-store.ts';
 import { newLogIdentity } from '../../../host/storage/open-log.ts';
 import { KEEP_ALL } from '../../../host/storage/retention.ts';
 import type { NodeClock } from '../../../node/clock.ts';
@@ -47,8 +47,7 @@ export interface DiskLog {
   readonly kill: () => void;
 }
 
-/** The smallest that a log allows. */
-const SEGMENT_BYTES = 65_536;
+const RETENTION_BYTES = 131_072;
 
 export interface ClusterProcess {
   readonly node: Node;
@@ -86,8 +85,8 @@ export class ClusterMembers {
       committee,
       self,
       identity: newLogIdentity((length) => world.prng.bytes(length)),
-      segmentBytes: SEGMENT_BYTES,
-      retention: { ...KEEP_ALL, bytes: 2 * SEGMENT_BYTES },
+      segmentBytes: SHORTEST_SEGMENT_BYTES,
+      retention: { ...KEEP_ALL, bytes: RETENTION_BYTES },
       nowMs: () => world.nowMs,
       stopwatchMs: () => world.nowMs,
     });
