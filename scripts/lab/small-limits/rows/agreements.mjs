@@ -10,6 +10,14 @@ export const LIMITS = {
   'files of decisions': { in: 'host/storage/', at: 'headerOf(this.count)' },
   // The log must keep four files' worth of topics, so this shrinks with `decisions`.
   'used names': { in: 'group/policy/', constant: 'NAMES_PER_FILE', small: 2, at: 'this.#runs.push(run)' },
+  // The decisions in a summary must be able to outgrow a segment.
+  'decisions beyond a segment': {
+    in: 'host/storage/file-store.js',
+    constant: 'SHORTEST_SEGMENT_BYTES',
+    small: 8_192,
+    at: 'full.close()',
+    when: 'agreementBytes > this.#segmentBytes',
+  },
   announcements: {
     in: AGREEMENTS,
     constant: 'ANNOUNCEMENTS_MAX',
@@ -22,7 +30,14 @@ export const LIMITS = {
   'closed topics': { in: AGREEMENTS, at: 'closed.push({ topic, form })' },
 };
 
-const BOTH = ['decisions', 'cached decisions', 'files of decisions', 'announcements', 'topics of a peer'];
+const BOTH = [
+  'decisions',
+  'cached decisions',
+  'files of decisions',
+  'decisions beyond a segment',
+  'announcements',
+  'topics of a peer',
+];
 
 /** @param {'cluster' | 'group'} kind @returns {import('../table.mjs').Campaign['run']} */
 const longLife = (kind) => async (load, seed) =>

@@ -6,6 +6,7 @@ import {
   PEER_TOPICS_MAX,
   PEER_VALUES_MAX,
 } from '../../../protocol/member/agreements/agreements.ts';
+import { longDecisions, twoAbsences } from './episodes.ts';
 import { Liars } from './liars.ts';
 import { Life, type LifeOptions, type Proposal } from './life.ts';
 
@@ -36,6 +37,8 @@ export interface LongLifeOptions {
 export async function runLongLife({ kind, seed }: LongLifeOptions): Promise<{ violations: string[] }> {
   const n = SIZES[seed % SIZES.length] ?? 4;
   const life = await Life.open({ kind, seed, n, hasCommonCoin: kind === 'cluster' && seed % 3 === 0 });
+  if (seed % 4 === 1) await twoAbsences(life);
+  if (seed % 4 === 2) await longDecisions(life);
   await new LongLife(life).run();
   for (const id of life.scene.committee.ids) life.scene.kill(id);
   return { violations: life.violations };

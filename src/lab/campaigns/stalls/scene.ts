@@ -52,7 +52,10 @@ export interface SceneOptions {
 }
 
 interface Running {
-  readonly node: Pick<Node, 'driver' | 'agreement' | 'agreements' | 'current' | 'addEventListener'>;
+  readonly node: Pick<
+    Node,
+    'driver' | 'agreement' | 'agreements' | 'broadcast' | 'current' | 'addEventListener'
+  >;
   readonly agree: AgreeingNode['agree'];
   readonly group?: JoinedGroup;
   readonly connect?: () => void;
