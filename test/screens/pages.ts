@@ -139,11 +139,11 @@ export class Pages extends Scene {
     super(options);
     const { window } = new JSDOM('', { url: 'https://game.example/' });
     window.Element.prototype.scrollIntoView = ignore;
-    const { document, location, localStorage, MutationObserver } = window;
+    const { document, location, localStorage, sessionStorage, MutationObserver } = window;
     // The wake lock passes a signal of Node, which jsdom refuses.
     document.addEventListener = ignore;
     const globals = {
-      ...{ window, document, location, localStorage, MutationObserver, navigator: {} },
+      ...{ window, document, location, localStorage, sessionStorage, MutationObserver, navigator: {} },
       ...{ addEventListener: ignore, removeEventListener: ignore },
       ResizeObserver: class {
         observe() {}

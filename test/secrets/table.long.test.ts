@@ -37,6 +37,13 @@ async function begin(evening, names) {
   return evening.all;
 }
 
+async function reload(page) {
+  await page.evening.pass(1_000);
+  page.close();
+  await page.open();
+  await page.reads(/Play again/);
+}
+
 test('a page that closes at the start has the game called off, and the others play on without it', async () => {
   const evening = eveningWith(
     (name, group) => name === 'Eve' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
@@ -45,7 +52,10 @@ test('a page that closes at the start has the game called off, and the others pl
   await anna.reads(/Preparing the game… Waiting for Eve/);
   others.pop().close();
   await evening.until(() => anna.status.games === 1, 200_000);
-  await anna.reads(/Game 1 was called off.*The page of Eve did not answer at the start/);
+  const calledOff = /Game 1 was called off.*The page of Eve did not answer at the start/;
+  await anna.reads(calledOff);
+  await reload(anna);
+  expect(anna.text).toMatch(calledOff);
   expect(anna.status.result.rows.map(({ wins }) => wins)).toEqual([2, 0, 0, 0, 0]);
   for (const page of [anna, ...others]) await page.tap(/^Play again without Eve/);
   for (const page of [anna, ...others]) page.moves = true;
@@ -54,15 +64,32 @@ test('a page that closes at the start has the game called off, and the others pl
   expect(anna.text).not.toContain('called off');
 });
 
-test('a false shuffle at a unanimous table is named, and a new table is offered', async () => {
-  class Spoils extends Steps {
+/** Spoils its messages of one kind. */
+const spoiling = (kind) =>
+  class extends Steps {
     async make(step, choice) {
       const bytes = await super.make(step, choice);
-      return step.message.kind === 'shuffle' ? bytes.toReversed() : bytes;
+      return step.message.kind === kind ? bytes.toReversed() : bytes;
     }
-  }
+  };
+
+test('a cheat is still named after a reload in the break, unless that note is damaged', async () => {
+  const evening = eveningWith((name) => name === 'Ben' && { Kind: spoiling('deal') });
+  const [anna] = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan']);
+  for (const page of evening.all) page.moves = true;
+  await evening.until(() => anna.status.games === 1, 200_000);
+  await reload(anna);
+  expect(anna.text).toContain('The page of Ben tried to cheat');
+  const item = `quorumcast/incident/1 ${anna.status.member}`;
+  expect(sessionStorage[item]).toMatch(/^\S{44} \{"game":1,"isCalledOff":false,"text":"The page of/);
+  sessionStorage[item] = sessionStorage[item].replace('Ben', 'Dan');
+  await reload(anna);
+  expect(anna.text).not.toContain('tried to cheat');
+});
+
+test('a false shuffle at a unanimous table is named, and a new table is offered', async () => {
   const [anna] = await begin(
-    eveningWith((name) => name === 'Ben' && { Kind: Spoils }),
+    eveningWith((name) => name === 'Ben' && { Kind: spoiling('shuffle') }),
     ['Anna', 'Ben'],
   );
   await anna.reads(

@@ -10,6 +10,7 @@ import { Checking } from './check.tsx';
 import { Copyable } from './copy.tsx';
 import { isStorageBlocked } from './explain.ts';
 import type { Target } from './fragment.ts';
+import { useKeptIncident } from './kept-incident.ts';
 import { Knocking } from './knocking.tsx';
 import { lastTable } from './last-table.ts';
 import { Exits, Farewell, Leaving, VoteOut } from './leaving.tsx';
@@ -155,6 +156,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   const { isLeaving, check } = seat.state;
   useWakeLock(needsScreen(seat));
   useRememberedStandings(seat);
+  useKeptIncident(seat);
   const sharing = useSharing(seat);
   const [isVoting, setVoting] = useState(false);
   if (state === 'ended' && (error as LobbyError | undefined)?.reason === 'removed')

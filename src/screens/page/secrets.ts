@@ -1,15 +1,17 @@
 // What the screens say about a game of `withSecrets`, as plain text.
 import type { SecretsProgress } from '../game/host.ts';
 import { isGameOn } from '../table/presence.ts';
-import type { Seat } from '../table/seat.ts';
+import type { Incident, Seat } from '../table/seat.ts';
 import { delayOf, fewOf, isolated, joined } from './words.ts';
 
 const ACTIVITIES = { preparing: 'Preparing the game…', shuffling: 'Shuffling…' };
 
-/** Of the running game, or in a break of the last. */
+/** The number of the running game, or in a break of the last. */
+const gameAt = (seat: Seat): number => seat.status().games + Number(isGameOn(seat));
+
 export function secretsAt(seat: Seat): SecretsProgress {
   const { about, secrets = {} } = seat.state;
-  return about?.number === seat.status().games + Number(isGameOn(seat)) ? secrets : {};
+  return about?.number === gameAt(seat) ? secrets : {};
 }
 
 /** What the pages are doing while nobody has to move, and for whom they wait. */
@@ -18,9 +20,11 @@ export function activityAt(seat: Seat): string {
   return [activity && ACTIVITIES[activity], delayOf(seat)].filter(Boolean).join(' ');
 }
 
-/** Who has cheated, and why the game was called off; empty if neither has happened. */
-export function incidentsAt(seat: Seat): string {
+/** Who has cheated, and why the game was called off; undefined if neither has happened. */
+export function incidentAt(seat: Seat): Incident | undefined {
   const { cheats = [], calledOffBy } = secretsAt(seat);
+  const [game, kept] = [gameAt(seat), seat.state.keptIncident];
+  if (cheats.length === 0 && calledOffBy === undefined) return kept?.game === game ? kept : undefined;
   // They may have left the table since.
   function pagesOf(members: readonly string[]): string {
     const names = seat.state.about?.seats.filter(({ member }) => members.includes(member)) ?? [];
@@ -32,7 +36,7 @@ export function incidentsAt(seat: Seat): string {
     silent.length > 0 && `${pagesOf(silent)} did not answer at the start.`,
     calledOffBy && 'Nothing was dealt, and nobody gains a win.',
   ];
-  return sentences.filter(Boolean).join(' ');
+  return { game, isCalledOff: calledOffBy !== undefined, text: sentences.filter(Boolean).join(' ') };
 }
 
 /** Why an ordinary table has stalled, if its secrets are the cause. Its order goes on, so the awaited pages are really missing. */
