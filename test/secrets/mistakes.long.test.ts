@@ -57,6 +57,13 @@ test('a second game with the same number is refused, since it would deal the sam
   expect(result).toMatch(/^ERR_USAGE: .*number 1.*same cards/);
 });
 
+test('a group whose messages are too short for a shuffle is refused before the rules run', async () => {
+  const group = { unanimous: true, payloadBytes: 2_999 };
+  await expect(played(async () => {}, { ...table(2), group })).rejects.toThrow(
+    'needs `payloadBytes` of at least 3000, and this group has 2999',
+  );
+});
+
 test('a ballot of two choices that nobody misses is counted without a shuffle', async () => {
   const kinds = new Set();
   async function rules(secrets, { players }) {

@@ -54,6 +54,22 @@ test('a liar cannot play `otherwise` without being missed', async () => {
   expect(outcome).toEqual({ missed: ['ben'], values: ['rock', null] });
 });
 
+test('players who hand in the same role key still get different roles', async () => {
+  class Shares extends Steps {
+    constructor(session) {
+      const derive = (...name) =>
+        name[0] === 'role key' ? new Uint8Array(64).fill(7) : session.derive(...name);
+      super({ ...session, derive });
+    }
+  }
+  const roles = new Set();
+  async function rules(secrets, { players }) {
+    roles.add((await secrets.dealRoles(players, ['a', 'b', 'c'])).peek().role);
+  }
+  await playedWith(rules, { ...table(3), Kind: Shares });
+  expect([...roles].sort()).toEqual(['a', 'b', 'c']);
+});
+
 test('a copy of a role card does not tell whose it is', async () => {
   const read = new Set();
   class Curious extends Steps {

@@ -1,11 +1,13 @@
 /** Checks what rules pass, for authors without a compiler. Every function throws ERR_USAGE. */
 
+import { PAYLOAD_LIMIT } from '../../group/member/payload-limit.ts';
 import type { JoinedGroup } from '../../group.ts';
 import { usage } from '../../screens/game/checks.ts';
 import type { Plain } from './types.ts';
 
 const MEMBERS_MAX = 12;
 const MIXED_MAX = 256;
+const PAYLOAD_BYTES_MIN = 3_000;
 
 /** It quotes no object, which might hold a secret. */
 export function shown(value: unknown): string {
@@ -22,7 +24,8 @@ export function adviceOn(value: unknown, otherwise: string): string {
   return shown(value) === 'a promise' ? 'an `await` is missing' : otherwise;
 }
 
-export function checkGroup({ members, status }: JoinedGroup): void {
+export function checkGroup(group: JoinedGroup & { readonly [PAYLOAD_LIMIT]?: number }): void {
+  const { members, status, [PAYLOAD_LIMIT]: payloadBytes = PAYLOAD_BYTES_MIN } = group;
   if (members.length > MEMBERS_MAX)
     throw usage(
       `withSecrets takes groups of up to ${MEMBERS_MAX} members, and this one has ${members.length}`,
@@ -32,6 +35,11 @@ export function checkGroup({ members, status }: JoinedGroup): void {
     throw usage(
       'withSecrets needs a group with `quotaBytes`, or a liar could make the members drop what a reload needs',
       'pass for example `quotaBytes: 16 * 2 ** 20` to joinGroup at every member. Tables and lobbies do so by themselves',
+    );
+  if (payloadBytes < PAYLOAD_BYTES_MIN)
+    throw usage(
+      `withSecrets needs \`payloadBytes\` of at least ${PAYLOAD_BYTES_MIN}, and this group has ${payloadBytes}`,
+      'raise that option at every member, or leave it out',
     );
 }
 
