@@ -7,7 +7,7 @@
 //                    rooms     the memory of a relay with idle rooms
 //   --beside FOLDER  another built checkout, with which the parts in virtual time compare
 //
-// For `tables`, one table of real members shows how many packets a turn takes. Bare transports then send the packets of many tables,
+// For `tables`, pages in virtual time show how many packets and bundles a turn takes. Bare transports then send those of many tables,
 // and the relay's processor time for them is scaled to a whole core.
 // For `rooms`, each has four members, and each of them a second connection to the lobby. So 2,000 rooms need `ulimit -n 17000`.
 import { spawn } from 'node:child_process';
@@ -19,10 +19,9 @@ import { parseArgs } from 'node:util';
 import { WebSocket } from 'ws';
 import { webSocketTransport } from '../../dist/group.js';
 import { openFilesMax } from '../../dist/host/platform/open-files.js';
-import { openTable } from '../../test/server/relay/table.mjs';
 import { stopAll, waitUntil } from '../kit/children.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
-import { reportVirtual, VIRTUAL_PARTS } from './messages.mjs';
+import { reportVirtual, trafficOf, VIRTUAL_PARTS } from './messages.mjs';
 
 const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 const TRUSTED = fileURLToPath(new URL('trusted-server.mjs', import.meta.url));
@@ -108,9 +107,7 @@ async function reading(url) {
     processorMs: 1_000 * value('process_cpu_seconds_total'),
     memoryBytes: value('process_resident_memory_bytes'),
     connections: value('quorumcast_relay_connections'),
-    messages: value('quorumcast_relay_received_messages_total'),
     packets: value('quorumcast_relay_packets_total'),
-    bytes: value('quorumcast_relay_bytes_total'),
   };
 }
 
@@ -126,9 +123,6 @@ async function measure({ url }, figure, action = () => sleep(1_000 * Number(flag
       megabytes: Math.round(after.memoryBytes / 1e6),
       percentOfCore: Number(((100 * spent('processorMs')) / spent('atMs')).toFixed(1)),
       packetsPerSecond: Math.round((1_000 * spent('packets')) / spent('atMs')),
-      messages: spent('messages'),
-      packets: spent('packets'),
-      bytes: spent('bytes'),
       packetMs: spent('processorMs') / spent('packets'),
     });
   }
@@ -162,21 +156,20 @@ async function reportIdle(count) {
 }
 
 async function reportPlaying(size) {
+  const turn = trafficOf(size, Number(flags.runs));
   const relay = await startRelay();
-  const real = await openTable(size, () => ({ relay: relay.url }));
-  await real.playTurn();
-  const turn = await measure(relay, 'packets', () => Promise.all([real.playTurn(), sleep(TURN_MS)]));
-  await real.close();
-
   const count = Math.ceil((PACKETS_PER_SECOND * TURN_MS) / 1_000 / turn.packets);
   const packet = new Uint8Array(Math.round(turn.bytes / turn.packets));
-  // In each step, every member writes to every other.
-  const stepMs = (TURN_MS * size * (size - 1)) / turn.packets;
+  // In each step, every member sends one bundle. It has as many packets as those of pages have on average.
+  const stepMs = (TURN_MS * size) / turn.messages;
   const timers = [];
   for (const members of await relay.connect(count, size)) {
+    let [steps, sent] = [0, 0];
     const step = () => {
-      for (const [own, member] of members.entries())
-        for (const seat of members.keys()) if (seat !== own) member.send(`p${seat}`, packet);
+      steps += 1;
+      for (; sent < (steps * turn.packets) / turn.messages; sent += 1)
+        for (const [own, member] of members.entries())
+          member.send(`p${(own + 1 + (sent % (size - 1))) % size}`, packet);
     };
     timers.push(setInterval(step, stepMs));
     await sleep(stepMs / count);
@@ -184,8 +177,8 @@ async function reportPlaying(size) {
   const load = await measure(relay, 'packetMs');
   const tablesPerCore = Math.round(TURN_MS / (turn.packets * load.packetMs));
   print(`${count} playing tables of ${size}`, load, {
-    packetsPerTurn: turn.packets,
-    messagesPerTurn: turn.messages,
+    packetsPerTurn: Math.round(turn.packets),
+    messagesPerTurn: Math.round(turn.messages),
     tablesPerCore,
   });
   for (const timer of timers) clearInterval(timer);

@@ -29,6 +29,11 @@ function mediansOf(table, runs) {
   );
 }
 
+/** The `messages` that the pages of a table send in one turn, and the `packets` and `bytes` that their relay forwards. */
+export function trafficOf(n, runs) {
+  return mediansOf({ ...VIRTUAL_PARTS.messages[`${n} members`], parts: ['traffic'] }, runs);
+}
+
 /** `beside` is the folder of another built checkout. */
 export function reportVirtual(tables, { runs, beside, json }) {
   for (const [load, table] of Object.entries(tables)) {

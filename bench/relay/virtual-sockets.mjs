@@ -16,7 +16,7 @@ const UNLIMITED = { bytesPerSecond: 2 ** 50, joinMs: 2 ** 31 - 1, idleMs: 2 ** 3
 
 /**
  * Returns the relays of a built checkout, one for each host name. `socketsOf` is for `VirtualPages`. The caller may set `loss`, the
- * share of packets that a relay drops, and `kbits`, the uplink of each page. `messages` counts what has reached any relay.
+ * share of packets that a relay drops, and `kbits`, the uplink of each page. `messages` counts what has reached any relay, and `rooms` what they have forwarded.
  */
 export async function virtualRelays(checkout) {
   const [{ Rooms }, { RELAY_LIMITS }, { noRefusals }] = await Promise.all(
@@ -24,6 +24,7 @@ export async function virtualRelays(checkout) {
   );
   const rooms = new Rooms({ ...RELAY_LIMITS, ...UNLIMITED }, noRefusals());
   const relays = {
+    rooms,
     messages: 0,
     loss: 0,
     kbits: Number.POSITIVE_INFINITY,

@@ -44,6 +44,13 @@ const PARTS = {
     return { 'messages of a turn': (relays.messages - before) / turns, 'ms for a turn': allMs / turns };
   },
 
+  async traffic() {
+    const { forwarded, forwardedBytes } = relays.rooms;
+    const { 'messages of a turn': messages } = await PARTS.turn();
+    const packets = (relays.rooms.forwarded - forwarded) / turns;
+    return { messages, packets, bytes: (relays.rooms.forwardedBytes - forwardedBytes) / turns };
+  },
+
   async die() {
     const rolls = 2 * turns;
     let allMs = 0;

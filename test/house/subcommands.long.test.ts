@@ -69,7 +69,7 @@ test('options without a name go to the default script', () => {
 
 // It calls the relay's private code, which no compiler checks against it.
 test('`bench -- relay` plays a turn through the relay in virtual time', () => {
-  const table = JSON.stringify({ n: 2, turns: 1, parts: ['turn'], seed: 1 });
+  const table = JSON.stringify({ n: 2, turns: 1, parts: ['traffic'], seed: 1 });
   const { status, stdout, stderr } = run('bench/relay/virtual-table.mjs', table);
   expect(status, stderr).toBe(0);
   expect(Math.min(...Object.values(JSON.parse(stdout)))).toBeGreaterThan(0);

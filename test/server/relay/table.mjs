@@ -1,4 +1,4 @@
-// A table of real members, for the tests and the benchmark of relays.
+// A table of real members, for the tests of relays.
 import { deepStrictEqual } from 'node:assert';
 import { ask } from '../../../dist/group.js';
 import { createInvitation, joinLobby } from '../../../dist/lobby.js';
