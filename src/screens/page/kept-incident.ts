@@ -20,15 +20,18 @@ const ignore = (): void => {};
 
 export function useKeptIncident(seat: Seat): void {
   const [, redraw] = useState<Incident>();
-  const item = `quorumcast/incident/1 ${seat.status().member}`;
+  const { member } = seat.status();
+  // A page that has given up its seat has no name, and would share its item with other tables.
+  const item = member && `quorumcast/incident/1 ${member}`;
   const json = JSON.stringify(incidentAt(seat));
   useEffect(() => {
+    if (!item) return;
     load(item).then((incident) => {
       seat.state.keptIncident = incident;
       redraw(incident);
     }, ignore);
   }, [seat, item]);
   useEffect(() => {
-    if (json !== undefined) save(item, json).catch(ignore);
+    if (item && json !== undefined) save(item, json).catch(ignore);
   }, [item, json]);
 }
