@@ -48,8 +48,8 @@ export const LONG_LIFE_BUGS = [
     patches: [
       {
         file: 'group/policy/decisions.js',
-        find: 'isOverdue || this.#isPartlyForgotten(topic)',
-        replace: 'this.#isPartlyForgotten(topic) && this.#mayBeForgotten(topic)',
+        find: 'if (forgetting === undefined)',
+        replace: 'if (!this.#isPartlyForgotten(topic) || !this.#mayBeForgotten(topic))',
       },
     ],
     breaks: /\btermination: "after two absences/,

@@ -357,6 +357,17 @@ describe('a call in a topic that a group has dropped', () => {
     expect(calls.map(({ outcome }) => outcome)).toEqual(all(4, undefined));
   });
 
+  test('lets a liar add only 128 places', async () => {
+    const life = await open({ kind: 'group' });
+    life.scene.member(LIAR).node.current.engine.agreements.isForgotten = () => true;
+    life.passes = (_, to) => to === LIAR;
+    for (const round of range(36)) {
+      for (const at of range(4)) life.call(CLEO, `price ${round} ${at}`, 'ten');
+      await life.world.pass(16_000);
+    }
+    expect(life.open(CLEO)).toHaveLength(128 + 4);
+  });
+
   test('is not ended by the word of a liar alone', async () => {
     const life = await open({ kind: 'group' });
     await life.agreeOnMany(CORRECT, 'other', 2 * KEPT, true);
