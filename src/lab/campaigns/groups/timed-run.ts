@@ -43,7 +43,7 @@ export interface TimedScenario {
   readonly players?: number;
   /** How many draws are timed with liars. */
   readonly draws?: number;
-  /** How many questions are timed with liars. Default: as many as draws. */
+  /** How many questions are timed with liars. Default: three for each draw, since two slow ones must not decide the median. */
   readonly questions?: number;
   /** The length of the message that a liar sends at the end. With 0 it sends none. */
   readonly longBytes?: number;
@@ -107,7 +107,7 @@ export async function runTimed(given: TimedScenario): Promise<TimedRun> {
   const game = new TimedGame(world, members, liars, pauseMs);
   const usualMoves = await game.moves(USUAL_MOVES);
   const usualDraws = await game.draws(Math.min(draws, USUAL_DRAWS));
-  const { questions = draws } = given;
+  const { questions = 3 * draws } = given;
   const usualQuestions = await game.questions(Math.min(questions, USUAL_QUESTIONS));
   game.beginLies(tactic, given.players ?? members.length);
   const move = timesOf(usualMoves, await game.moves(moves));
