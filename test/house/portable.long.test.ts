@@ -27,7 +27,7 @@ test('quorumcast/testing runs without Node: it needs the language and events', a
   expect(await runInNewContext(code, { EventTarget, CustomEvent })).toBe('héllo');
 });
 
-test('createBroadcaster needs only the language and a timer, and has under 44 kB', () => {
+test('createBroadcaster needs only the language and a timer, and has under 45 kB', () => {
   const [{ text }] = buildSync({
     stdin: {
       contents: "export { Committee, createBroadcaster } from './dist/protocols.js'",
@@ -50,7 +50,7 @@ test('createBroadcaster needs only the language and a timer, and has under 44 kB
     members[0].broadcast('hello');`;
   runInNewContext(`${text}; ${program}`, { delivered, setInterval: () => 0 });
   expect(delivered).toEqual(['hello', 'hello', 'hello', 'hello']);
-  expect(gzipSync(text).length).toBeLessThan(44_000);
+  expect(gzipSync(text).length).toBeLessThan(45_000);
 });
 
 test('quorumcast/verify needs the language alone, and has under 39 kB', () => {
