@@ -79,7 +79,7 @@ export const SUITES = [
       'test/group/(?:install|package|types)\\.',
       'test/system/(?:browser/(?:game-guide|group-auction)|examples/hostile-commands)\\.',
       'test/cli/group-package\\.',
-      'test/system/process/(?:samples|examples|deploy)\\.',
+      'test/system/process/(?:samples|examples|deploy|program)\\.',
     ),
   },
   {
