@@ -87,3 +87,35 @@ test('a liar cannot keep a stalled member from requesting lost messages', () => 
   }).flat();
   expect(requests).toMatchObject([{ kind: 'send', to: 1, body: Uint8Array.of(0) }]);
 });
+
+// Liars tell two slow members the decisions in opposite order. With less room than the proposers, each would help only where the other does not.
+test.each([
+  [7, 2, 32],
+  [8, 2, 160],
+  [10, 3, 160],
+  [12, 3, 160],
+])(
+  'among %i with f = %i, it has room to help in %i topics that it hears of only as decided',
+  (n, f, ownMax) => {
+    const options = { committee: new Committee(n, f), ownMax };
+    const topics = Array.from({ length: ownMax + 20 }, (_, at) => `t${at}`);
+    const helped = (effects) =>
+      new Set(
+        effects.filter(({ statement }) => statement?.[0] === OWN_INITIAL_ONE[0]).map(({ topic }) => topic),
+      );
+
+    const member = make(options);
+    const effects = topics.flatMap((topic) => [
+      ...tell(member, topic, [...Array(f + 1).keys()]),
+      ...pass(member, 10),
+    ]);
+    expect(helped([...effects, ...pass(member, 200)]).size).toBe(ownMax);
+
+    const again = make(options);
+    again.restore({
+      open: topics.map((topic) => ({ topic, form: 'bit', stated: [DECIDE_ONE] })),
+      settled: [],
+    });
+    expect(helped(pass(again, 200)).size).toBe(ownMax);
+  },
+);
