@@ -630,4 +630,4 @@ export function skipAfterClose(): QuorumcastError {
 }
 
 /** The version of this package: a copy that `npm version` updates, for programs that are bundled into one file. */
-export const VERSION: string = '0.12.1';
+export const VERSION: string = '0.13.0';
