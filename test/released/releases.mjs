@@ -185,6 +185,24 @@ export const RELEASES = [
       usedBy: ['mixed'],
     },
   },
+  {
+    version: '0.13.0',
+    commit: '0e4c5e87689bfe1253a6d52a534ba887bc7ffa08',
+    lanes: [
+      ['data', 'secrets', 'rehearse', 'screens', 'showdown', 'types'],
+      ['mixed', 'project'],
+    ],
+    stored: ['ordinary', 'unanimous', 'wolves', 'showdown', 'screens', 'project', 'game'],
+    library: {
+      entry: `export * from './dist/bundled/group.mjs';
+        export * from './dist/bundled/lobby.mjs';
+        export * from './dist/bundled/screens.mjs';
+        export * from './dist/bundled/secrets.mjs';`,
+      platform: 'browser',
+      needsBuild: true,
+      usedBy: ['mixed'],
+    },
+  },
 ];
 
 /** The minor release of a version, if its record is missing. A patch needs none: it adds no name and no format. @param {string} version */
