@@ -20,3 +20,16 @@ test.each([
   const result = runNode(folder, [BIOME, 'lint', 'test']);
   expect([result.status, result.text.includes('noUnresolvedImports')]).toEqual([status, status === 1]);
 });
+
+test.each([
+  ['examples/sidecar/rust/target/debug', 0],
+  ['examples/relay-worker/.wrangler/state', 0],
+  ['template-group/dist', 0],
+  ['site/dist', 0],
+  ['examples/sidecar', 1],
+])('lint of a clone with an unformatted file in %s exits with %i', (path, status) => {
+  const folder = folderForTest();
+  cpSync(join(ROOT, 'biome.json'), join(folder, 'biome.json'));
+  write(folder, { [`${path}/built.json`]: '{"by":"a tool"}' });
+  expect(runNode(folder, [BIOME, 'ci', '.']).status).toBe(status);
+});
