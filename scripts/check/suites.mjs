@@ -69,7 +69,7 @@ const NOT_OF_CLUSTERS = [...NOTES, 'proofs/', ...LOBBIES, ...GROUPS, ...RELAY];
 
 /** @type {readonly Suite[]} */
 export const SUITES = [
-  // In `.ci/run`, every release's data and types are checked with this suite.
+  // In `.ci/run`, every release's data is checked with this suite.
   { name: 'short', checks: /^(?:short|demo)$/ },
   {
     name: 'repository',

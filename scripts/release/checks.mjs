@@ -38,7 +38,7 @@ const SHORT_FILE_SECONDS = 20;
 /** @param {readonly { seconds: number }[]} checks */
 export const secondsIn = (checks) => Math.round(checks.reduce((sum, { seconds }) => sum + seconds, 0));
 
-/** The data and types of an old release are a check of their own, since they belong to another suite than its programs. @param {Check} check */
+/** The part `data` of an old release is a check of its own, since it belongs to another suite than the other parts. @param {Check} check */
 function split(check) {
   const release = RELEASES.find((each) => nameOfRelease(each) === check.name);
   if (release === undefined) return [check];

@@ -43,7 +43,7 @@ test('`always` and the turns are `all`, each check once', () => {
   expect(names.sort()).toEqual(namesOf(checks).sort());
 });
 
-test("`always` has the README's commands, groups, tables, the data and types of each release, and the previous one whole", () => {
+test("`always` has the README's commands, groups, tables, the data of each release, and the previous one whole", () => {
   const always = planned('always');
   const groups = namesOf(checks).filter((name) => name.startsWith('test/group/'));
   expect(namesOf(always.checks)).toEqual(
@@ -56,7 +56,7 @@ test("`always` has the README's commands, groups, tables, the data and types of 
   ]);
   expect(always.released).toEqual(
     expect.arrayContaining([
-      ...RELEASES.flatMap(({ version }) => [`${version}:data`, `${version}:types`]),
+      ...RELEASES.map(({ version }) => `${version}:data`),
       ...partsOf(PREVIOUS).map((part) => `${PREVIOUS.version}:${part}`),
     ]),
   );
@@ -115,13 +115,13 @@ test.each([
   expect(names.filter((name) => unwanted.includes(name))).toEqual([]);
 });
 
-test("a change of a source also checks every release's data and types", () => {
+test("a change of a source also checks every release's data", () => {
   const { cwd, commit } = repository();
   commit();
   expect(planOf(['changed'], cwd, checks, costs).released).toEqual([]);
   write(cwd, { 'src/group/lobby/host.ts': '' });
   const { released } = planOf(['changed'], cwd, checks, costs);
-  expect(released.filter((part) => part.startsWith('0.1.0:'))).toEqual(['0.1.0:data', '0.1.0:types']);
+  expect(released.filter((part) => part.startsWith('0.1.0:'))).toEqual(['0.1.0:data']);
 });
 
 test('an unknown part is refused with the names of the parts', () => {

@@ -267,7 +267,7 @@ describe('a patch', () => {
     expect(await due('minor')).toEqual(expect.arrayContaining([OF_CLUSTERS, 'proofs']));
     const { version, ran } = await release('patch');
     expect(version).toBe('0.11.1');
-    expect(ran).toEqual(expect.arrayContaining(['short', OF_GROUPS, '0.1.0:data', '0.1.0:types']));
+    expect(ran).toEqual(expect.arrayContaining(['short', OF_GROUPS, '0.1.0:data']));
     expect(ran.filter((name) => [OF_CLUSTERS, 'proofs', '0.1.0:cli'].includes(name))).toEqual([]);
 
     commit({ 'CHANGELOG.md': changelog('Another.'), 'src/base/bytes.ts': '// mended' });

@@ -1,4 +1,4 @@
-// Every format in the manual's table has a sample in the folder of the release that first wrote it. test/released/README.md explains `formats.json`.
+// Every stored format in the manual's table has a sample in the folder of the release that first wrote it. test/released/README.md explains `formats.json`.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT, read } from '../kit/tree.ts';

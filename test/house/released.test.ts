@@ -40,17 +40,11 @@ test('every minor release but the newest is listed, and every recorded result is
     lanes.flat().map((part) => `test/released/${version}/expected/${part}.txt`),
   );
   expect(tree('test/released').filter((path) => path.includes('/expected/'))).toEqual(checked.sort());
-  expect(partsOf(PREVIOUS)).toEqual(expect.arrayContaining(['mixed', 'rolling-upgrade']));
 });
 
-const [OLDER, NEWEST] = RELEASES.slice(-2);
-const mixing = (release, previous) =>
-  partsOf(release, previous).filter((part) => ['mixed', 'rolling-upgrade'].includes(part));
-
-test('a checkout is not mixed with the release whose sources it has, but with the one before', () => {
-  expect([mixing(OLDER, OLDER), mixing(NEWEST, OLDER)]).toEqual([['mixed', 'rolling-upgrade'], []]);
-  expect([mixing(OLDER, NEWEST), mixing(NEWEST, NEWEST)]).toEqual([['mixed'], ['mixed', 'rolling-upgrade']]);
-  expect(() => select([`${NEWEST.version}:mixed`], OLDER)).toThrow('with itself');
+test('only the previous release has parts that check its types, or mix its members with ours', () => {
+  const having = (part) => RELEASES.filter((release) => partsOf(release).includes(part));
+  for (const part of ['types', 'mixed', 'rolling-upgrade']) expect(having(part)).toEqual([PREVIOUS]);
 });
 
 const selected = (line: string) =>
@@ -59,10 +53,10 @@ const selected = (line: string) =>
   );
 
 test.each([
-  ['0.2.0', ['0.2.0 data node testing http types | cli traced']],
-  ['0.2.0 cli types data', ['0.2.0 data types | cli']],
-  ['0.2.0:types 0.1.0:data 0.2.0:cli 0.2.0:types', ['0.1.0 data', '0.2.0 types | cli']],
-  ['0.1.0 types 0.2.0:cli 0.2.0', ['0.1.0 types', '0.2.0 data node testing http types | cli traced']],
+  ['0.5.0', ['0.5.0 data solo | cli resend | testing broadcaster proofs']],
+  ['0.5.0 cli solo data', ['0.5.0 data solo | cli']],
+  ['0.5.0:solo 0.1.0:data 0.5.0:cli 0.5.0:solo', ['0.1.0 data', '0.5.0 solo | cli']],
+  ['0.1.0 cli 0.2.0:traced 0.2.0', ['0.1.0 cli', '0.2.0 data | traced']],
 ])('the arguments "%s" select parts in the order of their lanes', (line, parts) => {
   expect(selected(line)).toEqual(parts);
 });

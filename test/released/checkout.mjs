@@ -1,5 +1,5 @@
 // Takes an earlier commit out of git and builds it, in `.released/`, where it stays for the next run.
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import {
   existsSync,
   lstatSync,
@@ -18,12 +18,6 @@ import { promisify } from 'node:util';
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const run = promisify(execFile);
-
-/** Whether this checkout builds the same product as a commit. It does not if git lacks the commit. @param {string} commit */
-export function hasSourcesOf(commit) {
-  const args = ['diff', '--quiet', commit, '--', 'src', 'scripts/build', 'package-lock.json'];
-  return spawnSync('git', args, { cwd: ROOT, stdio: 'ignore' }).status === 0;
-}
 
 /** @param {string} revision */
 async function commitOf(revision) {

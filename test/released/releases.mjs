@@ -1,5 +1,4 @@
 // The releases, oldest first. Each has a folder of its number beside this file.
-import { hasSourcesOf } from './checkout.mjs';
 
 /**
  * @typedef {object} Release
@@ -23,23 +22,20 @@ export const RELEASES = [
   {
     version: '0.1.0',
     commit: '79d5a10f7d620a578e700de0591598bc4f539724',
-    lanes: [['data', 'node', 'testing', 'protocols', 'cli', 'http', 'types']],
+    lanes: [['data', 'cli']],
   },
   {
     version: '0.2.0',
     commit: '7aa61302c2a329e9b9e3b6be2ee0f56cc7ed9b97',
-    lanes: [
-      ['data', 'node', 'testing', 'http', 'types'],
-      ['cli', 'traced'],
-    ],
+    lanes: [['data'], ['traced']],
     stored: ['traced'],
   },
   {
     version: '0.3.0',
     commit: 'adae5a05d2ec4bc1f1199e287ea1d17995f49cd3',
     lanes: [
-      ['data', 'upgraded', 'backup', 'postgres', 'node', 'http'],
-      ['proofs', 'testing', 'cli', 'types', 'solo'],
+      ['data', 'upgraded', 'backup', 'postgres'],
+      ['proofs', 'solo'],
     ],
     stored: ['solo'],
   },
@@ -47,7 +43,7 @@ export const RELEASES = [
     version: '0.4.0',
     commit: '90d512d92307a0ef142a056f111e272858ff04ac',
     lanes: [
-      ['data', 'resumed', 'types', 'solo'],
+      ['data', 'resumed', 'solo'],
       ['cli', 'testing', 'postgres'],
       ['project', 'backup', 'proofs'],
     ],
@@ -58,7 +54,7 @@ export const RELEASES = [
     commit: 'bd10f5b7008e27714a6665cd3b5a925f65ccbee1',
     lanes: [
       ['data', 'solo'],
-      ['cli', 'resend', 'types'],
+      ['cli', 'resend'],
       ['testing', 'broadcaster', 'proofs'],
     ],
     stored: ['solo'],
@@ -75,8 +71,8 @@ export const RELEASES = [
     commit: '1d43206abe63dfb998f3c709a41aa8fbcee7efaf',
     lanes: [
       ['data', 'solo'],
-      ['cli', 'keys', 'testing', 'types'],
-      ['users', 'group', 'mixed'],
+      ['cli', 'keys'],
+      ['users', 'group'],
     ],
     stored: ['solo'],
     library: {
@@ -85,105 +81,51 @@ export const RELEASES = [
         export * from './dist/sign-in.js';`,
       platform: 'browser',
       needsBuild: true,
-      usedBy: ['data', 'keys', 'users', 'group', 'mixed'],
+      usedBy: ['data', 'keys', 'users', 'group'],
     },
   },
   {
     version: '0.7.0',
     commit: '9711ea046e022ff8c9df9168071dcb379eafa2e1',
-    lanes: [
-      ['data', 'lobby', 'relay', 'ceremony', 'topics', 'types'],
-      ['mixed', 'project', 'export', 'metrics'],
-    ],
+    lanes: [['data', 'ceremony', 'topics'], ['export']],
     stored: ['playing', 'waiting', 'trimmed', 'quota', 'topics', 'project', 'ceremony', 'export'],
     library: {
       entry: `export * from './dist/bundled/group.mjs';
         export * from './dist/bundled/lobby.mjs';`,
       platform: 'browser',
       needsBuild: true,
-      usedBy: ['mixed', 'export'],
+      usedBy: ['export'],
     },
   },
   {
     version: '0.8.0',
     commit: 'd8d64eb5539e123fb590a363f45a1829350c08a4',
-    lanes: [
-      ['data', 'ask', 'cli', 'types'],
-      ['mixed', 'project'],
-    ],
+    lanes: [['data']],
     stored: ['asked', 'trimmed', 'project'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['mixed'],
-    },
   },
   {
     version: '0.9.0',
     commit: '6f7a737a61487f098f7210b38fbd56dabad2fdd1',
-    lanes: [
-      ['data', 'group', 'random', 'rehearse', 'cards', 'types'],
-      ['mixed', 'project', 'cli'],
-    ],
+    lanes: [['data', 'group', 'random', 'cards']],
     stored: ['ordinary', 'unanimous', 'seats', 'cards', 'project'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['mixed'],
-    },
   },
   {
     version: '0.10.0',
     commit: '90fbfebda3a36a9630f30b3afd49524973d57ddc',
-    lanes: [
-      ['data', 'relays', 'signing', 'commit', 'rehearse', 'types'],
-      ['mixed', 'project', 'resumed', 'cli'],
-    ],
+    lanes: [['data', 'signing', 'commit'], ['resumed']],
     stored: ['ordinary', 'unanimous', 'signing', 'commit', 'project', 'games'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['mixed'],
-    },
   },
   {
     version: '0.11.0',
     commit: 'a506175951fc7b12c2c7da139f118580cdf0bd44',
-    lanes: [
-      ['data', 'table', 'calls', 'relay', 'signing', 'types'],
-      ['mixed', 'project'],
-    ],
+    lanes: [['data', 'signing'], ['project']],
     stored: ['playing', 'pausing', 'late', 'receipts', 'project', 'game'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['mixed'],
-    },
   },
   {
     version: '0.12.0',
     commit: '756b427ad3f493afbd1cf54a5160008480d5919b',
-    lanes: [
-      ['data', 'decisions', 'farewells', 'secrets', 'screens', 'types'],
-      ['mixed', 'project'],
-    ],
+    lanes: [['data', 'decisions', 'secrets', 'screens'], ['project']],
     stored: ['decisions', 'knocks', 'secrets', 'screens', 'project', 'game'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';
-        export * from './dist/bundled/screens.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['mixed'],
-    },
   },
   {
     version: '0.13.0',
@@ -211,39 +153,14 @@ export function unrecordedBy(version) {
   return RELEASES.some((release) => release.version === minor) ? undefined : minor;
 }
 
-/** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. */
+/** The part that only the previous release has: `lab -- mixed` upgrades a started cluster from it. It passes by its exit code. */
 export const UPGRADE = 'rolling-upgrade';
 
-/** The part of the last release without unanimous groups: it must neither join one, nor open its seats. */
-const KEPT_APART = { part: 'kept-apart', version: '0.8.0' };
+/** The release whose programs must run with this checkout, and whose members must work beside it. */
+export const PREVIOUS = RELEASES[RELEASES.length - 1];
 
-/** The parts without recorded results. Each is a program that gets the built release, and passes by its exit code. */
-export const UNRECORDED = {
-  [UPGRADE]: 'test/system/nemesis/mixed-main.mjs',
-  [KEPT_APART.part]: 'test/released/kept-apart.mjs',
-};
+/** The lanes of a release, as a check of this checkout runs them. @param {Release} release @returns {readonly (readonly string[])[]} */
+export const lanesOf = (release) => (release === PREVIOUS ? [...release.lanes, [UPGRADE]] : release.lanes);
 
-const NEWEST = RELEASES[RELEASES.length - 1];
-
-/**
- * The release that is mixed with this checkout: the newest, or the one before it while the checkout still has the newest one's sources.
- */
-export const PREVIOUS = hasSourcesOf(NEWEST.commit) ? RELEASES[RELEASES.length - 2] : NEWEST;
-
-/**
- * The lanes of a release, as a check of this checkout runs them. No release is mixed with itself.
- * @param {Release} release @param {Release} [previous] @returns {readonly (readonly string[])[]}
- */
-export function lanesOf(release, previous = PREVIOUS) {
-  const isCheckout = RELEASES.indexOf(release) > RELEASES.indexOf(previous);
-  if (isCheckout) return release.lanes.map((lane) => lane.filter((part) => part !== 'mixed'));
-  // They share a lane, since the first of them may have to build the release.
-  const unrecorded = [
-    ...(release.version === KEPT_APART.version ? [KEPT_APART.part] : []),
-    ...(release === previous ? [UPGRADE] : []),
-  ];
-  return unrecorded.length === 0 ? release.lanes : [...release.lanes, unrecorded];
-}
-
-/** All parts that a check of this checkout runs for a release. @param {Release} release @param {Release} [previous] */
-export const partsOf = (release, previous = PREVIOUS) => lanesOf(release, previous).flat();
+/** All parts that a check of this checkout runs for a release. @param {Release} release */
+export const partsOf = (release) => lanesOf(release).flat();

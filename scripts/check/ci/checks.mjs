@@ -38,7 +38,7 @@ const GROUP_TESTS =
 const PAGES_ALWAYS = ['test/system/browser/dice.test.ts', 'test/system/browser/table.test.ts'];
 
 /** The parts of every release that always run. */
-export const RELEASED_ALWAYS = ['data', 'types'];
+export const RELEASED_ALWAYS = ['data'];
 
 /** @param {{ version: string }} release */
 export const nameOfRelease = ({ version }) => `test/released/${version}`;

@@ -37,7 +37,7 @@ function described(checks) {
   }).join('; ');
 }
 
-/** @param {readonly Check[]} checks @param {boolean} hasAllData whether every release's data and types are checked */
+/** @param {readonly Check[]} checks @param {boolean} hasAllData whether every release's data is checked */
 const releasedArguments = (checks, hasAllData) =>
   RELEASES.flatMap((release) => {
     const isWhole = checks.some(({ name }) => name === nameOfRelease(release));
