@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { Committee } from '../../src/base/committee/committee.ts';
 import { Backoff } from '../../src/node/engine/ordering/backoff.ts';
-import { FixedPatience } from '../../src/node/engine/ordering/legacy/fixed-patience.ts';
 import { LEADER_MS, RoundDeadline, TICK_MS } from '../../src/node/engine/ordering/patience.ts';
+import { FixedPatience } from '../../src/node/engine/ordering/stored/fixed-patience.ts';
 import { TotalOrder } from '../../src/protocol/order/total-order.ts';
 
 /**

@@ -21,10 +21,10 @@ import {
 import type { RecordSync } from '../sync/record-sync.ts';
 import type { EpochManager } from './epoch-manager.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
-import { mayLearnLater } from './legacy/missing-handover.ts';
 import { AdoptionWatch } from './quorum/adoption-watch.ts';
 import { JoinAfterCut } from './quorum/join-after-cut.ts';
 import { RecordedHistory } from './quorum/recorded-history.ts';
+import { mayLearnLater } from './stored/missing-handover.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;

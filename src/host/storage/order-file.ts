@@ -6,7 +6,6 @@ import { cannotWrite } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';
 import { readIfThere, replaceFile } from './files.ts';
-import { checkUnnamedOrder, type OrderWitness } from './legacy/unnamed-order.ts';
 import {
   decodeOrder,
   ORDER_FORMAT_VERSION,
@@ -14,6 +13,7 @@ import {
   OrderEncoder,
   type OrderWriter,
 } from './order-format.ts';
+import { checkUnnamedOrder, type OrderWitness } from './stored/unnamed-order.ts';
 
 const NAME = 'order.qco';
 /** The file is compacted once it reaches this length and half of it is obsolete. */

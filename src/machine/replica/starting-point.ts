@@ -6,11 +6,11 @@ import type { Node } from '../../node/node.ts';
 import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import type { StateStore } from '../../proof/trie/store.ts';
 import type { ImportedState } from '../executor/kinds/plain-object.ts';
-import { readStateFile } from '../legacy/state-file.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
 import type { Peers } from '../messaging/peers.ts';
 import { indexBeforeEpoch } from '../messaging/recorded-order.ts';
 import { decodeSaved, foreign, isRecent, type Saved, savedUnder } from '../outcomes/saved.ts';
+import { readStateFile } from '../stored/state-file.ts';
 import { Resumption } from './resumption.ts';
 import { savedAnew } from './state-fetcher.ts';
 
