@@ -3,7 +3,7 @@
 import { importBuilt, ROOT } from '../kit/checkout.mjs';
 
 const { n, seed } = JSON.parse(process.argv[2]);
-const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
+const { GroupWorld } = await importBuilt(ROOT, 'lab/virtual/group-world.js');
 const { groupOptionsOf } = await importBuilt(ROOT, 'group/lobby/options.js');
 const world = new GroupWorld(n, seed);
 const awayMs = Object.fromEntries(world.names.map((name, id) => [name, 5 + Math.round((75 * id) / (n - 1))]));

@@ -10,7 +10,7 @@ const { n, seed, beside } = JSON.parse(process.argv[2]);
 
 /** Starts a group, and returns a function that times a move of one member. */
 async function start(checkout) {
-  const { GroupWorld } = await importBuilt(checkout, 'lab/campaigns/groups/world.js');
+  const { GroupWorld } = await importBuilt(checkout, 'lab/virtual/group-world.js');
   const { PLATFORM } = await importBuilt(checkout, 'group/platforms/node.js');
   const { portableCipher } = await importBuilt(checkout, 'group/links/cipher.js');
   const { portableSha256 } = await importBuilt(checkout, 'base/crypto/digest.js');

@@ -18,7 +18,7 @@ const { outputFiles } = await build({
 const { playDice, TURNS } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
 const { ASK } = await importBuilt(ROOT, 'group/ask/ask.js');
 const { runGame } = await importBuilt(ROOT, 'screens/game/run-game.js');
-const { GroupWorld } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
+const { GroupWorld } = await importBuilt(ROOT, 'lab/virtual/group-world.js');
 
 const world = new GroupWorld(n, seed);
 const delays = new Map(

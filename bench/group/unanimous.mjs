@@ -1,6 +1,6 @@
 // One measurement of a unanimous group in virtual time. The argument and the output are JSON.
 import { ask } from '../../dist/group.js';
-import { GroupWorld } from '../../dist/lab/campaigns/groups/world.js';
+import { GroupWorld } from '../../dist/lab/virtual/group-world.js';
 
 const DELAY_MS = 25;
 const MIB = 2 ** 20;

@@ -6,7 +6,7 @@ const TURNS = [200, 1_000, 2_000];
 
 const { n, seed } = JSON.parse(process.argv[2]);
 const { ask } = await importBuilt(ROOT, 'group/ask/ask.js');
-const { GroupWorld, NODE_CODE } = await importBuilt(ROOT, 'lab/campaigns/groups/world.js');
+const { GroupWorld, NODE_CODE } = await importBuilt(ROOT, 'lab/virtual/group-world.js');
 
 let fileBytes = 0;
 function logStorage(options) {

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { NODE_CODE } from '../../dist/lab/campaigns/groups/world.js';
+import { NODE_CODE } from '../../dist/lab/virtual/group-world.js';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 /** The fields of `GroupCode`. The bundle has them under these names, but does not export them. */
@@ -14,7 +14,7 @@ const INTERNALS = ['startGroup', 'logStorage', 'PLATFORM'];
  * Loads a copy of the bundle that differs by one more export.
  *
  * @param {(text: string) => string} change Lets a test plant a bug in the copy.
- * @returns {import('../../src/lab/campaigns/groups/world.ts').GroupCode}
+ * @returns {import('../../src/lab/virtual/group-world.ts').GroupCode}
  */
 export function loadBrowserCode(change = (text) => text) {
   const bundle = change(readFileSync(join(ROOT, 'dist/bundled/group-shared.mjs'), 'utf8'));

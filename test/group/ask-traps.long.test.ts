@@ -7,8 +7,8 @@ import { planOf } from '../../src/group/member/definition.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
 import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
-import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
 import { markingBy } from '../../src/lab/virtual/false-marks.ts';
+import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
 import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
 

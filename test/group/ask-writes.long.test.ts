@@ -1,6 +1,6 @@
 // What sealed answers make a member write. `npm run bench -- group --only writes` measures a longer game.
 import { expect, test } from 'vitest';
-import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { asking, MIB } from './asking.ts';
 
 /** A group of one. `written` has the name of the file of each write beside the log. */

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import { ask } from '../../src/group.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { askAll, asking, common, KINDS, sentBy } from './asking.ts';
 
 const MEMORY = { disk: 'memory' };

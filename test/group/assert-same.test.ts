@@ -5,7 +5,7 @@ import { toHex } from '../../src/base/bytes.ts';
 import { portableSha256 } from '../../src/base/crypto/digest.ts';
 import { encodeState } from '../../src/group/rounds/state-encoding.ts';
 import { assertSame } from '../../src/group.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 
 const DIFFERS = 'ERR_IDEMPOTENCY_CONFLICT';
 const range = (length) => Array.from({ length }, (_, at) => at);

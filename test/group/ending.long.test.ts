@@ -1,7 +1,7 @@
 // How the members of a group end, in virtual time.
 import { expect, test } from 'vitest';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { SilentMember } from '../../src/lab/simulator/world/attacker.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { variants } from '../kit/runs.ts';
 
 const MEMORY = { disk: 'memory' };

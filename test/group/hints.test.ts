@@ -1,7 +1,7 @@
 // A node's hints name data directories, commands and systemd. These errors reach a program by other ways than the calls of its group.
 import { expect, test } from 'vitest';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { asking } from './asking.ts';
 import { alone } from './invariants/kit.ts';
 

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeFrame } from '../../src/base/codec/message-codec.ts';
 import { Session } from '../../src/group/links/session.ts';
 import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { Member } from '../../src/protocol/member/member.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
 import { variants } from '../kit/runs.ts';

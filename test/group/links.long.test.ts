@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
 import { decodeHandshake, PACKET_KIND } from '../../src/group/links/packet.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { VirtualDisk } from '../../src/lab/virtual/disk.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
 import { variants } from '../kit/runs.ts';
 

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
 import { ask, createMemoryRelay, generateKey, joinGroup } from '../../src/group.ts';
-import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { askAll, asking, common } from './asking.ts';
 
 async function started(n) {

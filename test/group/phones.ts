@@ -1,5 +1,5 @@
 // Whole members in virtual time, on devices that go offline and sleep.
-import { GroupWorld, NODE_CODE } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 
 /** The time between a phone and the relay. */
 const HOP_MS = 20;

@@ -5,7 +5,7 @@ import { portableCipher, TAG_BYTES } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { MessageKeys } from '../../src/group/member/message-keys.ts';
 import { PrivateMessages } from '../../src/group/member/private-messages.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 
 const filled = (byte: number, length = 32) => new Uint8Array(length).fill(byte);
 const DIGEST = filled(9);

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { roundBytes } from '../../src/group/policy/quota.ts';
 import { HOARDERS } from '../../src/lab/campaigns/groups/hoarders.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { markingBy } from '../../src/lab/virtual/false-marks.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { collect, storageOf, troubleOf } from '../kit/groups.ts';
 import { variants } from '../kit/runs.ts';
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { concatBytes, toHex } from '../../src/base/bytes.ts';
 import { ROUND_MARKER } from '../../src/group/rounds/round-runner.ts';
 import { turnHostile } from '../../src/lab/campaigns/groups/relay.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { encodeRound } from '../../src/protocol/rounds/codec.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';

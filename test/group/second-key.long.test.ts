@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { portableCipher as cipher } from '../../src/group/links/cipher.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { PrivateMessages } from '../../src/group/member/private-messages.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { buildOf } from '../released/checkout.mjs';
 import { RELEASES } from '../released/releases.mjs';
 

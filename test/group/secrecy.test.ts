@@ -8,7 +8,7 @@ import { portableExchange } from '../../src/group/books/key-exchange.ts';
 import { exchangeKeyOf } from '../../src/group/links/noise.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { ROUND_MARKER } from '../../src/group/rounds/round-runner.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { ownText, roundKeyOf } from '../../src/protocol/ask/sealing.ts';
 import { decodeRound } from '../../src/protocol/rounds/codec.ts';
 import { RoundBook } from '../../src/protocol/rounds/round-book.ts';

@@ -5,8 +5,8 @@ import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
 import { merkleTree } from '../../src/base/crypto/merkle.ts';
 import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
 import { SilentMember } from '../../src/lab/simulator/world/attacker.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
 import { variants } from '../kit/runs.ts';
 

@@ -1,7 +1,7 @@
 // The leader's wait for a step of everybody: a message that all members send at about the same time.
 import { expect, test } from 'vitest';
 import { ask } from '../../src/group.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { variants } from '../kit/runs.ts';
 
 const QUOTA = { quotaBytes: 2 ** 22 };

@@ -1,7 +1,7 @@
 // `status().waitingFor` names those who are missing, and not those who wait for them too.
 import { expect, test } from 'vitest';
 import { ask } from '../../src/group.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 
 async function tableOf(n) {
   const world = new GroupWorld(n, 1);

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { startGroup } from '../../src/group/start.ts';
 import { createMemoryRelay, generateKey } from '../../src/group.ts';
-import { GroupWorld } from '../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { troubleOf } from '../kit/groups.ts';
 

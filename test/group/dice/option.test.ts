@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { sentBy } from '../asking.ts';
 import { AT_ONCE, cheat, roll, sameResult, seated, watch } from './table.ts';
 

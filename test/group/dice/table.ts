@@ -4,7 +4,7 @@ import { concatBytes } from '../../../src/base/bytes.ts';
 import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
 import { ask } from '../../../src/group.ts';
 import { peekAtDraw } from '../../../src/lab/campaigns/groups/dice-liar.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { encodeRound } from '../../../src/protocol/rounds/codec.ts';
 import { drawTopicOf } from '../../../src/protocol/rounds/held-draws.ts';

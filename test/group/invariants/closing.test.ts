@@ -1,6 +1,6 @@
 // src/group/policy/serve-peers.ts
 import { expect, test } from 'vitest';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 
 test('a close that runs out of time ends, although the clock shows fractions of a millisecond', async () => {
   const world = new GroupWorld(4, 1);

@@ -1,7 +1,7 @@
 // src/group/policy/decisions.ts, peer-reports.ts and serve-peers.ts
 import { expect, test } from 'vitest';
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { decideMessage } from '../../../src/protocol/member/agreements/forms.ts';
 
 const MEMORY = { disk: 'memory' };

@@ -1,6 +1,6 @@
 // A member that was away for longer than its peers keep messages: src/group/open-reader.ts, order-follower.ts and warnings.ts.
 import { expect, test } from 'vitest';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../../kit/groups.ts';
 
 const LONG = new Uint8Array(30_000);

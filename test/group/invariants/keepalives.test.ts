@@ -1,7 +1,7 @@
 // When the links of a group send packets without data, in virtual time.
 import { expect, test } from 'vitest';
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { SYNC } from '../../../src/protocol/member/agreements/topic.ts';
 
 const FRAME = encodeAgreementFrames(1, [{ form: 'bit', topic: 'any', body: SYNC }]);

@@ -6,7 +6,7 @@ import { HEAD, PACKET_KIND } from '../../../src/group/links/packet.ts';
 import { QUEUED_BYTES_MAX } from '../../../src/group/links/peer-link.ts';
 import { planOf } from '../../../src/group/member/definition.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { SYNC } from '../../../src/protocol/member/agreements/topic.ts';
 
 const FRAME = encodeAgreementFrames(1, [{ form: 'bit', topic: 'any', body: SYNC }]);

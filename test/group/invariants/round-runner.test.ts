@@ -1,7 +1,7 @@
 // src/group/books/order-follower.ts, round-runner.ts and rounds.ts
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { OPEN_ROUNDS_MAX } from '../../../src/protocol/rounds/round-book.ts';
 import { alone, gate } from './kit.ts';
 

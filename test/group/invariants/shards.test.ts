@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { Committee } from '../../../src/base/committee/committee.ts';
 import { codingOf } from '../../../src/group/policy/shards.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((extra) => [3 * f + extra, f]));
 

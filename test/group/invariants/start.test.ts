@@ -7,8 +7,8 @@ import { GroupClock } from '../../../src/group/member/clock.ts';
 import { PLATFORM as BROWSER } from '../../../src/group/platforms/browser.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
 import { startGroup } from '../../../src/group/start.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
 import { VirtualDisk } from '../../../src/lab/virtual/disk.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { alone, gate } from './kit.ts';
 
 const MEMORY = { disk: 'memory' };

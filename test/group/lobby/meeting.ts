@@ -3,7 +3,7 @@ import { parseInvitation } from '../../../src/group/lobby/invitation.ts';
 import { decodeMessage, openPacket, sealPacket, signMessage } from '../../../src/group/lobby/messages.ts';
 import { invite, openLobby } from '../../../src/group/lobby/open.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 
 /** For tests of the lobby alone: the list becomes final, and no group starts. */
 const undecided = () => new Promise(() => {});

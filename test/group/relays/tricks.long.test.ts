@@ -4,7 +4,7 @@ import { PACKET_KIND } from '../../../src/group/links/packet.ts';
 import { ask } from '../../../src/group.ts';
 import { relayTable } from '../../../src/lab/campaigns/groups/relay-table.ts';
 import { forged, TRICKS } from '../../../src/lab/campaigns/groups/second-relay.ts';
-import { NODE_CODE } from '../../../src/lab/campaigns/groups/world.ts';
+import { NODE_CODE } from '../../../src/lab/virtual/group-world.ts';
 
 const group = { disk: 'memory' };
 const isRequest = ({ packet }) => packet[1] === PACKET_KIND.request;

@@ -8,7 +8,7 @@ import { Session } from '../../../src/group/links/session.ts';
 import { CODE } from '../../../src/group/links/shorthand/records.ts';
 import { planOf } from '../../../src/group/member/definition.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { about, countingHasher, frameOf, markOf, shorthandFrame, statusOf, voteOn } from './kit.ts';
 
 const MARK = markOf(4, 1, 1);

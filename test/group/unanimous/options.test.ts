@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { createMemoryRelay, generateKey, joinGroup } from '../../../src/group.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { UNANIMOUS } from './table.ts';
 
 test('two members of `joinGroup` draw the same bytes, and `agree` points to `gather`', async () => {

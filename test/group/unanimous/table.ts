@@ -6,7 +6,7 @@ import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.t
 import { encodeUtf8 } from '../../../src/base/utf8.ts';
 import { ASK_MARKER, isOfAsk } from '../../../src/group/ask/ask-runner.ts';
 import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
-import { GroupWorld } from '../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { decodeAsk } from '../../../src/protocol/ask/codec.ts';
 import { decodeRound, encodeRound } from '../../../src/protocol/rounds/codec.ts';

@@ -16,8 +16,8 @@ import type { AskRound } from '../../../protocol/ask/ask-round.ts';
 import { type AskMessage, type Entry, encodeAsk, type Terms } from '../../../protocol/ask/codec.ts';
 import { type Computation, publicKeysOf, seal } from '../../../protocol/ask/sealing.ts';
 import { FIELD_BYTES } from '../../../protocol/rounds/codec.ts';
+import type { GroupWorld } from '../../virtual/group-world.ts';
 import type { Turn } from './ask-judge.ts';
-import type { GroupWorld } from './world.ts';
 
 /** The schema of the campaign accepts only the numbers that are finite. */
 const TEXTS = ['-1', '-2', '-3', '-0', '-4'.padStart(1_024), '1e999', '"5"', 'null', '{"a":', ' '];

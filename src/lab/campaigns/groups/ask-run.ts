@@ -12,11 +12,11 @@ import { type AskOptions, ask, type Question } from '../../../group/ask/ask.ts';
 import { deferred } from '../../../group/books/round-calls.ts';
 import { pause } from '../../../node/clock.ts';
 import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { AskJudge, type Findings, type Turn } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
 import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';
 import { turnHostile } from './relay.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 const TURNS = 6;
 const RELOADS_MAX = 8;

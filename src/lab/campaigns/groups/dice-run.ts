@@ -10,11 +10,11 @@ import { type AskOptions, ask } from '../../../group/ask/ask.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
 import { roundBytes } from '../../../group/policy/quota.ts';
 import type { AskBook } from '../../../protocol/ask/ask-book.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import type { Findings } from './ask-judge.ts';
 import { demand } from './ask-run.ts';
 import { DRAW_LIES, lieInDraws, peekAtDraw } from './dice-liar.ts';
 import { fillLogs, spendQuota, withHardship } from './hardships.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 /** The quota is used up by the `moves`, or by `chat` in mid-question. With `trimming` there is none, and logs are short instead. */
 export const ENDINGS = ['moves', 'chat', 'trimming'] as const;

@@ -8,8 +8,8 @@ import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
 import type { JoinedGroup } from '../../../group/member/types.ts';
 import type { GroupParts } from '../../../group/parts.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { HOARDERS, type Hoarder } from './hoarders.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 const KIB = 1_024;
 const PAYLOAD_BYTES = 4 * KIB;

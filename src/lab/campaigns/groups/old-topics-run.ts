@@ -15,10 +15,10 @@ import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
 import { encodeAsk } from '../../../protocol/ask/codec.ts';
 import { encodeRound } from '../../../protocol/rounds/codec.ts';
 import { OPEN_ROUNDS_MAX } from '../../../protocol/rounds/round-book.ts';
+import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import type { Findings } from './ask-judge.ts';
 import { demand } from './ask-run.ts';
 import { fillLogs, withHardship } from './hardships.ts';
-import { type GroupProcess, GroupWorld } from './world.ts';
 
 const TURNS = 12;
 /** The liar takes part until this turn. From then on it has entered as many topics as it may, and all others are needed. */

@@ -2,9 +2,9 @@
 
 import { at } from '../../../base/assert.ts';
 import { type AskOptions, ask } from '../../../group/ask/ask.ts';
+import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
 import { throttle } from './lines.ts';
 import { SecondRelay } from './second-relay.ts';
-import { type GroupProcess, GroupWorld, type ProcessOptions } from './world.ts';
 
 /** Envelope, WebSocket, TLS, TCP and IP, as if no two packets shared a segment. */
 const HEADER_BYTES = 100;

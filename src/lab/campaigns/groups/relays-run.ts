@@ -7,13 +7,13 @@ import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
 import { type AskOptions, ask } from '../../../group/ask/ask.ts';
 import { planOf } from '../../../group/member/definition.ts';
+import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
 import { AskJudge, type Findings } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
 import { demand, NUMBER } from './ask-run.ts';
 import { SecondRelay, TRICKS } from './second-relay.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { drawTactic } from './tactics.ts';
-import { type GroupProcess, GroupWorld, type ProcessOptions } from './world.ts';
 
 const TURNS = 4;
 const TIMEOUT_MS = 10_000;

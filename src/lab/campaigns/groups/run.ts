@@ -19,11 +19,11 @@ import { SHARDED_STRATEGIES, STRATEGIES } from '../../simulator/strategies/all.t
 import { SilentMember } from '../../simulator/world/attacker.ts';
 import { orderEvent } from '../../simulator/world/frames.ts';
 import { falseMarks } from '../../virtual/false-marks.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { Witness } from '../../virtual/witness.ts';
 import { framesIn } from '../../virtual-ports/links.ts';
 import { throttle } from './lines.ts';
 import { turnHostile } from './relay.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 const STEPS = 40;
 /** With shards, one message in this many is long. */

@@ -2,7 +2,7 @@
 
 import { PACKET_KIND } from '../../../group/links/packet.ts';
 import type { GroupTransport } from '../../../group/member/transport.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions, SentPacket } from './world.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions, SentPacket } from '../../virtual/group-world.ts';
 
 /** How many packets the relay keeps, to send them again. */
 const KEPT_MAX = 2_000;

@@ -13,10 +13,10 @@ import type { GroupInternals } from '../../../group/start.ts';
 import type { OrderView } from '../../../node/calls/node.ts';
 import type { EpochHooks } from '../../../node/running-epoch.ts';
 import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions } from '../../virtual/group-world.ts';
 import { framesIn } from '../../virtual-ports/links.ts';
 import { SlowLine } from './slow-line.ts';
 import { HONEST, type Tactic, type Treatment } from './tactics.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions } from './world.ts';
 
 /** How long a former victim still waits for an unfinished frame, so that the next one is held up before it is free. */
 const OVERLAP_MS = 100;

@@ -9,9 +9,9 @@ import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
 import { type AskOptions, ask } from '../../../group/ask/ask.ts';
 import { planOf } from '../../../group/member/definition.ts';
+import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { drawTactic, HONEST, TACTICS, type Tactic } from './tactics.ts';
-import { type GroupProcess, GroupWorld } from './world.ts';
 
 const MIB = 2 ** 20;
 const LINK_MS = 25;

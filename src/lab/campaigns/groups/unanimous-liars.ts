@@ -17,9 +17,9 @@ import type { GroupPlan } from '../../../group/member/definition.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import type { OrdererOptions } from '../../../node/engine/ordering/orderer.ts';
 import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions } from '../../virtual/group-world.ts';
 import type { Turn } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions } from './world.ts';
 
 /** `scripts/lab/README.md` says what each does. */
 export const PLOTS = ['forge', 'split', 'withhold', 'steer', 'false-marks', 'asks', 'end'] as const;

@@ -16,13 +16,13 @@ import type { GroupPlan } from '../../../group/member/definition.ts';
 import { assertSame } from '../../../group/rounds/assert-same.ts';
 import type { Delivery } from '../../../node/calls/node.ts';
 import { pause } from '../../../node/clock.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { AskJudge, type Findings } from './ask-judge.ts';
 import { demand, drawTurns, NUMBER } from './ask-run.ts';
 import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';
 import { turnHostile } from './relay.ts';
 import { type Subjects, UnanimousJudge } from './unanimous-judge.ts';
 import { PLOTS, type Plot, UnanimousLiars } from './unanimous-liars.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from './world.ts';
 
 /** With liars, a game without a new result for this long has stopped. */
 const STOPPED_MS = 6_000;

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { DeliveredSignatures } from '../../../../src/group/lobby/table/delivered-signatures.ts';
 import { encodeTableMessage } from '../../../../src/group/lobby/table/messages.ts';
-import { GroupWorld } from '../../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../../src/node/calls/reserved.ts';
 import { TotalOrder } from '../../../../src/protocol/order/total-order.ts';
 import { Scene } from './scene.ts';

@@ -10,7 +10,7 @@ import { decodeUtf8 } from '../../../../src/base/utf8.ts';
 import { ask } from '../../../../src/group.ts';
 import type { Findings } from '../../../../src/lab/campaigns/groups/ask-judge.ts';
 import { demand } from '../../../../src/lab/campaigns/groups/ask-run.ts';
-import { GroupWorld } from '../../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 import { OPEN_ASKS_MAX } from '../../../../src/protocol/ask/ask-book.ts';
 import { moveTopic } from '../../../../src/screens/game/format.ts';
 import type { Game, GameBoard } from '../../../../src/screens/game/types.ts';

@@ -14,7 +14,7 @@ import {
   type GroupWorld,
   NODE_CODE,
   type ProcessOptions,
-} from '../../../../src/lab/campaigns/groups/world.ts';
+} from '../../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../../src/node/calls/reserved.ts';
 import { type AskMessage, decodeAsk, encodeAsk } from '../../../../src/protocol/ask/codec.ts';
 import { TotalOrder } from '../../../../src/protocol/order/total-order.ts';

@@ -1,6 +1,6 @@
 // A game among whole members in virtual time, whose order a test can stop. Only an early result can come then.
 import { toHex } from '../../../../src/base/bytes.ts';
-import { GroupWorld } from '../../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 import { ANY_MOVE, launchPage } from './page.ts';
 
 export const KINDS = ['move', 'die', 'sealed'];

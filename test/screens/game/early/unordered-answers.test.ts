@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ASK_MARKER, isOfAsk } from '../../../../src/group/ask/ask-runner.ts';
 import { UnorderedAnswers } from '../../../../src/group/ask/unordered-answers.ts';
-import { GroupWorld } from '../../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 import { decodeAsk } from '../../../../src/protocol/ask/codec.ts';
 import { answerOf, launchPage, say } from './page.ts';
 

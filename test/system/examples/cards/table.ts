@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { LIMITS, openCards } from '../../../../examples/cards/lib/cards.ts';
 import { range } from '../../../../examples/cards/lib/crypto/curve.ts';
 import { computeHere } from '../../../../examples/cards/lib/jobs.ts';
-import { GroupWorld } from '../../../../src/lab/campaigns/groups/world.ts';
+import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 
 export const WAITS = 'waits';
 
