@@ -549,9 +549,6 @@ interface Card {
 declare function makeCard(identity: Identity, addresses: readonly string[], options?: {
     readonly url?: string | undefined;
 }): Card;
-declare function makeCard(identity: Identity, addresses: readonly string[], options?: {
-    readonly url?: string | undefined;
-} & Record<never, never>): Card;
 declare function loadCard(path: string): Promise<Card>;
 declare function writeCard(card: Card, path: string): Promise<void>;
 

@@ -25,7 +25,7 @@ import type { ReplicatedKeys, ReplicatedMachine, ReplicateOptions } from '../mac
 import { noOrder } from '../node/calls/publisher.ts';
 import { abortError, withSignal } from '../node/calls/wait.ts';
 import { pause } from '../node/clock.ts';
-import { type Node, nodeBehind } from '../node/node.ts';
+import { type Node, nodeBehind, TEST_HANDLES } from '../node/node.ts';
 import { agreedRulesOf } from '../proof/agreed-rules.ts';
 import { AgreedMachines } from './agreed-machines.ts';
 import { fileInForce } from './votes/former-rules.ts';
@@ -128,11 +128,15 @@ export async function replicate(
   const rules = runnableRules(unchecked);
   checkCall('replicate', options, ['signal', 'onProgress']);
   const node = nodeOf(given);
+  if (given !== node && !TEST_HANDLES.has(given))
+    throw new QuorumcastError('ERR_USAGE', 'a state machine would bypass this wrapper around its node', {
+      hint: 'pass the node itself to `replicate`',
+    });
   if (!node.cluster.ordered) throw noOrder();
   if (node.state === 'closed') throw closed();
   const { signal, onProgress } = options;
   if (signal?.aborted === true) throw abortError(signal, WAITING);
-  const start = (): Replica => new Replica({ node, given, rules, platform: PLATFORM, onProgress });
+  const start = (): Replica => new Replica({ node, rules, platform: PLATFORM, onProgress });
   const replica = AGREED.get(node)?.runs(rules.name) ? await handOver(node, rules.name, start) : start();
   try {
     await withSignal(replica.whenStarted(), signal, WAITING);
@@ -162,7 +166,7 @@ export function runnableRules(given: unknown): CheckedRules {
  */
 export async function hostMachine(given: QuorumcastNode, rules: CheckedRules): Promise<void> {
   const node = nodeOf(given);
-  const start = (): Replica => host(given, rules, MachineHandle);
+  const start = (): Replica => host(node, rules, MachineHandle);
   const replica = AGREED.get(node)?.runs(rules.name) ? await handOver(node, rules.name, start) : start();
   // The error can be ignored here: the node has already logged why the machine did not start.
   await replica.whenStarted().catch(() => undefined);
@@ -174,14 +178,8 @@ export function hostAgreedMachines(node: Node): void {
     AGREED.set(node, new AgreedMachines(node, (rules) => host(node, rules, SharedHandle)));
 }
 
-function host(given: QuorumcastNode, rules: CheckedRules, Handle: typeof MachineHandle): Replica {
-  const replica = new Replica({
-    node: nodeOf(given),
-    given,
-    rules,
-    platform: PLATFORM,
-    onProgress: undefined,
-  });
+function host(node: Node, rules: CheckedRules, Handle: typeof MachineHandle): Replica {
+  const replica = new Replica({ node, rules, platform: PLATFORM, onProgress: undefined });
   replica.whenStarted().then(
     () => HANDLES.set(replica, new Handle(replica, undefined)),
     () => undefined,
@@ -330,6 +328,6 @@ function nodeOf(given: QuorumcastNode): Node {
   const node = typeof given?.status === 'function' ? nodeBehind(given) : undefined;
   if (node !== undefined) return node;
   throw new QuorumcastError('ERR_USAGE', 'this is not a node from `createNode` or from a test cluster', {
-    hint: 'a wrapper around a node must pass on `status().cluster` as it is, and `broadcast` and `ordered`',
+    hint: 'pass the node itself, and no wrapper or copy',
   });
 }

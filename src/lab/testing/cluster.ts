@@ -5,11 +5,12 @@ import { UsageError } from '../../base/quorumcast-error.ts';
 import type { ClientKey } from '../../keys/key.ts';
 import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { CLOCK_MS_MAX } from '../../machine/executor/model/messages.ts';
+import type { ClusterInfo } from '../../node/calls/node.ts';
 import { clusterInfo, TICK_MS } from '../../node/calls/status.ts';
 import { formatPolicy } from '../../proof/policy.ts';
 import type { Lie } from '../simulator/adversary/adversary.ts';
 import { agree, awaitAgreed } from './agreed-rules.ts';
-import type { TestClusterInfo, TestNode } from './api.ts';
+import type { TestNode } from './api.ts';
 import { type TestClient, type TestClientOptions, VirtualClient } from './client.ts';
 import { jump } from './jump.ts';
 import { handleOf } from './node.ts';
@@ -49,7 +50,7 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
 
 /** Made by `createTestCluster`. Members are named by their number, 0 to n-1. */
 export class TestCluster implements AsyncDisposable {
-  readonly info: TestClusterInfo;
+  readonly info: ClusterInfo;
   /** The nodes, by member number. */
   readonly nodes: readonly [TestNode, ...TestNode[]];
   readonly #world: VirtualWorld;

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { QuorumcastNode } from '../../node/calls/node.ts';
-import type { Node } from '../../node/node.ts';
+import { type Node, TEST_HANDLES } from '../../node/node.ts';
 import type { TestNode } from './api.ts';
 import type { VirtualWorld } from './world.ts';
 
@@ -52,5 +52,6 @@ export function handleOf(world: VirtualWorld, id: NodeId): TestNode {
     const call = (...given: unknown[]): unknown => Reflect.apply(Reflect.get(node(), name), node(), given);
     Object.defineProperty(handle, name, { value: call, writable: true, configurable: true });
   }
+  TEST_HANDLES.add(handle);
   return handle as TestNode;
 }

@@ -396,10 +396,7 @@ export class Applier {
     do {
       const payload = payloads[at] as Uint8Array;
       const index = firstIndex + at;
-      assert(
-        index === this.#index + 1 || this.#options.order.isWrapped,
-        'messages must be applied in order and without gaps',
-      );
+      assert(index === this.#index + 1, 'messages must be applied in order and without gaps');
       const steps =
         machine.next.kind === 'resume'
           ? machine.resume(this.#mustYield)

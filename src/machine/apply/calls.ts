@@ -198,8 +198,7 @@ export class PendingCalls {
       const id = this.#newId();
       messages.push(this.#register(id, machine.syncMessage(id), syncs));
     }
-    if (this.#options.order.takesLists) this.#send(messages);
-    else for (const message of messages) this.#send([message]);
+    this.#send(messages);
   }
 
   #takeHeld(): Call[] {

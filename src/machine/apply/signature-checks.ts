@@ -2,7 +2,7 @@ import { aborter } from '../../base/abort.ts';
 import { concatBytes } from '../../base/bytes.ts';
 import { KEY_BYTES, type ProofCrypto } from '../../base/crypto/ed25519.ts';
 import type { Signal } from '../../base/signal.ts';
-import type { Delivery, DeliveryBatch } from '../../node/calls/node.ts';
+import type { DeliveryBatch } from '../../node/calls/node.ts';
 import { Condition } from '../../node/calls/wait.ts';
 import type { Node } from '../../node/node.ts';
 import { commandPrefix } from '../../proof/signed-command.ts';
@@ -28,8 +28,6 @@ const SIGNATURES_AT_ONCE = 16;
  * The most signatures that are remembered between relaying and ordering. Beyond that, signatures are verified twice.
  */
 const RELAYED_MAX = 65_536;
-
-type Read = Delivery | DeliveryBatch;
 
 /** The first `count` commands of the message at `index` have valid signatures for this log. */
 interface Verdict {
@@ -106,12 +104,20 @@ export class SignatureChecks {
    * verified. The commands of a member that `isPaused` for exceeding its work limit do not run, so their signatures are
    * verified only if the pause has ended when they are next to be yielded.
    */
-  async *read(index: number, signal: Signal, isPaused: (member: string) => boolean): AsyncGenerator<Read> {
+  async *read(
+    index: number,
+    signal: Signal,
+    isPaused: (member: string) => boolean,
+  ): AsyncGenerator<DeliveryBatch> {
     const { order } = this.#options;
     const reading = aborter(signal);
     const changed = new Condition();
-    const queue: { read: Read; run: OrderedRun; bytes: number; verified: Promise<unknown> | undefined }[] =
-      [];
+    const queue: {
+      read: DeliveryBatch;
+      run: OrderedRun;
+      bytes: number;
+      verified: Promise<unknown> | undefined;
+    }[] = [];
     const verify = (run: OrderedRun): Promise<unknown> | undefined =>
       isPaused(run.from) ? undefined : this.#verifyRun(run, reading.signal);
     let queuedBytes = 0;

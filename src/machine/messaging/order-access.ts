@@ -2,15 +2,11 @@ import { deliveredMessages } from '../../base/codec/batch.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { Members } from '../../node/calls/members.ts';
-import type { Delivery, DeliveryBatch, QuorumcastNode } from '../../node/calls/node.ts';
+import type { DeliveryBatch } from '../../node/calls/node.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import { MACHINE_CONSUMER_PREFIX } from '../../node/machines.ts';
 import type { Node } from '../../node/node.ts';
-import type { MachinePlatform } from '../executor/model/platform.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
-
-/** The calls of a node that carry a machine's messages. */
-export type Messenger = Pick<QuorumcastNode, 'broadcast' | 'ordered'>;
 
 /** Consecutive messages of one sender. */
 export interface OrderedRun {
@@ -35,24 +31,15 @@ export function membersOf(
   };
 }
 
-const OBJECT_BEGINS = 0x7b;
-
-/**
- * A replica's access to the total order: sending, reading and acknowledging. If the program passed a wrapper around the
- * node to `replicate`, messages are sent and read through that wrapper.
- */
+/** A replica's access to the total order: sending, reading and acknowledging. */
 export class OrderAccess {
   readonly #node: Node;
-  readonly #wrapper: Messenger | undefined;
   readonly #consumer: string;
-  readonly #platform: MachinePlatform;
   #epoch: EpochMembers | undefined;
 
-  constructor(node: Node, given: Messenger, machine: string, platform: MachinePlatform) {
+  constructor(node: Node, machine: string) {
     this.#node = node;
-    this.#wrapper = given === node ? undefined : given;
     this.#consumer = MACHINE_CONSUMER_PREFIX + machine;
-    this.#platform = platform;
   }
 
   /** The name of the consumer under which the replica reads the order. */
@@ -109,43 +96,26 @@ export class OrderAccess {
     return this.#node.readers.order?.store.consumers().has(this.#consumer) === true;
   }
 
-  /** Whether messages are read through the program's wrapper, which may leave some out. */
-  get isWrapped(): boolean {
-    return this.#wrapper !== undefined;
-  }
-
-  /** Whether `send` takes several messages at once. */
-  get takesLists(): boolean {
-    return this.#wrapper === undefined;
-  }
-
   /** Resolves when the messages are accepted. Either all or none are. */
   async send(payloads: readonly Uint8Array[]): Promise<void> {
-    const [only] = payloads;
-    if (this.#wrapper === undefined || only === undefined) await this.#node.broadcastMany(payloads);
-    else await this.#wrapper.broadcast(this.#asBefore(only));
+    await this.#node.broadcastMany(payloads);
   }
 
   /** Broadcasts one message, and resolves once the message has been ordered. */
   async say(payload: Uint8Array): Promise<void> {
-    await (this.#wrapper ?? this.#node).broadcast(this.#asBefore(payload), { waitFor: 'ordered' });
-  }
-
-  /** Wrappers written for earlier releases expect the JSON messages of a plain-object machine as text, not bytes. */
-  #asBefore(payload: Uint8Array): Uint8Array | string {
-    return (payload[0] === OBJECT_BEGINS ? this.#platform.textOf(payload) : undefined) ?? payload;
+    await this.#node.broadcast(payload, { waitFor: 'ordered' });
   }
 
   /** Reads what comes after `index`. Ends with the signal or the node. */
-  read(index: number, signal: Signal): AsyncIterable<Delivery | DeliveryBatch> {
+  read(index: number, signal: Signal): AsyncIterable<DeliveryBatch> {
     const options = { from: this.#node.readers.ordered.cursorAt(index), consumer: this.#consumer, signal };
-    return this.#wrapper?.ordered(options) ?? this.#node.orderedBatches(options);
+    return this.#node.orderedBatches(options);
   }
 
   /** Converts an item from `read` to consecutive messages of one sender, with their first index and their epoch. */
-  runOf(read: Delivery | DeliveryBatch | OrderedRun): OrderedRun {
+  runOf(read: DeliveryBatch | OrderedRun): OrderedRun {
     if (!('cursor' in read)) return read;
-    const payloads = 'payloads' in read ? read.payloads : [read.payload];
+    const { payloads } = read;
     const last = Number.parseInt(read.cursor.slice(1), 10);
     return {
       from: read.senderName,

@@ -28,7 +28,7 @@ import { MachineMessages } from '../executor/outgoing.ts';
 import { type CheckedRules, ON_DEMAND } from '../executor/rules/check-rules.ts';
 import type { Access } from '../executor/rules/public-access.ts';
 import { ControlSender } from '../messaging/control-sender.ts';
-import { type Messenger, OrderAccess } from '../messaging/order-access.ts';
+import { OrderAccess } from '../messaging/order-access.ts';
 import type { PeerMessage, SealOffer } from '../messaging/peer-messages.ts';
 import { Peers } from '../messaging/peers.ts';
 import { RetryingDisk } from '../outcomes/committer.ts';
@@ -65,8 +65,6 @@ export interface ReplicaPlatform extends MachinePlatform {
 
 export interface ReplicaOptions {
   readonly node: Node;
-  /** The node that the program passed to `replicate`, which may be a wrapper. */
-  readonly given: Messenger;
   readonly rules: CheckedRules;
   readonly platform: ReplicaPlatform;
   readonly onProgress?: ((progress: FetchProgress) => void) | undefined;
@@ -174,7 +172,7 @@ export class Replica implements HostedMachine {
    * @throws QuorumcastError ERR_CONSUMER_BUSY
    */
   constructor(options: ReplicaOptions) {
-    const { node, given, rules, platform } = options;
+    const { node, rules, platform } = options;
     const { name } = rules;
     const { clock } = node.ports;
     const { signal } = this.#ending;
@@ -182,7 +180,7 @@ export class Replica implements HostedMachine {
     this.node = node;
     this.#options = options;
     node.machines.add(this);
-    const order = new OrderAccess(node, given, name, platform);
+    const order = new OrderAccess(node, name);
     const messages = new MachineMessages(rules, platform);
     const base = (): number | undefined => this.#applying?.applier.base;
     this.signatures = new SignatureChecks({ node, order, messages, machine: name, base });

@@ -208,11 +208,9 @@ describe('a key file', () => {
 });
 
 describe('a card', () => {
-  test('can be made by `map`, whose index is not taken for options', () => {
+  test('is refused for options of another form', () => {
     const identity = generateIdentity('acme');
-    const cards = [['a.example:7400'], ['b.example:7400']].map(makeCard.bind(null, identity));
-    expect(cards.map(({ addresses }) => addresses)).toEqual([['a.example:7400'], ['b.example:7400']]);
-    for (const options of ['https://a.example', { uri: 'https://a.example' }])
+    for (const options of [0, 'https://a.example', { uri: 'https://a.example' }])
       expect(() => makeCard(identity, ['a.example:7400'], options)).toThrow('makeCard');
   });
 

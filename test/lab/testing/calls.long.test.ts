@@ -1,9 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { createTestCluster, type TestDelivery, type TestNode, UsageError } from '../../../src/testing.ts';
+import { createTestCluster, type Delivery, type TestNode, UsageError } from '../../../src/testing.ts';
 
 /** The texts of the next `count` deliveries. */
-async function take(deliveries: AsyncIterable<TestDelivery>, count: number): Promise<string[]> {
+async function take(deliveries: AsyncIterable<Delivery>, count: number): Promise<string[]> {
   const texts: string[] = [];
   if (count === 0) return texts;
   for await (const delivery of deliveries) {

@@ -22,7 +22,7 @@ function caller() {
   const sent = [];
   let nowMs = 0;
   const calls = new PendingCalls({
-    order: { takesLists: true, send: async (payloads) => void sent.push(...payloads) },
+    order: { send: async (payloads) => void sent.push(...payloads) },
     clock: { driven: {}, nowMs: () => nowMs },
     random: (length) => prng.bytes(length),
     payloadBytes: () => 65_536,

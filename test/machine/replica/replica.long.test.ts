@@ -130,20 +130,15 @@ test('a state of another order is refused, in the new form and as the file of an
   await expect(other.replicate([0], counter())).rejects.toMatchObject(refusal);
 });
 
-test("a program's own wrapper carries the messages, and the node's machines are found by name", async () => {
+test("a wrapper around the node is refused, and the node's machines are found by name", async () => {
   await using cluster = await createTestCluster({ ordered: true });
   const node = cluster.node(0);
-  const sent = [];
-  const wrapper = {
-    status: () => ({ ...node.status() }),
-    ordered: (options) => node.ordered(options),
-    broadcast(text, options) {
-      sent.push(JSON.parse(text).command);
-      return node.broadcast(text, options);
-    },
-  };
-  const machine = await replicate(wrapper, counter());
-  expect([await machine.submit(3), sent]).toEqual([3, [3]]);
+  await expect(replicate(Object.create(node), counter())).rejects.toMatchObject({
+    code: 'ERR_USAGE',
+    hint: 'pass the node itself to `replicate`',
+  });
+  const machine = await replicate(node, counter());
+  expect(await machine.submit(3)).toBe(3);
   expect([...machinesOf(node)]).toEqual([['state', machine]]);
   await machine.close();
   expect([machinesOf(node).size, node.status().machines]).toEqual([0, undefined]);

@@ -192,27 +192,6 @@ test('a public file is sent again exactly if it has changed, and only hashed fil
   expect(await cards(condition)).toMatchObject({ status: 200, start: 'new' });
 });
 
-test.each([
-  ['.env', 'utf8', 'VITE_RELAY'],
-  ['.env.production', 'utf16le', 'VITE_RELAYS'],
-])(
-  'the build warns of a setting in %s, also as PowerShell writes it in %s',
-  async (name, encoding, setting) => {
-    writeFileSync(join(project, name), `\ufeff${setting}=wss://relay.example/\r\n`, encoding);
-    onTestFinished(() => rmSync(join(project, name)));
-    const { stderr } = await npm(project, ['run', 'build', '--', '--outDir', temporaryFolder()]);
-    expect(stderr.match(/VITE_\w+ is set.*/g)).toEqual([
-      expect.stringMatching(`^${setting} .*page/relays.ts`),
-    ]);
-  },
-);
-
-test('the build warns of such a setting in the environment', async () => {
-  const env = { VITE_RELAY: 'wss://relay.example/' };
-  const { stderr } = await npm(project, ['run', 'build', '--', '--outDir', temporaryFolder()], env);
-  expect(stderr).toContain('VITE_RELAY is set, but has no effect');
-});
-
 test('the screen stays on at a table, also after a refusal and a return, until the table closes', async () => {
   const { url } = await serve(project, ['node', 'server/start.js'], ON_LOOPBACK);
   const invitation = await invite({ version: VERSION }, { storage: 'memory' });

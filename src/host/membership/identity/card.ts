@@ -60,23 +60,8 @@ const cardSchema = v.object({
 export function makeCard(
   identity: Identity,
   addresses: readonly string[],
-  options?: { readonly url?: string | undefined },
-): Card;
-/**
- * The form that `bind` sees. The empty record admits the index that `map` passes, which is ignored. A union with `number` would break typed
- * wrappers.
- */
-export function makeCard(
-  identity: Identity,
-  addresses: readonly string[],
-  options?: { readonly url?: string | undefined } & Record<never, never>,
-): Card;
-export function makeCard(
-  identity: Identity,
-  addresses: readonly string[],
-  third: { readonly url?: string | undefined } | number = {},
+  options: { readonly url?: string | undefined } = {},
 ): Card {
-  const options = typeof third === 'number' ? {} : third;
   checkCall('makeCard', options, ['url']);
   const { name } = identity;
   const url = options.url === undefined ? {} : { url: publicUrl(name, options.url) };
