@@ -134,6 +134,12 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
         readonly seq: number;
     }>;
     privateMessages(options?: DeliveriesOptions): AsyncIterableIterator<PrivateMessage> & AsyncDisposable;
+    gather(topic: string, value: Uint8Array | string, options?: {
+        readonly signal?: Signal;
+    }): Promise<Gathered>;
+    random(topic: string, options?: {
+        readonly signal?: Signal;
+    }): Promise<Uint8Array>;
     status(): GroupStatus;
     evidence(): readonly Evidence[];
     addEventListener<Kind extends keyof GroupEvents>(kind: Kind, listener: (event: CustomEvent<GroupEvents[Kind]>) => void, options?: {
@@ -146,22 +152,11 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
     }): Promise<void>;
     close(options?: {
         readonly timeoutMs?: number;
-    }): Promise<CloseReport & Partial<GroupCloseReport>>;
-    readonly closed: Promise<CloseReport & Partial<GroupCloseReport>>;
-}
-interface JoinedGroup extends Group {
-    gather(topic: string, value: Uint8Array | string, options?: {
-        readonly signal?: Signal;
-    }): Promise<Gathered>;
-    random(topic: string, options?: {
-        readonly signal?: Signal;
-    }): Promise<Uint8Array>;
-    close(options?: {
-        readonly timeoutMs?: number;
         readonly waitForAbsent?: boolean;
     }): Promise<GroupCloseReport>;
     readonly closed: Promise<GroupCloseReport>;
 }
+type JoinedGroup = Group;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;

@@ -8,7 +8,7 @@ import type { Signal } from '../../base/signal.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { visible } from '../../base/visible.ts';
 import { checkRoundTopic } from '../books/round-calls.ts';
-import type { Group, JoinedGroup } from '../member/types.ts';
+import type { Group } from '../member/types.ts';
 import { encodeState } from './state-encoding.ts';
 
 export const TOPIC_PREFIX = 'quorumcast/same ';
@@ -35,7 +35,7 @@ export async function assertSame(
   state: unknown,
   options: { readonly signal?: Signal } = {},
 ): Promise<void> {
-  if (!canGather(group))
+  if (typeof group?.gather !== 'function')
     throw new QuorumcastError(
       'ERR_USAGE',
       'the first argument of assertSame must be a group of `joinGroup` or of a lobby',
@@ -62,8 +62,4 @@ export async function assertSame(
         : 'this does not tell who is right. Look for rules or schemas that depend on the version, the browser, the language or the clock',
     },
   );
-}
-
-function canGather(group: Group | undefined): group is JoinedGroup {
-  return typeof (group as Partial<JoinedGroup> | undefined)?.gather === 'function';
 }

@@ -1,7 +1,7 @@
 // The ways in which docs/guides/online.md brings the dice game to other devices.
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { extname, join } from 'node:path';
 import { AsnConvert } from '@peculiar/asn1-schema';

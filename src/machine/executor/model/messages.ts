@@ -295,9 +295,7 @@ function bytesOfId(id: string): Uint8Array {
 }
 
 /**
- * Encodes and decodes the messages of plain-object machines. All of them are JSON, because programs written for earlier
- * releases parse every message of their cluster. Replicas of those releases read commands and `sync`, and ignore
- * `control`.
+ * Encodes and decodes the messages of plain-object machines. All of them are JSON, as stored orders have them.
  */
 export class JsonMessages {
   readonly #name: string;
