@@ -109,6 +109,7 @@ export function openPage({ version, Board = () => null }, names?: string[]) {
     vi.useRealTimers();
   });
   const seat = fakeSeat(version, names);
+  const ways = { enter: (to) => seat.calls.push(['enter', to]), reload: () => seat.calls.push(['reload']) };
   const [main] = mains;
 
   function read({ firstChild: screens, lastChild: board }): string {
@@ -119,7 +120,7 @@ export function openPage({ version, Board = () => null }, names?: string[]) {
   async function draw(): Promise<string> {
     for (const [at, one] of mains.entries())
       await inBoth(() => {
-        drawScreens(h(App, { setup: seat, seat }), one.firstChild);
+        drawScreens(h(App, { setup: seat, seat, ways }), one.firstChild);
         boards[at].render(createElement(Board, { board: boardOf(seat) }));
       });
     await inBoth(() => {});

@@ -1,6 +1,6 @@
 // What the screens say and offer in each state of a table, around the dice game. Each is also drawn on a translated page, which must read alike.
 import * as v from 'valibot';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { needsScreen } from '../../src/screens/page/wake-lock.ts';
 import { boardOf, publicBoardOf } from '../../src/screens/table/board.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
@@ -588,8 +588,7 @@ test('a host removes nobody by a tap on a button that has just come, and a remov
     { state: 'ended', error: Object.assign(new Error('turned away'), { reason: 'removed' }) },
     { hasSat: false },
   );
-  vi.stubGlobal('location', { href: location.href, reload() {} });
-  expect(await tap('Ask for a seat again')).toEqual([['leave']]);
+  expect(await tap('Ask for a seat again')).toEqual([['leave'], ['reload']]);
 });
 
 test('the result of a list that is neither certified nor confirmed is not shown', async () => {

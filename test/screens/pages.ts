@@ -63,10 +63,11 @@ class Page {
     const setup = { terms: this.terms, play: this.evening.play, place };
     this.element = document.body.appendChild(document.createElement('div'));
     this.seat = undefined;
+    const ways = { enter: (invitation) => (this.entered = invitation), reload: ignore };
     const update = () => {
       const { seat } = this;
       if (seat === undefined || !life.isAlive) return;
-      draw(h(App, { setup, seat }), this.element);
+      draw(h(App, { setup, seat, ways }), this.element);
       if (this.moves) seat.state.move?.answer?.('go').catch(ignore);
     };
     const join = (options) => openTable(options, life.platform);

@@ -17,7 +17,7 @@ import { Exits, Farewell, Leaving, VoteOut } from './leaving.tsx';
 import { Lobby } from './lobby.tsx';
 import { NewTable } from './notices.tsx';
 import { Doubt, Objection } from './objection.tsx';
-import { Action, Code, Fold, NewGame, Problem, type SeatProps } from './parts.tsx';
+import { Action, Code, Fold, NewGame, Problem, Reload, type SeatProps } from './parts.tsx';
 import { isInForeignFrame, linkTo } from './place.ts';
 import { LastWinners } from './result.tsx';
 import { Link, NoRelay, Relays } from './share.tsx';
@@ -25,6 +25,7 @@ import { Stage } from './stage.tsx';
 import { INSECURE_PORTAL } from './support.ts';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 import { ShareWithWatchers, useSharing, Watching } from './watchers.tsx';
+import { useWays, WAYS, type Ways } from './ways.ts';
 
 const NO_STORAGE = 'Inside this site, the browser blocks the storage that the game needs.';
 
@@ -35,14 +36,14 @@ export interface AppProps {
   readonly seat?: Seat | undefined;
   /** Why the table could not be opened. */
   readonly failure?: Error | undefined;
-  /** Opens a table in place. */
-  enter(invitation: string): void;
 }
 
-export function App(props: AppProps): ComponentChild {
+export function App({ ways, ...props }: AppProps & { readonly ways: Ways }): ComponentChild {
   return (
     <div className="frame" lang="en">
-      <Content {...props} />
+      <WAYS.Provider value={ways}>
+        <Content {...props} />
+      </WAYS.Provider>
     </div>
   );
 }
@@ -65,7 +66,7 @@ export function Unsupported({
   );
 }
 
-function Content({ setup, target, seat, failure, enter }: AppProps): ComponentChild {
+function Content({ setup, target, seat, failure }: AppProps): ComponentChild {
   const code = target?.kind === 'watch' ? target.fragment.slice('watch-'.length) : undefined;
   if (code !== undefined && setup.watchers)
     return <Watching setup={setup} watchers={setup.watchers} code={code} />;
@@ -78,13 +79,14 @@ function Content({ setup, target, seat, failure, enter }: AppProps): ComponentCh
     );
   if (seat !== undefined && !hasLeft(seat)) return <AtTable seat={seat} />;
   if (seat === undefined && target !== undefined) return <p role="status">Opening the table…</p>;
-  return <Welcome setup={setup} seat={seat} enter={enter} />;
+  return <Welcome setup={setup} seat={seat} />;
 }
 
 /** The first screen, or with `seat` the one after leaving. */
-function Welcome({ setup, seat, enter }: AppProps): ComponentChild {
+function Welcome({ setup, seat }: AppProps): ComponentChild {
+  const { enter } = useWays();
   const [isBlocked, setBlocked] = useState(false);
-  const last = lastTable();
+  const last = lastTable(setup.terms.version);
   async function open(): Promise<void> {
     try {
       enter(await invite(setup));
@@ -134,7 +136,7 @@ function Failure({ error }: { readonly error: Error & { code?: string } }): Comp
       <Problem
         error={isLocked ? new Error('This table is open in another tab. Play there, or close it.') : error}
       />
-      <Action run={() => location.reload()}>Try again</Action>
+      <Reload>Try again</Reload>
       <NewGame />
     </section>
   );
@@ -142,10 +144,11 @@ function Failure({ error }: { readonly error: Error & { code?: string } }): Comp
 
 /** The host has turned this key away for good, so only a new one can get a seat. */
 function Removed({ seat }: SeatProps): ComponentChild {
+  const { reload } = useWays();
   return (
     <section>
       <p role="alert">The host has removed you from this table.</p>
-      <Action run={() => seat.leave().then(() => location.reload())}>Ask for a seat again</Action>
+      <Action run={() => seat.leave().then(reload)}>Ask for a seat again</Action>
       <NewGame />
     </section>
   );

@@ -5,22 +5,25 @@
 import { targetOf } from './fragment.ts';
 import { profile } from './place.ts';
 
-const item = (): string => `quorumcast/table/1 ${location.pathname} ${profile()}`;
+const itemOf = (version: string): string => `quorumcast/table/2 ${location.pathname} ${version} ${profile()}`;
+/** Version 1 does not say whose table it has. So no game removes it, and each hides it behind an item of its own. */
+const sharedTable = (): string | null =>
+  sessionStorage.getItem(`quorumcast/table/1 ${location.pathname} ${profile()}`);
 
-/** Undefined forgets the table. */
-export function rememberTable(invitation: string | undefined): void {
+/** `version` is the game's. Undefined forgets the table. */
+export function rememberTable(version: string, invitation: string | undefined): void {
   try {
-    if (invitation === undefined) sessionStorage.removeItem(item());
-    else sessionStorage.setItem(item(), invitation);
+    if (invitation === undefined && sharedTable() === null) sessionStorage.removeItem(itemOf(version));
+    else sessionStorage.setItem(itemOf(version), invitation ?? '');
   } catch {
     // The table's link remains.
   }
 }
 
 /** The invitation, unless it is absent or damaged, or storage is blocked. */
-export function lastTable(): string | undefined {
+export function lastTable(version: string): string | undefined {
   try {
-    const target = targetOf(sessionStorage.getItem(item()) ?? '');
+    const target = targetOf(sessionStorage.getItem(itemOf(version)) ?? sharedTable() ?? '');
     return target?.kind === 'table' ? target.fragment : undefined;
   } catch {
     return undefined;

@@ -2,7 +2,7 @@
 import type { ComponentChild, ComponentChildren } from 'preact';
 import { checksOf } from '../table/checks.ts';
 import { isGameOn } from '../table/presence.ts';
-import { Action, Fold, NewGame, type SeatProps } from './parts.tsx';
+import { Fold, NewGame, Reload, type SeatProps } from './parts.tsx';
 
 const NEEDED =
   'You have a seat here, and closing the page does not free it. The others may need you to tap Leave.';
@@ -16,7 +16,7 @@ export function Objection({ seat, text }: SeatProps & { readonly text: string })
     <>
       <p role="alert">{text}</p>
       {hasAsked && <p className="note">{unanimous && isGameOn(seat) ? STUCK : NEEDED}</p>}
-      <Action run={() => location.reload()}>Try again</Action>
+      <Reload>Try again</Reload>
     </>
   );
 }
@@ -36,7 +36,7 @@ export function Doubt({
           This table seems to have other rules than this page. Reload it, or begin a new game.
         </p>
         <p className="note">{list?.isSeated ? NEEDED : advice}</p>
-        <Action run={() => location.reload()}>Try again</Action>
+        <Reload>Try again</Reload>
         <NewGame />
       </section>
       <Fold title="Ask for a seat anyway">{children}</Fold>

@@ -3,8 +3,7 @@ import type { ComponentChild, ComponentChildren, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Seat } from '../table/seat.ts';
 import { browserErrorOf, explain, type Failure } from './explain.ts';
-import { rememberTable } from './last-table.ts';
-import { home } from './place.ts';
+import { useWays } from './ways.ts';
 
 export interface SeatProps {
   readonly seat: Seat;
@@ -64,29 +63,34 @@ export function Problem({ error }: { readonly error: Failure | undefined }): Com
 
 interface PageLinkProps {
   readonly href: string;
-  readonly onFollow?: () => void;
   readonly children: string;
 }
 
 /** A link that the browser follows itself. A router would change the address, and load nothing. */
-export function PageLink({ href, onFollow, children }: PageLinkProps): ComponentChild {
-  function onClick(event: Event): void {
-    event.stopPropagation();
-    onFollow?.();
-  }
+export function PageLink({ href, children }: PageLinkProps): ComponentChild {
   return (
-    <a href={href} target="_self" rel="external" onClick={onClick}>
+    <a href={href} target="_self" rel="external" onClick={(event) => event.stopPropagation()}>
       {children}
     </a>
   );
 }
 
-/** The way out of a table that this player cannot use, so the first screen must not lead back to it. */
+/** A button that loads the page again. */
+export function Reload({ children }: { readonly children: string }): ComponentChild {
+  return <Action run={useWays().reload}>{children}</Action>;
+}
+
+/** The way out of a table that this player cannot use. The reason may be that this page's rules are out of date, so it reloads. */
 export function NewGame(): ComponentChild {
+  const { enter, reload } = useWays();
+  function run(): void {
+    enter(undefined);
+    reload();
+  }
   return (
-    <PageLink href={home()} onFollow={() => rememberTable(undefined)}>
+    <Action look="quiet" run={run}>
       Begin a new game
-    </PageLink>
+    </Action>
   );
 }
 

@@ -3,7 +3,7 @@ import type { ComponentChild } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { encode } from 'uqr';
 import { Copyable } from './copy.tsx';
-import { Action, PageLink, type SeatProps, useHasLasted } from './parts.tsx';
+import { Action, PageLink, Reload, type SeatProps, useHasLasted } from './parts.tsx';
 import { isInForeignFrame, isLocal, linkTo } from './place.ts';
 
 /** A connection that is only slow gets this long before the page offers help. */
@@ -111,7 +111,7 @@ export function NoRelay(): ComponentChild {
         owner of that computer: a forged certificate would let its maker pose as any website. After the game,
         remove it in Settings › General › VPN &amp; Device Management.
       </small>
-      <Action run={() => location.reload()}>Reload</Action>
+      <Reload>Reload</Reload>
     </section>
   );
 }

@@ -144,7 +144,7 @@ test('under a router, a damaged link is named, and "Begin a new game" leads on',
   }
 });
 
-test('"Open a table" keeps the menu of a page, also after leaving, and Back loads the page again', async () => {
+test('"Open a table" keeps the menu of a page, also after leaving and after Back', async () => {
   const html = `${ROUTER}<base href="/elsewhere/"><button id="online">Play online</button>${TABLE}`;
   const site = await startSite({ html, script: 'online.onclick = () => mount(table)' });
   const page = await open(site);
@@ -159,16 +159,17 @@ test('"Open a table" keeps the menu of a page, also after leaving, and Back load
   expect(await isMarked(page)).toBe(true);
   await page.evaluate("history.replaceState(history.state, '', '/?sound=off')");
   await expect.poll(() => addressOf(page)).toContain('?sound=off#');
-  await Promise.all([page.waitForEvent('load'), page.evaluate('history.back()')]);
-  expect([await addressOf(page), await isMarked(page)]).toEqual([site, false]);
+  await page.evaluate('history.back()');
+  await see(page, 'Open a table');
+  expect([await addressOf(page), await isMarked(page)]).toEqual([site, true]);
 });
 
 test.each(ROUTERS)('%s, Back and Forward leave the table and find it again', async (_, html) => {
   const page = await open(await startSite({ html: html + TABLE }));
   const link = await host(page);
-  await Promise.all([page.waitForEvent('load'), page.evaluate('history.back()')]);
+  await page.evaluate('history.back()');
   await see(page, 'Open a table');
-  await Promise.all([page.waitForEvent('load'), page.evaluate('history.forward()')]);
+  await page.evaluate('history.forward()');
   await see(page, 'Waiting for at least');
   expect(await addressOf(page)).toBe(link);
 });

@@ -56,6 +56,20 @@ test('after "Begin a new game", a frame does not offer the table that has turned
   expect(await frame.getByText('Return to your table').count()).toBe(0);
 });
 
+test('games that a portal frames from one path each lead back to their own table', async () => {
+  const site = await startSite({ script: 'mount(table, location.search)' });
+  const { page, frame } = await openFramed(`${site}?chess`);
+  const show = (game: string) => page.evaluate(`document.querySelector('iframe').src = '${site}?${game}'`);
+  const chess = await host(frame);
+  await show('dice');
+  await see(frame, 'Open a table');
+  expect(await frame.getByText('Return to your table').count()).toBe(0);
+  await host(frame);
+  await show('chess');
+  await tap(frame, 'Return to your table');
+  expect(await frame.locator('#link').inputValue()).toBe(chess);
+});
+
 test('a frame in a portal without HTTPS leads to a tab of its own', async () => {
   const site = await startSite();
   const link = await host(await open(site));

@@ -15,8 +15,8 @@ const GAME = `
     const { moves } = await game.askMoves('hand', game.players, { schema: v.picklist([1, 2]), timeoutMs: 60_000 });
     return { winners: game.players.filter((player) => moves.get(player) === 2) };
   }
-  globalThis.mount = (element) => mountTable(element, {
-    version: 'hands 1',
+  globalThis.mount = (element, version = 'hands 1') => mountTable(element, {
+    version,
     play,
     onChange({ move }) {
       for (const button of element.querySelectorAll('button'))
