@@ -76,7 +76,7 @@ interface Line {
   readonly member: Member;
   /** Ends the requests. */
   readonly life: Aborter;
-  /** `lacking`: the member rejects requests for changes, usually because it runs an earlier release. */
+  /** `lacking`: the member rejects requests for changes, as it does for a machine that it does not offer. */
   state: 'unknown' | 'up' | 'down' | 'lacking';
   /** Set when a waiting request was cut, as proxies do. The next request does not wait, and shows whether the member is down. */
   wasCut: boolean;

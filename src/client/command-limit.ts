@@ -51,9 +51,8 @@ export class CommandLimit {
 }
 
 /** Extracts the machine's maximum command size from a member's response. @throws Miss if the response has none */
-function limitIn({ machines, access, limits }: Readonly<Record<string, unknown>>, machine: string): number {
-  // Members of earlier releases have one limit for all machines.
-  const { commandBytes } = Object(access === undefined ? limits : Object(access)[machine]);
+function limitIn({ machines, access }: Readonly<Record<string, unknown>>, machine: string): number {
+  const { commandBytes } = Object(Object(access)[machine]);
   if (Array.isArray(machines) && machines.includes(machine) && Number.isSafeInteger(commandBytes))
     return commandBytes;
   throw new Miss('withheld', 'it names no limit for this machine', true);

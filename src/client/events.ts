@@ -47,7 +47,7 @@ export interface EventReaderParts {
  * A page counts only if it is proven and continues the cursor, so no event can be changed, repeated or skipped. That
  * nothing is new cannot be proven, so the reader waits at all members for a hint (see `ChangeListener`), and asks the
  * member that gave it first. The request of a member that has nothing stays open while the others are asked too, and
- * the first page wins. Members of earlier releases give no hints, and hold these requests for longer.
+ * the first page wins.
  */
 export class EventReader {
   readonly #parts: EventReaderParts;

@@ -8,7 +8,6 @@ import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
 import type { Recency } from './recency.ts';
-import { HttpError } from './requests/endpoint.ts';
 import { claimed, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { ReadValue } from './types.ts';
@@ -35,8 +34,10 @@ export async function readValue(
   const least = recency.index;
   const epochs = await trust.current(signal);
   await recency.latest(signal);
+  // `unproven` permits an absence without a proof, which a member states only if the proof would show a hidden key.
+  const query = { key: JSON.stringify(key), index: least, unproven: 'true' };
   const attempt = async (source: Source): Promise<Answer> => {
-    const answer = await request(source, machine, { key: JSON.stringify(key), index: least });
+    const answer = await source.proven(`/v1/machines/${machine}/proof`, query);
     const [value, proof] = [claimed(answer['value']), answer['proof'] as string];
     const isUnproven = value === undefined && proof === '';
     // The proof is checked against the requested key, not against a key in the answer.
@@ -79,24 +80,4 @@ export async function readValue(
   const byAge = stated.sort((a, b) => a.seal.index - b.seal.index);
   const [oldest, newest] = [byAge[0] as Answer, byAge.at(-1) as Answer];
   return { read: { ...oldest.read, member: first.member }, seal: newest.seal };
-}
-
-/**
- * Requests a value with its proof. If the member refuses, asks again with `unproven`, which permits an absence without
- * a proof. The parameter is not sent at first, because members of earlier releases do not know it.
- */
-async function request(
-  source: Source,
-  machine: string,
-  query: Readonly<Record<string, string | number>>,
-): ReturnType<Source['proven']> {
-  const path = `/v1/machines/${machine}/proof`;
-  try {
-    return await source.proven(path, query);
-  } catch (refusal) {
-    if (!(refusal instanceof HttpError && refusal.problem?.code === 'ERR_FORBIDDEN')) throw refusal;
-    return source.proven(path, { ...query, unproven: 'true' }).catch((error: unknown) => {
-      throw error instanceof HttpError && error.response?.status === 400 ? refusal : error;
-    });
-  }
 }

@@ -54,7 +54,7 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** The pending epoch change that waits for members without blocking commands; undefined if there is none. */
   waitingChange(): BlockingChange | undefined;
   /** The link to a peer is up. */
-  onUp(peer: NodeId, name: string, wireVersion: number): void;
+  onUp(peer: NodeId): void;
   /**
    * Called when a turn of the engine is durable, or a link has ended or was refused. Any of these may let a change of
    * epoch advance.

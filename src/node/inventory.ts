@@ -15,7 +15,7 @@ export interface Holdings {
   readonly running: readonly string[];
   /** The machines for which the member has, or once had, a state that may have been in use. */
   readonly kept: readonly string[];
-  /** The machines for which the member still needs something from its peers. Absent if there are none, and in earlier releases. */
+  /** The machines for which the member still needs something from its peers. Absent if there are none. */
   readonly fetching?: readonly string[];
 }
 
@@ -71,14 +71,6 @@ export class Inventory {
   /** Like `of`, but also for a peer that has disconnected or reconnected since. */
   lastOf(peer: string): Holdings | undefined {
     return this.#lastHeard.get(peer);
-  }
-
-  /**
-   * Whether the peer has listed its state machines since this member started. Releases that predate this message
-   * never do.
-   */
-  hasHeard(peer: string): boolean {
-    return this.#lastHeard.has(peer);
   }
 }
 

@@ -76,10 +76,7 @@ export class Machines {
   readonly #byName = new Map<string, HostedMachine>();
   /** Lets the member resume processing messages after backpressure from a machine. */
   readonly release: () => void;
-  /**
-   * The wire version of each peer's latest link since startup, by peer name. It shows which features the
-   * peer's machines support.
-   */
+  /** The wire version of each peer's latest link since startup, by peer name. */
   readonly wireVersions = new Map<string, number>();
   /** Called after a machine was removed, and after the next epoch has begun, whose definition may name other machines. */
   onChange: (() => void) | undefined;
@@ -97,11 +94,6 @@ export class Machines {
   /** The sorted names of the peers whose latest link had a lower wire version than this. */
   peersBelow(wireVersion: number): string[] {
     return [...this.wireVersions].flatMap(([name, version]) => (version < wireVersion ? [name] : [])).sort();
-  }
-
-  /** Those of `peers` that have had no link with at least this wire version since the start. Silence proves no upgrade. */
-  unconfirmed(wireVersion: number, peers: readonly string[]): string[] {
-    return peers.filter((name) => (this.wireVersions.get(name) ?? 0) < wireVersion);
   }
 
   /** Accounts for a delivered batch of this size and number of messages. */

@@ -266,7 +266,7 @@ describe('cluster sign, merge and verify', () => {
 
   test('merge names the release as the cause if the versions of the order differ', async () => {
     const { stdout, stderr } = await run('cluster', 'init', '-n', 'settle', '--changes', 'quorum', ...CARDS);
-    expect(stderr).toContain('clients and verifiers need release');
+    expect(stderr).toContain('each change must keep f+1');
     writeFileSync(join(dir, 'later.json'), stdout);
     writeFileSync(join(dir, 'earlier.json'), JSON.stringify({ ...JSON.parse(stdout), orderVersion: 6 }));
     expect((await run('cluster', 'merge', 'earlier.json', 'later.json')).stderr).toContain(

@@ -18,7 +18,7 @@ test('`status` at a member that has left does not say that the cluster has stopp
   const left = {
     ...node.status(),
     margin: -3,
-    reasons: ['this member left the cluster with epoch 2: stop this node'],
+    codedReasons: [{ code: 'left', text: 'this member left the cluster with epoch 2: stop this node' }],
   };
   node.status = () => left;
   const listener = await serveHttp(node, { listen: '127.0.0.1:0' });

@@ -3,7 +3,7 @@ import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import { WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../src/base/codec/frame.ts';
 import { buildProgram } from '../../src/cli/program.ts';
 import { jsonLines, quorumcast, spawned, temporaryFolder } from '../kit/cli.ts';
 
@@ -37,7 +37,7 @@ describe('the program itself', () => {
   test('as a process it prints the same, with the same exit code', async () => {
     const [good, bad] = await Promise.all([spawned(['version', '--json']), spawned(['sned'])]);
     expect(good).toMatchObject({ code: 0, stderr: '' });
-    expect(jsonLines(good.stdout)).toMatchObject([{ wire: WIRE_VERSION_MAX, wireMin: WIRE_VERSION }]);
+    expect(jsonLines(good.stdout)).toMatchObject([{ wire: WIRE_VERSION_MAX, wireMin: WIRE_VERSION_MIN }]);
     expect(bad).toMatchObject({ code: 64, stdout: '' });
     expect(bad.stderr).toMatch(/^ERR_USAGE/);
   });
@@ -50,7 +50,7 @@ describe('the program itself', () => {
       {
         version: expect.stringMatching(/^\d+\.\d+\.\d+$/),
         wire: WIRE_VERSION_MAX,
-        wireMin: WIRE_VERSION,
+        wireMin: WIRE_VERSION_MIN,
         node: process.versions.node,
       },
     ]);

@@ -12,13 +12,10 @@ const stating = (shown: Shown = {}) =>
     return Response.json({ proof: '', receipt });
   });
 
-/** A member of a release that does not know `unproven`. */
-const earlier = except('/proof', ({ searchParams }) =>
-  searchParams.has('unproven') ? problem('ERR_USAGE', 400) : problem('ERR_FORBIDDEN', 403),
-);
+const refusing = except('/proof', () => problem('ERR_FORBIDDEN', 403));
 
 test('f+1 members are enough for an absence, which is marked as unproven', async () => {
-  const { client } = clientOf({ a: down, b: earlier, others: stating() });
+  const { client } = clientOf({ a: down, b: refusing, others: stating() });
   expect(await client.get(KEY)).toMatchObject({ value: undefined, unproven: true, proof: '', index: 9 });
 });
 
@@ -28,7 +25,7 @@ test('f members cannot hide a value', async () => {
 });
 
 test.each([
-  ['the others refuse', earlier],
+  ['the others refuse', refusing],
   ['the others have an old state', stating({ now: NOW - 3_600_000 })],
 ])('the word of f members is not enough if %s', async (_, others) => {
   const { client } = clientOf({ a: stating(), others }, { timeoutMs: 500, patienceMs: 50, maxAgeMs: 60_000 });
@@ -44,6 +41,6 @@ test('a client with too few URLs is told how many it needs', async () => {
 });
 
 test('the answer claims the oldest of the seals, and later reads include the newest', async () => {
-  const { client } = clientOf({ a: stating({ index: 12 }), b: stating({ index: 10 }), others: earlier });
+  const { client } = clientOf({ a: stating({ index: 12 }), b: stating({ index: 10 }), others: refusing });
   expect([(await client.get(KEY)).index, client.memory()]).toEqual([10, expect.stringMatching(/\b12\b/)]);
 });

@@ -37,7 +37,7 @@ async function emit(topic: string, ...values: unknown[]) {
 
 const reach = (urls = {}) => ({ digest: stage.digest, urls: { ...stage.urls, ...urls } });
 
-/** Makes all members look like those of an earlier release, which give no hints, so that the client asks them in turn. */
+/** Makes all members give no hints, so that the client asks them in turn. */
 const withoutHints = async (url: string, init) =>
   url.includes('/changes?') ? notFound() : patientFetch(url, init);
 

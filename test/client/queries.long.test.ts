@@ -150,7 +150,7 @@ test('subscriptions share one request at each member, and continue after an outa
   expect([states, mostOpen]).toEqual([['online', 'offline', 'online'], 4]);
 });
 
-test('members of an earlier release cause a clear error', async () => {
+test('members without the routes of queries cause a clear error', async () => {
   const fetch = async (url: string, init) =>
     /\/(query|changes)\?/.test(url) ? notFound() : patientFetch(url, init);
   const { client } = user({ ...reach(), fetch });

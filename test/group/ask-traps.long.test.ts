@@ -224,30 +224,25 @@ describe('terms that differ', () => {
   });
 });
 
-test('status() says for whom a round waits, and which peer lacks ask', async () => {
+test('status() says for whom a round waits', async () => {
   const world = new GroupWorld(4, 9);
-  const asEarlier = ({ decisions: { reports } }) => {
-    const send = reports.send.bind(reports);
-    reports.send = (peer, { ask: _, ...message }) => send(peer, message);
-  };
-  await world.start(0, { ...MEMORY, onStarted: asEarlier });
+  await world.start(0, MEMORY);
   const members = [];
   for (const id of [1, 2, 3]) members.push(await world.start(id, MEMORY));
   await world.pass(1_000);
   const { status } = members[0].group;
-  const old = 'p00 runs version 0.7.0 or earlier, and counts among the f for ask';
   expect(status().reasons).toEqual([]);
   askAll(members.slice(0, 2), 'a', { timeoutMs: 2_000 });
   await world.pass(1_500);
   expect(status()).toMatchObject({
     waitingFor: ['p00', 'p03'],
-    reasons: ['ask "a" waits for some of p00, p03 to ask too', old],
+    reasons: ['ask "a" waits for some of p00, p03 to ask too'],
   });
   asking(members[2], 'a');
   await world.pass(1_500);
-  expect(status().reasons).toEqual([old]);
+  expect(status().reasons).toEqual([]);
   await world.pass(2_000);
-  expect(status().reasons).toEqual(['ask "a" waits for some of p00, p03 to reach their time-out', old]);
+  expect(status().reasons).toEqual(['ask "a" waits for some of p00, p03 to reach their time-out']);
 });
 
 test('status() reports missing keys a second after the close, however long the answers took', async () => {

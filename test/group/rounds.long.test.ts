@@ -244,20 +244,6 @@ test('status() names those for whom a round waits, and a signal ends only the wa
   expect(await world.wait(gather(members[2], 'bids'))).toContain('p00: first');
 });
 
-test('status() says that a peer which reports nothing counts among the f, but only to a program with rounds', async () => {
-  const world = new GroupWorld(4, 14);
-  const beSilent = ({ decisions }) => Object.assign(decisions.reports, { send() {} });
-  await world.start(0, { disk: 'memory', onStarted: beSilent });
-  const members = [];
-  for (const id of [1, 2, 3]) members.push(await world.start(id, { disk: 'memory' }));
-  await world.pass(2_000);
-  expect(members[0].group.status().reasons).toEqual([]);
-  await common(world, members, (member) => gather(member, 'round'));
-  expect(members[0].group.status().reasons).toEqual([
-    'p00 runs version 0.6.0, and counts among the f for gather and random',
-  ]);
-});
-
 test('a call fails once the quota is used up, and still gets a result that the others reach', async () => {
   const world = new GroupWorld(4, 15);
   const [spent, ...others] = await world.startAll({ disk: 'memory', quotaBytes: MIB });

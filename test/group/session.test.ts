@@ -10,7 +10,7 @@ import { Uplink } from '../../src/group/links/uplink.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
 
 /** Two active sessions under the same keys. Each has `sent`, the packets that it has given to the transport. */
-function pairOf(wireVersion, { uplink = undefined, packetBytes = 512 } = {}) {
+function pair({ uplink = undefined, packetBytes = 512 } = {}) {
   const prng = new Prng(1);
   const [hash, ...keys] = [prng.bytes(32), prng.bytes(32), prng.bytes(32)];
   return [0, 1].map((side) => {
@@ -18,7 +18,6 @@ function pairOf(wireVersion, { uplink = undefined, packetBytes = 512 } = {}) {
     const context = {
       cipher: PLATFORM.cipher(),
       packetBytes,
-      wireVersion,
       uplink: uplink ?? new Uplink({ n: 2, f: 0 }),
       random: (length) => prng.bytes(length),
       position: () => 0,
@@ -28,7 +27,7 @@ function pairOf(wireVersion, { uplink = undefined, packetBytes = 512 } = {}) {
       hash,
       sendKey: keys[side],
       receiveKey: keys[1 - side],
-      payload: Uint8Array.of(wireVersion),
+      payload: Uint8Array.of(15),
     };
     const session = new Session(context, result, side === 0, 0, 0);
     session.state = 'active';
@@ -54,9 +53,7 @@ function readAll(session) {
   return bytes;
 }
 
-describe.each([13, 15])('a session of wire version %i', (wireVersion) => {
-  const pair = (options) => pairOf(wireVersion, options);
-
+describe('a session', () => {
   test('takes a repeated packet for no sign of life, and does not respond to it', () => {
     const [anna, ben] = pair();
     anna.outgoing.push(Uint8Array.of(7));

@@ -22,7 +22,7 @@ function worldOf(n) {
 }
 
 /** Starts a member that sends a message only if `sends(peer, message)`, and other frames if `sends(peer, {})`. `sendRaw` bypasses that. */
-async function startFiltered(world, id, sends, { wrapEvents = (events) => events, ...options }) {
+async function startFiltered(world, id, sends, options = {}) {
   let [cluster, sendRaw] = [undefined, undefined];
   const life = await world.start(id, {
     disk: 'memory',
@@ -32,7 +32,7 @@ async function startFiltered(world, id, sends, { wrapEvents = (events) => events
       return plan;
     },
     links(open, events) {
-      const links = open(wrapEvents(events));
+      const links = open(events);
       sendRaw = links.send.bind(links);
       links.send = (peer, frames) => {
         for (const { kind, body } of framesIn(frames)) {
@@ -176,26 +176,17 @@ test('three liars that lead six rounds in a row take under 1.5 seconds', { skip:
   expect(orderAt(correct[0]).decided).toBe(26);
 });
 
-test('lengths are stated on links that offer wire version 14, and only there', async () => {
+test('lengths are stated for long payloads only', async () => {
   const world = worldOf(4);
-  const [offered, stated] = [[], []];
+  const stated = [];
   const sends = (peer, { body }) => body?.kind !== 'dispersal' || stated.push([peer, body.length]) > 0;
-  // Member 3 looks like one of 0.7.0.
-  const wrapEvents = (given) => ({
-    ...given,
-    onUp(peer, wireVersion) {
-      offered.push(wireVersion);
-      given.onUp(peer, peer === 3 ? 13 : wireVersion);
-    },
-  });
-  await startFiltered(world, 1, sends, { wrapEvents });
+  await startFiltered(world, 1, sends);
   const others = [];
   for (const id of [0, 2, 3]) others.push(await world.start(id, { disk: 'memory' }));
   await world.pass(1_000);
   for (const bytes of [100, 5_000])
     await world.wait(others[0].group.broadcast(new Uint8Array(bytes), { waitFor: 'ordered' }));
-  expect(offered).toEqual([14, 14, 14]);
-  expect(stated.map(([peer]) => peer)).toEqual([0, 2]);
+  expect(stated.map(([peer]) => peer)).toEqual([0, 2, 3]);
   expect(stated[0][1]).toBeGreaterThanOrEqual(5_000);
 });
 

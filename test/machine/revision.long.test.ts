@@ -104,16 +104,10 @@ test('members that start the machine later replay a waiver, and a new version ke
   expect(scene.status(3)).toMatchObject({ revision: 4, repairs: 0 });
 });
 
-test.each([
-  ['a member that is down may run the machine', (scene) => scene.stop([3])],
-  [
-    'a member runs an earlier release',
-    (scene) => [0, 1].map((id) => scene.node(id).machines.wireVersions.set('p3', 11)),
-  ],
-])('nobody waives the clock reports while %s', async (_, arrange) => {
+test('nobody waives the clock reports while a member that is down may run the machine', async () => {
   const scene = await Scene.open();
   await scene.replicate([0, 1], STAMPS);
-  await arrange(scene);
+  await scene.stop([3]);
   // A faulty member asks for the waiver.
   const { binary } = new MachineMessages(checkRules(STAMPS), MACHINE_PLATFORM);
   const waiver = binary.encode({ kind: 'ready', version: 2, fingerprint: CLOCK_WAIVER, force: false });

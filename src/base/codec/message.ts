@@ -66,7 +66,7 @@ export type SkipMessage =
   | { readonly kind: 'count'; readonly messages: number };
 
 /**
- * Requests and answers for a member that is far behind. Only on links whose ends both support `WIRE_VERSION_RANGES`. "Here"
+ * Requests and answers for a member that is far behind. Only on links with `PeerState.answersRanges`. "Here"
  * is the instance of the message.
  */
 export type CatchUpMessage =
@@ -82,7 +82,7 @@ export type CatchUpMessage =
   | { readonly kind: 'digests'; readonly digests: Uint8Array; readonly bytes: number }
   /**
    * "What is the running hash of this stream before here, and what did you deliver in the next `count` instances?" `count` may
-   * be 0. This and its answer need `WIRE_VERSION_HASHES`.
+   * be 0.
    */
   | { readonly kind: 'fetch-hash'; readonly count: number }
   /**
@@ -92,7 +92,7 @@ export type CatchUpMessage =
   | { readonly kind: 'hash'; readonly hash: Uint8Array; readonly digests: Uint8Array };
 
 /**
- * Messages with which members agree to end an epoch. Only on links whose ends both support `WIRE_VERSION_CLOSING`. The sender of
+ * Messages with which members agree to end an epoch. The sender of
  * such a message is its author, and the instance is the author's next one, or that of its first END.
  */
 export type ClosingMessage =

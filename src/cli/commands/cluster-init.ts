@@ -52,8 +52,8 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
     terminal.talk('to add members, before the first one signs: `quorumcast cluster join CARD`');
   }
   if (definition.changes === 'quorum') {
-    terminal.talk('a quorum can change this cluster: its clients and verifiers need release 0.5.0 or later,');
-    terminal.talk('and each change must keep f+1 of its members; `--changes all` has neither limit\n');
+    terminal.talk('a quorum can change this cluster: each change must keep f+1 of its members;');
+    terminal.talk('`--changes all` has no such limit\n');
   }
   remarkOnMembers(terminal, definition);
   terminal.talk('next: once all members are in this file, send it to them; each compares the');

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { isLoopback } from '../../base/loopback.ts';
 import { visible } from '../../base/visible.ts';
-import { reasonsWith } from '../../client/requests/earlier-texts.ts';
 import { pause } from '../../client/requests/pause.ts';
 import type { NodeStatus, PeerView } from '../../host/options/api.ts';
 import { limitTrouble } from '../../host/platform/host-limits.ts';
@@ -18,6 +17,7 @@ import { EXIT, type ExitCode } from '../shell/exit.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import { count, formatBytes, formatDuration, type Terminal } from '../shell/terminal.ts';
 import { machineText, reasonLines } from '../text/machine-text.ts';
+import { reasonsWith } from '../text/reasons.ts';
 import { stalledProposals } from '../text/stalled-proposals.ts';
 import { progressTroubles, type Trouble, voteTroubles } from '../text/troubles.ts';
 

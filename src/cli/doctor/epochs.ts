@@ -1,4 +1,3 @@
-import { reasonsWith } from '../../client/requests/earlier-texts.ts';
 import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
 import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
@@ -8,6 +7,7 @@ import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { describeBlockingChange } from '../../node/calls/health.ts';
 import type { Config } from '../../server/config/load.ts';
 import { formatBytes } from '../shell/terminal.ts';
+import { reasonsWith } from '../text/reasons.ts';
 import { stalledProposals } from '../text/stalled-proposals.ts';
 import { type DoctorFinding, fail, note, ok, warn } from './finding.ts';
 

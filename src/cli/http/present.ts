@@ -7,7 +7,7 @@ import {
 import type { SignedRecordKey } from '../../node/calls/epochs.ts';
 import type { NodeClient } from './http-client.ts';
 
-/** The information from a node that is needed to build the next definition. Nodes of earlier releases omit all but `recordKeys`. */
+/** The information from a node that is needed to build the next definition. */
 interface NextParts {
   readonly recordKeys: readonly SignedRecordKey[];
   readonly machines: KnownMachines | undefined;
@@ -19,13 +19,9 @@ interface NextParts {
 export async function presentAt(
   client: NodeClient,
 ): Promise<{ readonly present: ClusterDefinition } & NextParts> {
-  const {
-    definition,
-    recordKeys,
-    machines,
-    formerMembers = [],
-    deployedRules = [],
-  } = await client.json<{ definition: string } & NextParts>('/v1/epochs/present');
+  const { definition, recordKeys, machines, formerMembers, deployedRules } = await client.json<
+    { definition: string } & NextParts
+  >('/v1/epochs/present');
   return {
     present: parseClusterDefinition(definition, `the definition of ${client.url}`),
     recordKeys,

@@ -10,7 +10,7 @@ import type { Terminal } from '../shell/terminal.ts';
  */
 const TIMEOUT_MS = 60_000;
 
-/** Asks what the rules of a proposal would do. Empty if the proposal is no longer open, or the node is of an earlier release. */
+/** Asks what the rules of a proposal would do. Empty if the proposal is no longer open. */
 export async function effectsAt(node: NodeClient, proposal: string): Promise<readonly RulesEffect[]> {
   const path = `/v1/proposals/${proposal}/effects`;
   const body = await node.bytesIfFound(path, { signal: interruptSignal(), timeoutMs: TIMEOUT_MS });

@@ -18,11 +18,8 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
     );
   changeOptions(propose)
     .option('--without-machine <name>', 'drop a state machine from the definition; repeatable', collect)
-    .option('--name-machines', 'name the state machines although a member may run an earlier release')
-    .option(
-      '--continue-numbers',
-      'a name that returns continues its message numbers; upgrade all members first',
-    );
+    .option('--name-machines', 'name the state machines although this member may not know all of them')
+    .option('--continue-numbers', 'a name that returns continues its message numbers');
   ballotOptions(propose)
     .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL},"effects":[],"warnings":[]}`)
     .action(lazily(() => import('../commands/cluster-propose.ts')));

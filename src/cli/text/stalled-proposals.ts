@@ -1,4 +1,3 @@
-import { isBeingSigned } from '../../client/requests/earlier-texts.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 
 /** A proposal that has the votes of a quorum, and still cannot take effect. */
@@ -12,7 +11,7 @@ export interface StalledProposal {
 export function stalledProposals(view: ProposalsView | undefined): readonly StalledProposal[] {
   if (view === undefined || view.proposals.some(({ state }) => state !== 'open')) return [];
   return view.proposals
-    .filter((proposal) => proposal.votes.length >= view.votesNeeded && !isBeingSigned(proposal))
+    .filter((proposal) => proposal.votes.length >= view.votesNeeded && proposal.reasonCode !== 'signing')
     .map(({ shortDigest, reasons }) => ({
       summary: `proposal ${shortDigest} has enough votes, but has not taken effect`,
       reasons,

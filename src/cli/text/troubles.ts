@@ -1,7 +1,6 @@
 // What `status` and `doctor` both report about a running node, each with its remedy.
 
 import { visible } from '../../base/visible.ts';
-import { reasonsWith } from '../../client/requests/earlier-texts.ts';
 import type { NodeStatus } from '../../host/options/api.ts';
 import { awaitingVote } from '../../node/calls/attention.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
@@ -10,6 +9,7 @@ import { SKIPPED_HINT } from '../../node/calls/status.ts';
 import { orderProblems } from '../../node/engine/ordering/explain.ts';
 import { BEHIND_HINT } from '../../node/lag-monitor.ts';
 import { count } from '../shell/terminal.ts';
+import { reasonsWith } from './reasons.ts';
 
 /** Something that an operator should know of, and what to do about it. */
 export interface Trouble {

@@ -109,12 +109,8 @@ export class Voter {
   async nextVersions({ terminal }: Cli, given: readonly RulesInput[]): Promise<RulesFiles> {
     const machines = given.length === 0 ? [] : await listMachines(this.#client);
     const rules = await withOriginals(terminal, given, {
-      deployed: (machine) => {
-        const digests = this.#deployedRules.flatMap((one) => (one.machine === machine ? one.digest : []));
-        // A node of an earlier release names only the rules in force.
-        const inForce = machines.find(({ name }) => name === machine)?.rules?.digest;
-        return digests.length > 0 || inForce === undefined ? digests : [inForce];
-      },
+      deployed: (machine) =>
+        this.#deployedRules.flatMap((one) => (one.machine === machine ? one.digest : [])),
       find: (digest) => download(this.#client, digest),
     });
     return rulesOption(rules, (machine) => nextVersionOf(machines.find(({ name }) => name === machine)));

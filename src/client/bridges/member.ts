@@ -8,7 +8,6 @@ import {
   type OrderPageHead,
   type StateChanges,
 } from '../../node/calls/feed.ts';
-import { isInvalidBody } from '../requests/earlier-texts.ts';
 import { Endpoint, HttpError, type HttpRequest } from '../requests/endpoint.ts';
 
 /** How long one request waits for something new. */
@@ -207,7 +206,7 @@ export class Member {
         retryable: true,
       });
     // These errors show that the request was altered in transit, so the outbox rows in it must not be rejected.
-    if (code === 'ERR_USAGE' && ([405, 411, 415].includes(status) || isInvalidBody(problem)))
+    if (code === 'ERR_USAGE' && ([405, 411, 415].includes(status) || problem.reasonCode === 'invalid-body'))
       return new QuorumcastError('ERR_CONFIG', visible(problem.detail), {
         hint: `check whether a proxy in front of ${url} modifies requests`,
       });

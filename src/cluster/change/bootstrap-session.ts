@@ -1,4 +1,4 @@
-import { FRAME_KIND, WIRE_VERSION_CHANNELS } from '../../base/codec/frame.ts';
+import { FRAME_KIND } from '../../base/codec/frame.ts';
 import { decodeMessages } from '../../base/codec/frame-cursor.ts';
 import { encodeFrame } from '../../base/codec/message-codec.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
@@ -45,8 +45,6 @@ export class BootstrapSession {
    * this epoch.
    */
   readonly refusedBy = new Set<string>();
-  /** The members that run an earlier release, whose wire version does not support channels. */
-  readonly earlier = new Set<string>();
   /** Requests the history of earlier epochs. */
   readonly history: HistoryClient;
   /** Members whose retention has deleted the start of some sender's stream, so they cannot report where it began. */
@@ -73,9 +71,9 @@ export class BootstrapSession {
     bootstrap.#links = await ports.links.open(cluster, {
       claim: () => ({ logId, position: 0 }),
       admit: () => 'ok',
-      onUp: (peer, wireVersion) => {
-        bootstrap.history.linkUp(peer, wireVersion);
-        bootstrap.#onUp(peer, wireVersion);
+      onUp: (peer) => {
+        bootstrap.history.linkUp(peer);
+        bootstrap.#onUp(peer);
       },
       onDown: (peer) => {
         bootstrap.history.linkDown(peer);
@@ -174,16 +172,11 @@ export class BootstrapSession {
     }
   }
 
-  #onUp(peer: NodeId, wireVersion: number): void {
+  #onUp(peer: NodeId): void {
     const { cluster, channels } = this.#options;
     const { name } = cluster.member(peer);
     this.present.add(name);
     this.#options.onProgress();
-    if (wireVersion < WIRE_VERSION_CHANNELS) {
-      this.earlier.add(name);
-      return;
-    }
-    this.earlier.delete(name);
     channels?.linkUp(name, {
       send: (frame) => this.#links?.send(peer, frame) ?? false,
       // These links have no rate limits.

@@ -35,7 +35,7 @@ export interface EpochChange {
   /** Extends the reasons in a status with what the change waits for. */
   explain(reasons: readonly string[]): readonly string[];
   blockingChange(): BlockingChange | undefined;
-  onUp(peer: NodeId, name: string, wireVersion: number): void;
+  onUp(peer: NodeId): void;
   /** Called when a turn of the engine is durable, or a link has ended or was refused. */
   onProgress(): void;
   /** Stops the change after its present step. If a step is running, returns a promise that resolves when it ends. */

@@ -30,7 +30,6 @@ import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode, NodeInternals } from '../epochs/internals.ts';
 import { MultiEpochStore } from '../epochs/multi-epoch-store.ts';
 import type { PastLogStore } from '../epochs/past-log-store.ts';
-import { unreadableUrlsError } from '../epochs/refusals.ts';
 import { isSameDefinition } from '../epochs/start-point.ts';
 import type { HistoryServer } from '../sync/history-server.ts';
 import type { RecordKeyExchange } from '../sync/record-keys.ts';
@@ -163,8 +162,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#all.onEpoch();
   }
 
-  onUp(peer: NodeId, name: string, wireVersion: number): void {
-    this.#change.onUp(peer, name, wireVersion);
+  onUp(peer: NodeId): void {
+    this.#change.onUp(peer);
   }
 
   onProgress(): void {
@@ -313,9 +312,6 @@ export class EpochManager implements Epochs<ClusterDefinition> {
    */
   async accept(file: ClusterDefinition, handed = true): Promise<void> {
     const next = file.withoutRulesFiles();
-    // A node that starts with the next definition has heard no peer yet, so silence cannot count here.
-    const unreadable = unreadableUrlsError(this.#node, this.#cluster, next, { needsProof: false });
-    if (handed && this.accepted === undefined && unreadable !== undefined) throw unreadable;
     if (handed && next !== file) {
       // The definition in force may be handed in again, so that this member stores the files of its rules.
       if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);

@@ -25,8 +25,8 @@ export type {
 /** How a proposed epoch differs from the present one. */
 export interface ProposeOptions extends NextClusterOptions {
   /**
-   * Whether a name that `cards` admits again continues its message numbers. Upgrade all members first, also the one that returns:
-   * earlier releases cannot read such a definition. Default: false, and its numbers begin at 1 again.
+   * Whether a name that `cards` admits again continues its message numbers.
+   * Default: false, and its numbers begin at 1 again.
    */
   readonly continueNumbers?: boolean;
 }

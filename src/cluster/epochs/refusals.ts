@@ -1,14 +1,6 @@
-import {
-  WIRE_VERSION_ORDER_5,
-  WIRE_VERSION_ORDER_6,
-  WIRE_VERSION_ORDER_7,
-  WIRE_VERSION_RULES,
-  WIRE_VERSION_URLS,
-} from '../../base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_7 } from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { introducesUrls } from '../../host/membership/definition/next.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import type { Node } from '../../node/node.ts';
 
 /** The error for a node that is given the next definition `next` while it is already switching to `before`. */
@@ -21,16 +13,6 @@ export function alreadySwitchingError(before: ClusterDefinition, next: ClusterDe
         'give all members the same file; `quorumcast cluster diff` shows the differences.  ' +
         'Only a definition that gives up more members can replace it',
     },
-  );
-}
-
-/** The error for a change that these members would refuse. */
-export function notUpgraded(names: readonly string[]): QuorumcastError {
-  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
-  return new QuorumcastError(
-    'ERR_CLUSTER_MISMATCH',
-    `${names.join(', ')} ${verb} an earlier release, which cannot change limits or enable the total order while it runs`,
-    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
   );
 }
 
@@ -143,13 +125,14 @@ export function givenUpError(next: ClusterDefinition, name: string, dir: string)
   );
 }
 
-/** Returns an error if the change needs members whose release cannot read its definition. */
+/**
+ * Returns an error if `next` adopts a version of the order that some member's release cannot read. A faulty member that
+ * claims such a release blocks only this upgrade, and can be removed without it.
+ */
 export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
-  const requirement = wireRequirementOf(node.current.definition, next);
-  if (requirement === undefined) return undefined;
-  const [needed, feature] = requirement;
+  if (next.orderVersion < 7 || node.current.definition.orderVersion >= 7) return undefined;
   const names = node.machines
-    .peersBelow(needed)
+    .peersBelow(WIRE_VERSION_ORDER_7)
     .filter(
       (name) => node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name),
     );
@@ -157,52 +140,7 @@ export function unupgradedError(node: Node, next: ClusterDefinition): Quorumcast
   const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
   return new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
-    `${names.join(', ')} ${verb} an earlier release, which does not know ${feature}`,
+    `${names.join(', ')} ${verb} an earlier release, which does not know version ${next.orderVersion} of the order`,
     { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
   );
-}
-
-/**
- * Returns an error if `next` is the first definition with URLs, and a member may be unable to read it. With `needsProof`,
- * that includes a member that stays and has not been heard, since a change with a quorum would leave it behind. A faulty member
- * can block only the URLs, and can be removed without them.
- */
-export function unreadableUrlsError(
-  node: Node,
-  present: ClusterDefinition,
-  next: ClusterDefinition,
-  { needsProof }: { readonly needsProof: boolean },
-): QuorumcastError | undefined {
-  if (!introducesUrls(present, next)) return undefined;
-  const peers = node.peers().flatMap(({ name }) => (next.givenUp.includes(name) ? [] : name));
-  const outdated = node.machines.peersBelow(WIRE_VERSION_URLS);
-  const names = node.machines
-    .unconfirmed(WIRE_VERSION_URLS, peers)
-    .filter((name) => outdated.includes(name) || (needsProof && next.memberNamed(name) !== undefined));
-  if (names.length === 0) return undefined;
-  const flags = next.members.flatMap(({ name, url }) => (url === undefined ? [] : `--without-url ${name}`));
-  return new QuorumcastError(
-    'ERR_CLUSTER_MISMATCH',
-    `${names.join(', ')} may run a release that cannot read a definition with URLs`,
-    {
-      hint: `upgrade and start all members, or propose the change without URLs: ${flags.join(' ')}`,
-      retryable: true,
-    },
-  );
-}
-
-/** The highest wire version that the change to `next` requires, and the feature that requires it. */
-function wireRequirementOf(
-  present: Pick<EpochDefinition, 'orderVersion' | 'changes'>,
-  next: ClusterDefinition,
-): readonly [number, string] | undefined {
-  const adopts = (version: number): boolean => next.orderVersion >= version && present.orderVersion < version;
-  // A faulty member that claims to run an earlier release blocks only this upgrade, and can be removed without it.
-  if (adopts(7)) return [WIRE_VERSION_ORDER_7, 'version 7 of the order'];
-  // Every release that can run an epoch with `changes: 'quorum'` has the remaining features. So skip their check: a
-  // faulty member could otherwise block the change by claiming to run an earlier release.
-  if (present.changes === 'quorum') return undefined;
-  if (adopts(6)) return [WIRE_VERSION_ORDER_6, 'version 6 of the order'];
-  if (next.agreedRules.length > 0) return [WIRE_VERSION_RULES, 'agreed rules'];
-  return adopts(5) ? [WIRE_VERSION_ORDER_5, 'version 5 of the order'] : undefined;
 }

@@ -149,8 +149,6 @@ export class EpochHolders {
     tell(this.#lacking('skipped'), `skipped messages in ${epoch}`);
     tell(this.#lacking('unknown'), `joined after ${epoch}, without the history`);
     tell(this.#lacking('withheld'), 'refused: `historyFor` in their settings does not name this member');
-    const earlier = committee.ids.filter((id) => this.#client.isEarlier(id));
-    tell(earlier, 'cannot send history before an upgrade');
     tell(this.#liars, 'sent wrong data, and will not be asked again');
     return reasons;
   }

@@ -1,4 +1,3 @@
-import { WIRE_VERSION_HISTORY } from '../../base/codec/frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Logger } from '../../host/options/api.ts';
 import type { Cancel, NodeClock } from '../../node/clock.ts';
@@ -54,7 +53,7 @@ export class HistoryClient<Peer = NodeId> {
   readonly #options: HistoryClientOptions<Peer>;
   readonly #clock: NodeClock;
   readonly #open = new Map<number, Open<Peer>>();
-  readonly #up = new Map<Peer, number>();
+  readonly #up = new Set<Peer>();
   readonly #restingUntilMs = new Map<Peer, number>();
   readonly #distrustedUntilMs = new Map<Peer, number>();
   /** By peer: the id of the last request that it left unanswered. A new link does not clear it. */
@@ -66,14 +65,9 @@ export class HistoryClient<Peer = NodeId> {
     this.#clock = options.clock;
   }
 
-  /** Whether this peer is connected and supports such requests. */
+  /** Whether this peer is connected. */
   answers(peer: Peer): boolean {
-    return (this.#up.get(peer) ?? 0) >= WIRE_VERSION_HISTORY;
-  }
-
-  /** Whether this peer is connected, but runs a release that does not support requests for past epochs. */
-  isEarlier(peer: Peer): boolean {
-    return this.#up.has(peer) && !this.answers(peer);
+    return this.#up.has(peer);
   }
 
   /** Returns those of these peers that can be asked now: the least busy first, and otherwise in the given order. */
@@ -122,9 +116,9 @@ export class HistoryClient<Peer = NodeId> {
     return load;
   }
 
-  linkUp(peer: Peer, wireVersion: number): void {
+  linkUp(peer: Peer): void {
     this.linkDown(peer);
-    this.#up.set(peer, wireVersion);
+    this.#up.add(peer);
     this.#restingUntilMs.delete(peer);
   }
 

@@ -1,4 +1,4 @@
-import { FRAME_HEADER_BYTES, WIRE_VERSION_CHANNELS } from '../../base/codec/frame.ts';
+import { FRAME_HEADER_BYTES } from '../../base/codec/frame.ts';
 import type { Logger } from '../../host/options/api.ts';
 import type { Channel, Channels } from '../../node/channels.ts';
 import { type NodeClock, within } from '../../node/clock.ts';
@@ -40,7 +40,7 @@ export class HistoryPeers extends HistoryClient<string> {
     const { channels, server, onLinked } = this.#options;
     this.#channel ??= channels.open('history', {
       linked: (peer) => {
-        this.linkUp(peer, WIRE_VERSION_CHANNELS);
+        this.linkUp(peer);
         onLinked(peer);
       },
       receive: (name, body) => {

@@ -8,7 +8,7 @@ import type { ClusterNode } from '../epochs/internals.ts';
 import { VOTES_FILE } from './saved-votes.ts';
 import type { Tally } from './tally.ts';
 
-/** The reasons of a proposal that progresses normally. The command lines of earlier releases look for the first. */
+/** The reasons of a proposal that progresses normally. */
 const SIGNING: Explanation = {
   reasons: ['it has enough votes: the nodes are signing it'],
   reasonCode: 'signing',

@@ -1,5 +1,4 @@
 // Readers identify a message by its sender's name and its number, so a name that is admitted again must not use its numbers again.
-import { WIRE_VERSION_LAST_SEQS } from '../../base/codec/frame.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
@@ -16,10 +15,8 @@ export interface FormerMember {
 
 /** Lists the former members in the definitions that this member has. */
 export function formerMembers(node: Node): readonly FormerMember[] {
-  const present = namesIn(node.current.definition);
-  const isReadable = !node.machines.peersBelow(WIRE_VERSION_LAST_SEQS).some((name) => present.includes(name));
   return [...lastSeqsInChain(node)].map(([name, lastSeq]) =>
-    lastSeq !== undefined && (isReadable || lastSeq === 0) ? { name, lastSeq } : { name },
+    lastSeq === undefined ? { name } : { name, lastSeq },
   );
 }
 
@@ -53,7 +50,7 @@ export function lastSeqsOf(
     if (!cards.some((card) => card.name === name)) continue;
     if (lastSeq === undefined)
       throw new QuorumcastError('ERR_USAGE', `the message numbers of ${name} cannot continue`, {
-        hint: 'either a member runs an earlier release, or the name left without "changes": "quorum"; upgrade all members, or choose a new name',
+        hint: 'the name left without "changes": "quorum"; choose a new name',
       });
     lastSeqs.set(name, lastSeq);
   }

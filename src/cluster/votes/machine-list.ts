@@ -20,9 +20,9 @@ export interface KnownMachines {
    * agree.
    */
   readonly names: readonly string[];
-  /** The members that may run a release that cannot read a definition with machines. */
+  /** All peers if this member lacks a handover, so that `names` may be incomplete. Otherwise none. */
   readonly unheard: readonly string[];
-  /** Those of `names` for which there is only the word of up to f signers of a handover. Earlier releases omit it. */
+  /** Those of `names` for which there is only the word of up to f signers of a handover. */
   readonly unconfirmed?: readonly string[];
 }
 
@@ -42,8 +42,6 @@ export function knownMachines(node: Node): KnownMachines {
   const handed = namedInHandovers(node, (machine, handover, since) =>
     isRefuted(node, machine, handover, since),
   );
-  const mayBeEarlier = definition.machines === undefined && definition.changes !== 'quorum';
-  const unheard = mayBeEarlier ? peers.filter((peer) => !inventory.hasHeard(peer)) : [];
   const confirmed = [...(definition.machines ?? []), ...recovered, ...own, ...common];
   const names = [...new Set([...confirmed, ...(handed ?? [])])].sort();
   const signersOf = (machine: string): number => (handed ?? []).filter((one) => one === machine).length;
@@ -53,7 +51,7 @@ export function knownMachines(node: Node): KnownMachines {
     ...(unconfirmed.length > 0 && { unconfirmed }),
     // A member that lacks a handover cannot make a complete list. All peers then count
     // as `unheard`, which keeps `machinesToName` from returning the list.
-    unheard: handed === undefined ? peers : unheard,
+    unheard: handed === undefined ? peers : [],
   };
 }
 
@@ -87,8 +85,7 @@ function isRefuted(
 }
 
 /**
- * Returns the machine names to list in a proposed definition; undefined if a member that takes part in the change may
- * run a release that cannot read such a list.
+ * Returns the machine names to list in a proposed definition; undefined if the list may be incomplete.
  */
 export function machinesToName(
   { names, unheard }: KnownMachines,

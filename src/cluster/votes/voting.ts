@@ -22,7 +22,7 @@ import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import { Alarm } from '../epochs/alarm.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
-import { unreadableUrlsError, unupgradedError } from '../epochs/refusals.ts';
+import { unupgradedError } from '../epochs/refusals.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
@@ -402,13 +402,8 @@ export class Voting {
     const { proposal, winner } = this.#saved;
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
     requireTrueLastSeqs(this.#options.node, definition);
-    const changesOrder = digest !== winner && definition.orderVersion > this.cluster.orderVersion;
-    const refusal = changesOrder ? unupgradedError(this.#options.node, definition) : undefined;
+    const refusal = digest === winner ? undefined : unupgradedError(this.#options.node, definition);
     if (refusal !== undefined) throw refusal;
-    const unreadable = unreadableUrlsError(this.#options.node, this.cluster, definition, {
-      needsProof: true,
-    });
-    if (unreadable !== undefined && !this.#hasWon({ definition })) throw unreadable;
     const replaces =
       action === 'propose' && proposal !== undefined && proposal !== digest && proposal !== winner;
     const saved = replaces ? this.#without(proposal) : this.#saved;

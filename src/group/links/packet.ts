@@ -10,7 +10,7 @@ import { EXCHANGE_KEY_BYTES, FIRST_OVERHEAD_BYTES, SECOND_OVERHEAD_BYTES } from 
 /** The first byte of every packet. */
 export const PACKET_VERSION = 1;
 /** The second byte. `mismatch` is the response to a request from a member with other settings. */
-export const PACKET_KIND = { request: 1, response: 2, mismatch: 3, sealed: 4, short: 5 } as const;
+export const PACKET_KIND = { request: 1, response: 2, mismatch: 3, short: 5 } as const;
 /** The range of the option `packetBytes`. Noise allows no longer messages. */
 export const PACKET_BYTES_MIN = 512;
 export const PACKET_BYTES_MAX = 65_535;
@@ -129,9 +129,9 @@ export const WINDOW_SEGMENTS = 128;
 /** The length of an acknowledgement's bitmap, which has one bit for each segment of the window. */
 export const HELD_BYTES = WINDOW_SEGMENTS / 8;
 
-/** The offsets in the unencrypted head of a sealed or short packet. */
+/** The offsets in the unencrypted head of a session's packet. */
 export const HEAD = { session: 2, counter: 8 } as const;
-/** What a sealed packet adds to its data. A short one never adds more, and usually about `SHORT_OVERHEAD_BYTES`. */
+/** The most that a session's packet adds to its data. Usually it adds about `SHORT_OVERHEAD_BYTES`. */
 export const SEALED_OVERHEAD_BYTES = 72;
 export const SHORT_OVERHEAD_BYTES = 36;
 

@@ -1,7 +1,4 @@
-/**
- * The two layouts of a session's packets: `sealed`, whose fields have fixed lengths, and `short`, which has varints and leaves
- * out what is empty. `docs/reference/formats/group.md` is the specification.
- */
+/** The packets of a session. `docs/reference/formats/group.md` is the specification. */
 
 import { ByteReader } from '../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../base/codec/byte-writer.ts';
@@ -17,7 +14,7 @@ import {
 import type { Acknowledgement, SegmentData } from './send-window.ts';
 import { readVarint, writeVarint } from './varint.ts';
 
-/** The bits of the first byte in a short plaintext. */
+/** The bits of the first byte in a plaintext. */
 const FLAGS = { state: 7, isProbe: 8, hasHeld: 16 } as const;
 /** The `held` of a receiver that has read all its segments. */
 export const NONE_HELD = new Uint8Array(HELD_BYTES);
@@ -48,28 +45,26 @@ export interface Direction {
   readonly key: Uint8Array;
   /** The recipient's id of the session. */
   readonly id: number;
-  readonly isShort: boolean;
 }
 
 /** All packets are built here, because the first view of a new array costs more than a copy. */
 const writer = new ByteWriter();
 
 export function sealPacket(direction: Direction, report: Report, segment?: SegmentData): Uint8Array {
-  const { cipher, key, id, isShort } = direction;
+  const { cipher, key, id } = direction;
   const { counter, isProbe, held } = report;
-  const write = isShort ? writeVarint : writeFixed;
-  writeFixed(writer.u8(PACKET_VERSION).u8(isShort ? PACKET_KIND.short : PACKET_KIND.sealed), id);
-  write(writer, counter);
+  writer.u8(PACKET_VERSION).u8(PACKET_KIND.short);
+  writer.u16(Math.floor(id / 2 ** 32)).u32(id >>> 0);
+  writeVarint(writer, counter);
   const headBytes = writer.length;
   const state = SESSION_STATES.indexOf(report.state);
-  const hasHeld = !isShort || held !== NONE_HELD;
-  if (isShort) writer.u8(state + (isProbe ? FLAGS.isProbe : 0) + (hasHeld ? FLAGS.hasHeld : 0));
-  else writer.u8(state).u8(isProbe ? 1 : 0);
-  write(writer, report.position);
-  write(writer, report.unread);
-  write(writer, report.newest);
+  const hasHeld = held !== NONE_HELD;
+  writer.u8(state + (isProbe ? FLAGS.isProbe : 0) + (hasHeld ? FLAGS.hasHeld : 0));
+  writeVarint(writer, report.position);
+  writeVarint(writer, report.unread);
+  writeVarint(writer, report.newest);
   if (hasHeld) writer.raw(held);
-  if (!isShort || segment !== undefined) write(writer, segment?.number ?? 0);
+  if (segment !== undefined) writeVarint(writer, segment.number);
   for (const part of segment?.parts ?? []) writer.raw(part);
   const { bytes, length } = writer.raw(NO_TAG);
   cipher.seal(key, counter, bytes.subarray(0, headBytes), bytes.subarray(headBytes, length));
@@ -82,10 +77,9 @@ export function openPacket(
   packet: Uint8Array,
   heardCounter: number,
 ): Opened | undefined {
-  const { cipher, key, isShort } = direction;
-  const read = isShort ? readVarint : readFixed;
+  const { cipher, key } = direction;
   const reader = new ByteReader(packet, HEAD.counter);
-  const counter = read(reader);
+  const counter = readVarint(reader);
   if (reader.error !== undefined || reader.remaining <= TAG_BYTES) return undefined;
   const plain = cipher.open(key, counter, packet.subarray(0, reader.at), packet.subarray(reader.at));
   if (plain === undefined) return undefined;
@@ -93,22 +87,14 @@ export function openPacket(
   const opened = {
     counter,
     isNewest: counter > heardCounter,
-    state: SESSION_STATES[isShort ? first & FLAGS.state : first] ?? 'reset',
-    isProbe: isShort ? (first & FLAGS.isProbe) !== 0 : reader.u8() === 1,
-    position: read(reader),
-    unread: read(reader),
-    newest: read(reader),
-    held: isShort && (first & FLAGS.hasHeld) === 0 ? NONE_HELD : reader.copy(HELD_BYTES),
-    segment: isShort && reader.remaining === 0 ? 0 : read(reader),
+    state: SESSION_STATES[first & FLAGS.state] ?? 'reset',
+    isProbe: (first & FLAGS.isProbe) !== 0,
+    position: readVarint(reader),
+    unread: readVarint(reader),
+    newest: readVarint(reader),
+    held: (first & FLAGS.hasHeld) === 0 ? NONE_HELD : reader.copy(HELD_BYTES),
+    segment: reader.remaining === 0 ? 0 : readVarint(reader),
     data: reader.view(reader.remaining),
   };
   return reader.error === undefined ? opened : undefined;
-}
-
-function writeFixed(into: ByteWriter, value: number): void {
-  into.u16(Math.floor(value / 2 ** 32)).u32(value >>> 0);
-}
-
-function readFixed(reader: ByteReader): number {
-  return reader.u16() * 2 ** 32 + reader.u32();
 }

@@ -1,5 +1,5 @@
 /**
- * When a member of a group uses shards. Members may differ in the option `shards`, and those of version 0.6.0 cannot read any:
+ * When a member of a group uses shards. Members may differ in the option `shards`:
  * `src/group/links/README.md#shards`.
  */
 
@@ -16,9 +16,8 @@ export function codingOf(plan: GroupPlan, reports: () => PeerReports | undefined
   const peersWithShards = (): number => peers.filter((peer) => reports()?.hasShards(peer)).length;
   return {
     // Then more than f correct members have the option, so that every correct member comes to accept shards.
-    isSending: () =>
-      plan.shards && 1 + peersWithShards() >= present && !peers.some((peer) => reports()?.isOld(peer)),
-    // Liars alone must not get shards decided, since a correct member may be unable to read them.
+    isSending: () => plan.shards && 1 + peersWithShards() >= present,
+    // Liars alone must not get shards decided in a group that has not chosen them.
     isAccepting: () => plan.shards || peersWithShards() >= witnesses,
   };
 }

@@ -1,5 +1,5 @@
 import { bytesEqual } from '../../base/bytes.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
 import type { Hello, RejectReason } from '../../base/codec/handshake.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Admission } from '../../node/engine/peer-logs.ts';
@@ -16,6 +16,7 @@ export interface HelloRefusal {
 export function makeHello(cluster: ClusterDefinition, self: NodeId, claim: LogPosition): Hello {
   return {
     kind: 'hello',
+    // Members of 0.13.0 refuse a higher number here.
     versionMin: WIRE_VERSION,
     versionMax: WIRE_VERSION_MAX,
     clusterDigest: cluster.digest,
@@ -40,11 +41,16 @@ export function judgeHello(
 ): HelloRefusal | undefined {
   const mine = cluster.member(self).name;
   const theirs = cluster.member(peer).name;
-  if (hello.versionMin > WIRE_VERSION || hello.versionMax < WIRE_VERSION) {
-    const spoken = `${hello.versionMin} to ${hello.versionMax}`;
+  if (hello.versionMax < WIRE_VERSION_MIN) {
     return {
       reason: 'wrong-version',
-      detail: `${theirs} speaks wire version ${spoken}, ${mine} ${WIRE_VERSION}`,
+      detail: `${theirs} speaks wire version ${hello.versionMax}, and ${mine} needs ${WIRE_VERSION_MIN}: upgrade quorumcast at ${theirs}`,
+    };
+  }
+  if (hello.versionMin > WIRE_VERSION_MAX) {
+    return {
+      reason: 'wrong-version',
+      detail: `${mine} speaks wire version ${WIRE_VERSION_MAX}, and ${theirs} needs ${hello.versionMin}: upgrade quorumcast at ${mine}`,
     };
   }
   if (hello.epoch !== cluster.epoch) {

@@ -1,4 +1,3 @@
-import { WIRE_VERSION_REVISION_4 } from '../../base/codec/frame.ts';
 import type { Node } from '../../node/node.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
@@ -38,13 +37,7 @@ export class ClockWaiver {
     }
     const nowMs = node.ports.clock.nowMs();
     this.#sinceMs ??= nowMs;
-    if (nowMs - this.#sinceMs < PATIENCE_MS || (!hasCommands && machine.clockWaivers(epoch) === 0))
-      return false;
-    const peers = epoch.names.filter((name) => name !== node.name);
-    return (
-      machine.revisionIn(epoch).hasClockWaivers ||
-      node.machines.unconfirmed(WIRE_VERSION_REVISION_4, peers).length === 0
-    );
+    return nowMs - this.#sinceMs >= PATIENCE_MS && (hasCommands || machine.clockWaivers(epoch) > 0);
   }
 
   /**

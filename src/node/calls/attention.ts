@@ -21,9 +21,8 @@ export function slowLeaders({
   order,
   peers,
 }: Pick<NodeStatus, 'peers'> & {
-  readonly order?: { readonly leaders?: readonly Leader[] } | undefined;
+  readonly order?: { readonly leaders: readonly Leader[] } | undefined;
 }): readonly Leader[] {
-  // Nodes of earlier releases do not list leaders.
   return (order?.leaders ?? []).filter(
     ({ name, suspendedUntil, suspensions }) =>
       suspendedUntil !== undefined && (suspensions > SUSPENSIONS_USUAL || peers.missing.includes(name)),

@@ -1,7 +1,6 @@
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
-import { CHAINED_PHASES } from '../../protocol/agreement/bracha87/late-phases.ts';
 import { isValue, type TopicView } from '../../protocol/member/agreements/agreements.ts';
 import type { TopicDecision, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import type { TopicState } from '../../protocol/member/agreements/machine.ts';
@@ -105,7 +104,7 @@ function undecidedOf({
 }
 
 function explain(
-  { topic, state, proposal, outdated = [], mayBeLost }: TopicView,
+  { topic, state, proposal, mayBeLost }: TopicView,
   decision: AnyAgreement | undefined,
   quietMs: number,
   context: AgreementContext,
@@ -130,11 +129,6 @@ function explain(
       ? valueLines(state, context, proposal !== undefined)
       : progressOf(state).lines(context)),
   );
-  if (outdated.length > 0)
-    lines.push(
-      `These members have not confirmed that they can go beyond phase ${CHAINED_PHASES}: ${outdated.map(context.name).join(', ')}.`,
-      'Update those that run 0.10.0 or earlier, and the agreement resumes on the same topic.',
-    );
   const decides = decidesOf(state);
   if (decides.length > 0)
     lines.push(`Members that report a decision: ${decides.map(context.name).join(', ')}.`);

@@ -52,9 +52,9 @@ export class LimitViolations {
   }
 }
 
-/** Describes the violations of a peer and their number. Nodes of earlier versions count requests only. */
-export function violationsOf({ limited, exceeded }: Pick<PeerView, 'limited'> & Partial<PeerView>): string {
-  return `${violationText(exceeded ?? ['questions'])}: ${limited} times over a limit`;
+/** Describes the violations of a peer and their number. */
+export function violationsOf({ limited, exceeded }: Pick<PeerView, 'limited' | 'exceeded'>): string {
+  return `${violationText(exceeded)}: ${limited} times over a limit`;
 }
 
 /** Describes the violations. */

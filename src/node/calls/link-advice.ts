@@ -24,7 +24,8 @@ const REMEDIES: Readonly<Record<string, (name: string) => string>> = {
   'wrong-cluster': (name) => `one of you has an old cluster.json: compare digests with ${name}`,
   'wrong-epoch': (name) =>
     `one of you has the definition of another epoch: compare with ${name}. If the one that is behind does not follow by itself, start it with the file that \`quorumcast cluster fetch\` writes at the other`,
-  'wrong-version': () => 'the versions of quorumcast are incompatible: update the older one',
+  'wrong-version': () =>
+    'the releases of quorumcast are too far apart: upgrade the older one. See "A rolling upgrade" in docs/upgrading-clusters.md',
   replaced: () =>
     'another process took over the link: if this continues, a second process is running with the key of this member; stop the copy before both send',
   'state-lost': () =>

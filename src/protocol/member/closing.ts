@@ -22,7 +22,7 @@ export class Closing {
 
   /**
    * `hasEnded` tells whether a member's END is decided here. An END counts as both
-   * CLOSED and ALL-CLOSED, because earlier releases send neither.
+   * CLOSED and ALL-CLOSED, because it follows them.
    */
   constructor(committee: Committee, self: NodeId, hasEnded: (member: NodeId) => boolean) {
     this.#committee = committee;

@@ -1,5 +1,4 @@
 import { bytesEqual, copyBytes, toHex } from '../../base/bytes.ts';
-import { WIRE_VERSION_HASHES } from '../../base/codec/frame.ts';
 import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { thresholdsOf } from '../../base/committee/thresholds.ts';
@@ -69,8 +68,7 @@ export class HashPoll {
 /** The connected peers that answer FETCH-HASH, and have delivered everything before this instance. */
 export function peersAt(peers: readonly PeerState[], sender: NodeId, instance: number): readonly PeerState[] {
   return peers.filter(
-    ({ synced, wireVersion, bases }) =>
-      synced && wireVersion >= WIRE_VERSION_HASHES && (bases[sender] ?? 1) >= instance,
+    ({ synced, answersRanges, bases }) => synced && answersRanges && (bases[sender] ?? 1) >= instance,
   );
 }
 

@@ -1,4 +1,4 @@
-import { WIRE_VERSION, WIRE_VERSION_LENGTHS, WIRE_VERSION_RANGES } from '../../base/codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_LENGTHS, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 
 /** The state of a peer, and what was sent to it over the present link. */
@@ -43,9 +43,9 @@ export class PeerState {
     this.horizon = new Array<number>(committee.n).fill(1);
   }
 
-  /** Whether the peer's wire version supports requests for ranges of delivered instances. */
+  /** Whether the peer answers requests for ranges of delivered instances and for running hashes. That takes a log. */
   get answersRanges(): boolean {
-    return this.wireVersion >= WIRE_VERSION_RANGES;
+    return this.wireVersion >= WIRE_VERSION_MIN;
   }
 
   /** Whether both ends of the link state the length of a long payload before they vote for it. */

@@ -529,7 +529,7 @@ export const SCHEMAS = {
       ),
       unheard: v.pipe(
         v.array(v.string()),
-        v.description('members whose release may be unable to read such a definition'),
+        v.description('all peers if this member lacks a handover, so that `names` may be incomplete'),
       ),
       unconfirmed: v.optional(
         v.pipe(

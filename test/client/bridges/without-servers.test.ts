@@ -101,8 +101,6 @@ async function answering(status: number, json: object) {
 
 test.each([
   [{ detail: 'in other words', reasonCode: 'invalid-body' }, 'ERR_CONFIG'],
-  [{ detail: 'the body is not valid JSON' }, 'ERR_CONFIG'],
-  [{ detail: 'the body comes in more than 64 chunks' }, 'ERR_CONFIG'],
   [{ detail: 'the key is too long' }, 'ERR_USAGE'],
 ])('rows are not blamed for a body that was altered on its way: %j', async (problem, code) => {
   const member = await answering(400, { code: 'ERR_USAGE', ...problem });

@@ -174,14 +174,12 @@ test('it names the members that lack an epoch if too few have it, and how to joi
   const download = archive.download(() => {
     if (isStopped) throw stop;
   });
-  archive.earlierVersion(3);
   const ended = download.run().catch((error: unknown) => error);
-  await until(() => download.reasons().length > 4);
+  await until(() => download.reasons().length > 3);
   expect(download.reasons()).toEqual([
     'history: needs f+1 = 2 members that hold all of epoch 2; found 1 (p0)',
     'p2 deleted a part of epoch 2, or all of it',
     'p1 joined after epoch 2, without the history',
-    'p3 cannot send history before an upgrade',
     `start members that hold it; to join without the history, stop this member, remove ${archive.dir}/history and start it without \`history\``,
   ]);
   archive.member(3, []);

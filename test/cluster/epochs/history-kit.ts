@@ -1,5 +1,4 @@
 import { onTestFinished } from 'vitest';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
 import type { NodeId } from '../../../src/base/committee/committee.ts';
 import { PayloadHasher } from '../../../src/base/crypto/digest.ts';
 import { HOST } from '../../../src/cluster/epochs/internals.ts';
@@ -81,18 +80,12 @@ export class Archive {
     });
     this.#servers.set(member, server);
     if (bend !== undefined) this.#bends.set(member, bend);
-    this.#client?.linkUp(member, WIRE_VERSION_MAX);
+    this.#client?.linkUp(member);
   }
 
   /** A new link to this member replaces the old one. */
   reconnect(id: number): void {
-    this.#client?.linkUp(this.epochs[2].committee.member(id), WIRE_VERSION_MAX);
-  }
-
-  /** This member runs an earlier version, which would close the link if it were asked. */
-  earlierVersion(id: number): void {
-    const member = this.epochs[2].committee.member(id);
-    this.#client?.linkUp(member, WIRE_VERSION_HISTORY - 1);
+    this.#client?.linkUp(this.epochs[2].committee.member(id));
   }
 
   /** What q downloads. `check`: as `HistoryDownload` takes it. */
@@ -134,7 +127,7 @@ export class Archive {
       },
     });
     this.#client = client;
-    for (const id of this.#servers.keys()) client.linkUp(id, WIRE_VERSION_MAX);
+    for (const id of this.#servers.keys()) client.linkUp(id);
     onTestFinished(() => client.close());
     return new HistoryDownload({
       owner: { cluster: this.epochs[2], member: 'joiner', logId: new Uint8Array(16) },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES } from '../../../src/base/codec/frame.ts';
 import { EpochHolders } from '../../../src/cluster/sync/epoch-holders.ts';
 import { HistoryClient } from '../../../src/cluster/sync/history-client.ts';
 import { answerFrame, questionIn } from '../../../src/cluster/sync/history-messages.ts';
@@ -22,7 +22,7 @@ function clientOf(stage: VirtualEpochs, textOf: (peer: number) => string, distru
       stage.clock.after(10, () => client.receive(peer, answer.subarray(FRAME_HEADER_BYTES)));
     },
   });
-  for (const peer of [0, 1, 2]) client.linkUp(peer, WIRE_VERSION_MAX);
+  for (const peer of [0, 1, 2]) client.linkUp(peer);
   return { client, asked, warned };
 }
 

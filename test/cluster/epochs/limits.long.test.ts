@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_CLOSING } from '../../../src/base/codec/frame.ts';
 import { replicate } from '../../../src/cluster/replicate.ts';
 import { serveHttp } from '../../../src/server/serve.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
@@ -110,35 +109,4 @@ test('a state begins with the order, and goes on under other limits', async () =
   await stage.propose({ limits: { payloadBytes: 60_000 } });
   await stage.ready();
   expect(await stage.settle(second.submit('x'.repeat(40_000)))).toBe(40_003);
-});
-
-test('a member of an earlier release is named, and the same definition works after its upgrade', async () => {
-  const stage = new VirtualEpochs(4);
-  stage.wireVersions.set('p3', WIRE_VERSION_CLOSING);
-  await stage.run();
-  await stage.until(() =>
-    stage
-      .node('p0')
-      .peers()
-      .every(({ connected }) => connected),
-  );
-  await expect(stage.propose({ limits: { window: 8 } })).rejects.toMatchObject({
-    code: 'ERR_CLUSTER_MISMATCH',
-    message: expect.stringMatching(/^p3 runs an earlier release/),
-  });
-  await stage.order('p0', ['nothing waits']);
-
-  // Another member hands the definition on while p3 is away.
-  stage.kill('p3');
-  stage.wireVersions.clear();
-  stage.kill('p1');
-  stage.start('p1');
-  await stage.until(() => stage.node('p1') !== undefined);
-  await stage.settle(stage.node('p1').changeEpoch(stage.cluster));
-  await stage.until(() => stage.node('p0').epochs().next !== undefined);
-  expect(stage.node('p0').status().reasons).toContainEqual(
-    expect.stringMatching(/^p3 runs an earlier release.*upgrade it/),
-  );
-  stage.start('p3');
-  await stage.ready();
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_ORDER_5, WIRE_VERSION_ORDER_6 } from '../../../src/base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_7 } from '../../../src/base/codec/frame.ts';
 import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
 import { withOrderVersion } from '../../kit/node.ts';
@@ -14,12 +14,12 @@ const allConnected = (stage) =>
     }),
   );
 
-/** Runs a cluster with an earlier version of the order, in which p3 offers an earlier version of the wire. */
-async function mixedCluster({ orderVersion, wireVersion, changes = 'all' }) {
+/** Runs a cluster with an earlier version of the order, in which p3 cannot read the newest. Virtual links refuse no version of the wire. */
+async function mixedCluster({ orderVersion, changes = 'all' }) {
   const stage = new VirtualEpochs(4, { changes });
   const keys = stage.names.map((name) => stage.key(name));
   stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, orderVersion));
-  stage.wireVersions.set('p3', wireVersion);
+  stage.wireVersions.set('p3', WIRE_VERSION_ORDER_7 - 1);
   await stage.run();
   await allConnected(stage);
   await stage.order('p0', ['before']);
@@ -27,9 +27,9 @@ async function mixedCluster({ orderVersion, wireVersion, changes = 'all' }) {
 }
 
 test.each([
-  { orderVersion: 5, wireVersion: WIRE_VERSION_ORDER_5, changes: 'all' },
-  { orderVersion: 6, wireVersion: WIRE_VERSION_ORDER_6, changes: 'all' },
-  { orderVersion: 6, wireVersion: WIRE_VERSION_ORDER_6, changes: 'quorum' },
+  { orderVersion: 5, changes: 'all' },
+  { orderVersion: 6, changes: 'all' },
+  { orderVersion: 6, changes: 'quorum' },
 ])(
   'a cluster takes up version 7 of the order by a vote, once all members are upgraded (from $orderVersion, changes: $changes)',
   async (options) => {
@@ -52,7 +52,7 @@ test.each([
 test.each([5, 6])(
   'a cluster with version %i chooses changes with a quorum while a member does not know version 7',
   async (orderVersion) => {
-    const stage = await mixedCluster({ orderVersion, wireVersion: WIRE_VERSION_ORDER_6 });
+    const stage = await mixedCluster({ orderVersion });
     await elect(stage, { changes: 'quorum' });
     expect(stage.node('p0').current.definition).toMatchObject({ orderVersion: 6, changes: 'quorum' });
   },

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
 import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_REVISION_2 } from '../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
 import { encodeChangeVisit } from '../../../src/cluster/change/quorum/visit-messages.ts';
 import { admit } from '../../../src/cluster/votes/admission.ts';
 import { proposalText } from '../../../src/cluster/votes/stance.ts';
@@ -280,10 +280,9 @@ test('a returning member does not believe impostors that say the peers lack its 
   await cluster.expectOrder(cluster.names, ['first', 'missed']);
 });
 
-test('a member that claims to run an earlier release does not block new rules', async () => {
+test('new rules need a correct voter that stays', async () => {
   const bank = new AgreedBank(4, { changes: 'quorum', rules: { state: bankRules(1) } });
   bank.killAtEnd();
-  bank.wireVersions.set('p3', WIRE_VERSION_REVISION_2);
   await bank.run();
   await bank.inVersion(1, THREE);
   const rules = { state: bankRules(100) };

@@ -1,8 +1,6 @@
 // No change with a quorum strands a member, or lets it show something false.
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
-import { WIRE_VERSION_ORDER_7 } from '../../../src/base/codec/frame.ts';
-import { formerMembers } from '../../../src/cluster/votes/former-members.ts';
 import { proposalText } from '../../../src/cluster/votes/stance.ts';
 import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { QuorumEpochs } from '../../kit/quorum.ts';
@@ -139,9 +137,8 @@ test.each([{}, { history: 'available' }])(
 );
 
 /** A cluster that p3 has left after two messages, two epochs ago. */
-async function withFormerMember(wireVersionOfP1 = undefined) {
+async function withFormerMember() {
   const cluster = new QuorumEpochs(4);
-  cluster.wireVersions.set('p1', wireVersionOfP1);
   await cluster.run();
   await cluster.order('p3', ['one', 'two']);
   await cluster.change({ without: ['p3'] }, THREE);
@@ -168,7 +165,7 @@ test('a name that is admitted again continues its numbers, at every member', asy
   expect(await cluster.verified('p4', 3)).toMatchObject({ from: 'p3', seq: 3 });
 });
 
-test('by default a proposal that admits a name again stays readable for earlier releases', async () => {
+test('by default a proposal that admits a name again does not continue its numbers', async () => {
   const cluster = await withFormerMember();
   const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
   expect(JSON.stringify(cluster.node('p0').votes.find(digest).definition)).not.toContain('lastSeqs');
@@ -188,11 +185,4 @@ test('nobody votes for a last number that the handovers do not confirm', async (
     await propose(cluster, 'p0', { limits: { window } });
     await expect(vote(cluster, ['p1'], toHex(next.digest))).rejects.toThrow(truth);
   }
-});
-
-test('numbers cannot continue while a member is known to run an earlier release', async () => {
-  const cluster = await withFormerMember(WIRE_VERSION_ORDER_7);
-  const changes = { cards: [cluster.card('p3')], continueNumbers: true };
-  await expect(propose(cluster, 'p0', changes)).rejects.toThrow('numbers of p3 cannot continue');
-  expect(formerMembers(cluster.node('p0'))).toEqual([{ name: 'p3' }]);
 });

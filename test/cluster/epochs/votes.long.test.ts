@@ -122,7 +122,7 @@ describe('an open proposal', () => {
     await expect(cluster.settle(late)).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' });
   });
 
-  it('names a member of an earlier release, and a file still works', async () => {
+  it('names a member that takes no part in votes, and a file still works', async () => {
     const cluster = await running();
     bendStances(cluster, 'p3', () => undefined);
     const digest = await propose(cluster, 'p0', windowOf(16));

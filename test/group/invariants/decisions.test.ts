@@ -93,18 +93,16 @@ test('a member that closes does not wait for an absent peer, and names it', asyn
   expect(await world.wait(all[0].group.close(), 500)).toMatchObject({ leftBehind: ['p03'] });
 });
 
-test('a member knows in which opt-in settings each peer differs', async () => {
+test('a member knows in which settings each peer differs', async () => {
   const world = new GroupWorld(4, 1);
   const all = [];
   for (const [id, own] of [{}, { shards: true }, { quotaBytes: 2 ** 20 }].entries())
     all.push(await world.start(id, { ...MEMORY, ...own }));
   await world.pass(300);
   const { reports } = all[0].parts.decisions;
-  expect(
-    [1, 2, 3].map((peer) => [reports.differences(peer), reports.hasShards(peer), reports.isOld(peer)]),
-  ).toEqual([
-    [['shards'], true, false],
-    [['quotaBytes'], false, false],
-    [[], false, false],
+  expect([1, 2, 3].map((peer) => [reports.differences(peer), reports.hasShards(peer)])).toEqual([
+    [['shards'], true],
+    [['quotaBytes'], false],
+    [[], false],
   ]);
 });

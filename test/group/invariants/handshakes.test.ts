@@ -19,7 +19,7 @@ const SIDE = {
   prologue: filled(0),
   staticKey: STATIC,
   ephemeralKey: EPHEMERAL,
-  payload: filled(0, 49),
+  payload: filled(0, 49).with(0, 15),
 };
 /** Signatures are checked before `Handshakes` gets a packet, so these have none. */
 const CONTEXT = {

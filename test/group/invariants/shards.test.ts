@@ -7,20 +7,19 @@ import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((extra) => [3 * f + extra, f]));
 
 /** The coding of member 0, if the peers 1 to `count` have reported the option. */
-function codingWith(n, f, { shards, count, old = undefined }) {
-  const reports = { hasShards: (peer) => peer <= count, isOld: (peer) => peer === old };
+function codingWith(n, f, { shards, count }) {
+  const reports = { hasShards: (peer) => peer <= count };
   return codingOf({ cluster: { committee: new Committee(n, f) }, self: 0, shards }, () => reports);
 }
 
-test('a member sends shards only if n-f members have the option, itself included, and none runs version 0.6.0', () => {
+test('a member sends shards only if n-f members have the option, itself included', () => {
   for (const [n, f] of SIZES) {
     const cases = [
       { shards: true, count: n - f - 1 },
       { shards: true, count: n - f - 2 },
       { shards: false, count: n - 1 },
-      { shards: true, count: n - 2, old: n - 1 },
     ];
-    expect(cases.map((one) => codingWith(n, f, one).isSending())).toEqual([true, false, false, false]);
+    expect(cases.map((one) => codingWith(n, f, one).isSending())).toEqual([true, false, false]);
   }
 });
 

@@ -1,15 +1,12 @@
 // Lobbies and their groups with several real relays.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import * as groups from '../../../src/group.ts';
 import * as lobbies from '../../../src/lobby.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { startHostileRelay } from '../../kit/hostile-relay.ts';
-import { buildOf } from '../../released/checkout.mjs';
-import { RELEASES } from '../../released/releases.mjs';
 
 const CODE = { ...groups, ...lobbies };
 
@@ -142,21 +139,6 @@ test('people meet at the one relay that they share, however they list and reach 
   ]);
   await auction();
   for (const path of gone.paths) expect(path).toMatch(/^\/[0-9a-f]{32}(-lobby)?$/);
-});
-
-test('a member of 0.9.0 plays through `relay`, and is absent while that is down', async () => {
-  const load = createRequire(`${await buildOf(RELEASES.find(({ version }) => version === '0.9.0').commit)}/`);
-  const code = { ...load('./dist/group.js'), ...load('./dist/lobby.js') };
-  const [first, second] = [await relayProcess(), await relayProcess()];
-  const { auction } = await table([
-    ...new Array(3).fill({ relay: first.url, relays: [second.url] }),
-    { relay: first.url, code },
-  ]);
-  await auction();
-  await first.kill();
-  await auction(3);
-  await first.again();
-  await auction();
 });
 
 test('a relay that sends pings and reads nothing does not fill the memory of a member', async () => {

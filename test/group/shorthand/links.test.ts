@@ -19,12 +19,12 @@ const SAVED_UNITS = 56;
 const GREETING = frameOf([statusOf([1, 1, 1, 1], true)]);
 const FIRST_MARK = shorthandFrame([CODE.mark, 1, 2]);
 
-/** The first members of a group of four, which offer these wire versions. */
-async function linked(versions = [15, 15], delayTo = undefined) {
+/** The first members of a group of four. */
+async function linked(count = 2, delayTo = undefined) {
   const world = new GroupWorld(4, 1);
   if (delayTo) world.relay = ({ to, packet }) => world.deliver(to, packet, delayTo(to));
   const [nowMs, after] = [() => world.nowMs, world.after.bind(world)];
-  const all = versions.map((wireVersion, id) => {
+  const all = Array.from({ length: count }, (_, id) => {
     const key = world.keys[id];
     const { cluster, self } = planOf('joinGroup', { name: 'links', members: world.members, key });
     const own = { hasher: countingHasher(), deliveries: 0, got: [[], [], [], []], downs: [], sent: [] };
@@ -32,7 +32,6 @@ async function linked(versions = [15, 15], delayTo = undefined) {
       cluster,
       self,
       key,
-      wireVersion,
       clock: { nowMs, wallMs: nowMs, after, soon: (run) => after(0, run) },
       messageKey: new Uint8Array(32),
       cipher: PLATFORM.cipher(),
@@ -66,7 +65,7 @@ describe('a liar gets no more work than its ration', () => {
     ['STATUS', [CODE.status, 2]],
     ['votes on a known mark', [CODE.vote + 8, 2, 1]],
   ])('from a flood of %s, and loses only its own link', async (_, record) => {
-    const [world, anna, ben, liar] = await linked([15, 15, 15]);
+    const [world, anna, ben, liar] = await linked(3);
     liar.links.send(0, FIRST_MARK);
     for (let i = 0; i < 300; i += 1) liar.links.send(0, shorthandFrame(record));
     await world.pass(5);
@@ -107,7 +106,7 @@ test.each([
   ['in shorthand if only f peers are local', (to) => (to >= 'p02' ? 25 : 1), false],
   ['in shorthand to the one distant peer', (to) => (to === 'p00' ? 25 : 1), false],
 ])('during a burst votes travel %s, and afterwards in shorthand', async (_, delayTo, isInFull) => {
-  const [world, anna, ben] = await linked([15, 15, 15, 15], delayTo);
+  const [world, anna, ben] = await linked(4, delayTo);
   const long = about(0, 1, { kind: 'initial', payload: new Uint8Array(9_000) });
   async function isRoundInFull() {
     ben.sent.length = 0;
@@ -138,7 +137,7 @@ test('a long frame of shorthand is sent although an equal one is queued', async 
 });
 
 test('a malformed frame ends only its link, and the next session begins afresh at both ends', async () => {
-  const [world, anna, ben] = await linked([15, 15, 15]);
+  const [world, anna, ben] = await linked(3);
   for (const frame of [frameOf(ROUND), shorthandFrame([255]), frameOf([markOf(4, 1, 2)])])
     ben.links.send(0, frame);
   await world.pass(1_000);
@@ -151,25 +150,16 @@ test('a malformed frame ends only its link, and the next session begins afresh a
   ]);
 });
 
-test.each([
-  [15, 15, 'short'],
-  [16, 15, 'short'],
-  [13, 15, 'sealed'],
-  [15, 13, 'sealed'],
-  [14, 15, 'sealed'],
-])('the offers %i and %i give %s packets', async (first, second, kind) => {
-  const [world, anna, ben] = await linked([first, second]);
+test('the votes of a round take a packet of under 60 bytes', async () => {
+  const [world, anna, ben] = await linked();
   ben.links.send(0, frameOf(ROUND));
   await world.pass(10);
   const { packet } = ben.sent.find(({ to }) => to === 'p00');
-  expect([anna.got[1], packet[1], packet.length < 60]).toEqual([ROUND, PACKET_KIND[kind], kind === 'short']);
-  ben.links.send(0, shorthandFrame([CODE.status, 2]));
-  await world.pass(50);
-  expect(anna.downs).toEqual(kind === 'short' ? [] : [[1, 'unknown-kind']]);
+  expect([anna.got[1], packet[1], packet.length < 60]).toEqual([ROUND, PACKET_KIND.short, true]);
 });
 
 test('all links may show life before a packet with data, however short, but not before an acknowledgement', async () => {
-  const [world, anna, ben] = await linked([15, 15, 15]);
+  const [world, anna, ben] = await linked(3);
   const showLife = vi.spyOn(Session.prototype, 'showLife');
   onTestFinished(() => showLife.mockRestore());
   anna.links.send(1, GREETING);

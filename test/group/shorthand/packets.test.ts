@@ -11,7 +11,6 @@ const DIRECTION = {
   cipher: portableCipher,
   key: new Uint8Array(32).fill(1),
   id: 0x0a0b0c0d0e0f,
-  isShort: true,
 };
 const BARE = {
   counter: 300,

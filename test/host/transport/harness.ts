@@ -1,7 +1,13 @@
 import { once } from 'node:events';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { afterEach } from 'vitest';
-import { FRAME_HEADER_BYTES, FRAME_KIND, versionOf, WIRE_VERSION } from '../../../src/base/codec/frame.ts';
+import {
+  FRAME_HEADER_BYTES,
+  FRAME_KIND,
+  versionOf,
+  WIRE_VERSION,
+  WIRE_VERSION_MAX,
+} from '../../../src/base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
@@ -212,7 +218,7 @@ export function helloOf(world: World, index: number, changes: Partial<Hello> = {
   return {
     kind: 'hello',
     versionMin: WIRE_VERSION,
-    versionMax: WIRE_VERSION,
+    versionMax: WIRE_VERSION_MAX,
     clusterDigest: world.cluster.digest,
     epoch: world.cluster.epoch,
     member: index,

@@ -137,12 +137,6 @@ describe('refused by the hello', () => {
       'wrong-epoch',
       () => ({ epoch: 2, member: 1 }),
     ],
-    ['one in a later version only', 'wrong-version', () => ({ versionMin: WIRE_VERSION + 1, versionMax: 9 })],
-    [
-      'one in an earlier version only',
-      'wrong-version',
-      () => ({ versionMin: 1, versionMax: WIRE_VERSION - 1 }),
-    ],
   ];
   test.each(cases)('%s: %s', async (_, reason, changes) => {
     const { world, server } = await openServer();
@@ -153,7 +147,30 @@ describe('refused by the hello', () => {
   });
 
   test.each([
-    [WIRE_VERSION, WIRE_VERSION],
+    [
+      'that of 0.1.0',
+      { versionMax: 3 },
+      /^(\S+) speaks wire version 3, and \S+ needs 13: upgrade quorumcast at \1$/,
+    ],
+    [
+      'one below 13',
+      { versionMax: 12 },
+      /^(\S+) speaks wire version 12, and \S+ needs 13: upgrade quorumcast at \1$/,
+    ],
+    [
+      'a later one only',
+      { versionMin: 99, versionMax: 99 },
+      /^(\S+) speaks .* needs 99: upgrade quorumcast at \1$/,
+    ],
+  ])('a peer whose wire version is %s hears who must upgrade', async (_, versions, detail) => {
+    const { world, server } = await openServer();
+    const visitor = await RawPeer.knock(server, identityOf(world, 0));
+    visitor.say(helloOf(world, 0, versions));
+    await expectRefused(server, visitor, 'wrong-version');
+    expect([visitor.heard[0].detail, server.up]).toEqual([expect.stringMatching(detail), []]);
+  });
+
+  test.each([
     [WIRE_VERSION_MAX, WIRE_VERSION_MAX],
     [WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX],
   ])(

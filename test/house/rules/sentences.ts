@@ -2,7 +2,6 @@ import { type Finding, lineOf, type Source } from './source.ts';
 
 /** The files that may match sentences, each with whose sentences those are. */
 const MAY_MATCH: Readonly<Record<string, string>> = {
-  'src/client/requests/earlier-texts.ts': 'members of earlier releases',
   'src/base/memory-hint.ts': 'V8 and the kernel',
   'src/cli/dev/vote-wait.ts': 'our own, to cut advice from what is printed. Nothing is decided',
   'src/cli/http/node-health.ts': 'command lines, to add flags to them',

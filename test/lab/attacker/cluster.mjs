@@ -133,7 +133,7 @@ export class AttackedCluster {
         this.#links[key] = [];
         this.#deaf.delete(key);
       }
-      const wireVersion = this.below(4) === 0 ? 3 : 4;
+      const wireVersion = this.below(4) === 0 ? undefined : 13;
       this.#turn(a, (member) => member.linkUp(b, wireVersion));
       this.#turn(b, (member) => member.linkUp(a, wireVersion));
     }

@@ -95,15 +95,13 @@ test('a liar alone moves no window, and costs a bounded number of votes and mess
   expect(await scene.verdict()).toEqual([]);
 });
 
-test('a member that proposes late is waited for, and not taken for one of an earlier release', async () => {
+test('a member that proposes late is waited for', async () => {
   const { scene, scheduler } = await stalled({ n: 7, absent: [6] }, 33);
   await scene.start(6);
   await scene.world.pass(1_000);
   expect(await scheduler.stall(34)).toBe(true);
   scheduler.letGo();
   await scene.world.pass(15_000);
-  // The silent liars have confirmed nothing either.
-  expect(scene.view(2).explain).toContain('beyond phase 32: p00, p01.');
   scene.call(6);
   expect(await scene.verdict()).toEqual([]);
 });
@@ -136,7 +134,7 @@ test.each(['never', 'once, at the start'])(
   },
 );
 
-describe('beside 0.10.0', () => {
+describe('the logs of 0.10.0', () => {
   let old: object;
   beforeAll(async () => {
     const folder = await buildOf(RELEASES.find(({ version }) => version === '0.10.0').commit);
@@ -158,31 +156,7 @@ describe('beside 0.10.0', () => {
       expect([...scene.errors]).toEqual(['"question" was not decided within the limit of 32 phases']);
       scene.errors.clear();
 
-      await restartAndCall(scene, [1, 2]);
-      await scene.world.pass(15_000);
-      expect([...scene.waiting]).toEqual([1, 2]);
-      expect(scene.member(1).group.status().reasons.join()).toContain('run 0.10.0 or earlier');
-      expect(scene.view(1).explain).toMatch(
-        /beyond phase 32: p00, p03\. Update those that run 0\.10\.0 .* same topic/,
-      );
-
-      await restartAndCall(scene, [3]);
-      expect(await scene.verdict()).toEqual([]);
-    },
-  );
-
-  test.each(['group', 'cluster'])(
-    'its member in a %s accuses nobody, and learns a late decision',
-    async (kind) => {
-      const buildOf = (id) => (id === 6 ? old : undefined);
-      const { scene, scheduler } = await stalled({ kind, n: 7, buildOf, isOnDisk: true }, 32);
-      // One liar returns to the protocol, so that five members take part in the late phases.
-      const { passes } = scene;
-      scene.passes = (from, to, message) => from === 1 || to === 1 || passes(from, to, message);
-      scheduler.letGo();
-      await scene.world.pass(100);
-      expect(scene.view(2).explain).toMatch(/beyond phase 32: .*p0?6\./);
-      await restartAndCall(scene, [6]);
+      await restartAndCall(scene, [1, 2, 3]);
       expect(await scene.verdict()).toEqual([]);
     },
   );
@@ -201,18 +175,6 @@ describe('beside 0.10.0', () => {
       await scene.world.wait(scene.member(1).node.broadcast(new Uint8Array(32_768)));
     await restartAndCall(scene, scene.correct);
     scene.errors.clear();
-    expect(await scene.verdict()).toEqual([]);
-  });
-
-  test('it refuses a log with a pruned summary by its version, and leaves it whole', async () => {
-    const { scene, scheduler } = await stalled({ group: SHORT_LOG }, 90);
-    scene.kill(1);
-    await expect(scene.start(1, old)).rejects.toMatchObject({
-      code: 'ERR_DATA_DIR',
-      message: expect.stringContaining('format version 7'),
-    });
-    scheduler.letGo();
-    await restartAndCall(scene, [1]);
     expect(await scene.verdict()).toEqual([]);
   });
 });

@@ -152,7 +152,7 @@ test.each([4, 5, 6, 7])(
   },
 );
 
-test('a proposal names no machines while a member may be unable to read that', async () => {
+test('a proposal names the machines although a member has listed none', async () => {
   const stage = new VirtualEpochs(4);
   onTestFinished(() => {
     for (const name of stage.names) stage.kill(name);
@@ -160,8 +160,7 @@ test('a proposal names no machines while a member may be unable to read that', a
   hide(stage, 'p3');
   await stage.run();
   await useCounter(stage, ['p0', 'p1', 'p2']);
-  expect((await stage.settle(stage.node('p0').propose({}))).changes).toEqual([]);
-  const { changes } = await stage.settle(stage.node('p0').propose({ givenUp: ['p3'] }));
+  const { changes } = await stage.settle(stage.node('p0').propose({}));
   expect(changes).toContain('the machine "state" is listed: it cannot restart from its initial state');
 });
 

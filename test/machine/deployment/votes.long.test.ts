@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_REVISION_2 } from '../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
 import { openMachine, replicate, rulesFileOf } from '../../../src/cluster/replicate.ts';
 import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
 import { nextCluster } from '../../../src/host/membership/definition/next.ts';
@@ -276,26 +276,6 @@ test('of two rival proposals one wins, and the other can follow it only as the n
   expect(await refused({ plain: FIRST })).toMatch(/is a plain object/);
   expect(await refused({ plain: { file: FIRST, version: 1 } })).toMatch(/runs or has run one of that name/);
   expect((await refusal(bank, replicate(bank.node('p0'), functions()))).hint).toContain('openMachine');
-});
-
-test('rules are neither proposed nor handed in while a member runs an earlier release', async () => {
-  const bank = new AgreedBank(4);
-  bank.killAtEnd();
-  bank.wireVersions.set('p3', WIRE_VERSION_REVISION_2);
-  await bank.run();
-  await bank.until(() =>
-    bank
-      .node('p0')
-      .peers()
-      .every(({ connected }) => connected),
-  );
-  const error = {
-    code: 'ERR_CLUSTER_MISMATCH',
-    message: expect.stringMatching(/^p3 runs an earlier release/),
-  };
-  expect(await refusal(bank, bank.node('p0').propose({ rules: { state: FIRST } }))).toMatchObject(error);
-  await expect(bank.propose({ rules: { state: FIRST } })).rejects.toMatchObject(error);
-  await bank.order('p0', ['it goes on']);
 });
 
 test('a joiner gets the rules with the state, and a vote ends the machine at every member', async () => {

@@ -213,7 +213,7 @@ test('messages that peers have trimmed are skipped, and the rest is fetched', ()
   }
 });
 
-describe('members of a released version', () => {
+describe('members that answer no requests for ranges', () => {
   test('get only requests that they support, and still help', () => {
     const heard = new Set<string>();
     const world = away(4, 100, {

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { batchBytesMax } from '../../../src/base/codec/batch.ts';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
 import type { MemberMessage } from '../../../src/base/codec/message.ts';
 import { Timed, type TimedOptions } from './timed.ts';
 
@@ -201,26 +200,6 @@ test('a restart before the END repeats the closing, and one after it keeps the l
   sendMarks(timed, liars[0], 40);
   expect(stream(timed, 0, liars[0]).base).toBe(1 + LIMITS.window);
 });
-
-test.each([1, 2, 3])(
-  '%i members of an earlier release end with the others, and get no new message',
-  (earlier) => {
-    const { timed, ids } = cluster(4, {
-      member: (self) => ({ defersEnds: true, endsTogether: self >= earlier }),
-      wireVersion: (a, b) => (Math.min(a, b) < earlier ? WIRE_VERSION_HISTORY : WIRE_VERSION_MAX),
-      bend: (message, _, to) => {
-        if (to < earlier) expect(message.kind).not.toBe('closing');
-        return [message];
-      },
-    });
-    end(timed, ids.slice(1));
-    for (let i = 0; i < 40; i += 1) timed.submit(ids[0], long());
-    end(timed, [ids[0]]);
-    timed.advance(2_000);
-    expect(allEnded(timed, ids)).toBe(true);
-    expect(timed.delivered(3, 0)).toBe(40);
-  },
-);
 
 test('a member cannot close in the name of another', () => {
   const { timed, ids } = cluster(4);

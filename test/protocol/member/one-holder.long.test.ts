@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
 import type { MemberMessage } from '../../../src/base/codec/message.ts';
 import { HOLDER_TICKS } from '../../../src/protocol/member/skip-ahead.ts';
 import {
@@ -87,9 +87,8 @@ describe('of two holders the first one lies', () => {
   });
 });
 
-test('nothing is delivered on the word of the holder alone: earlier releases cannot vouch, and an operator is asked', () => {
-  const wireVersion = (a: number, b: number) =>
-    a === 1 || b === 1 ? WIRE_VERSION_HISTORY : WIRE_VERSION_MAX;
+test('nothing is delivered on the word of the holder alone: a peer without hashes cannot vouch, and an operator is asked', () => {
+  const wireVersion = (a: number, b: number) => (a === 1 || b === 1 ? WIRE_VERSION : WIRE_VERSION_MAX);
   const bend = (message: MemberMessage, _, to: number) => {
     if (to === 1) expect(message.body?.kind).not.toBe('fetch-hash');
     return [message];

@@ -1,4 +1,4 @@
-// The dice project that 0.12.0 made: its tests pass with this package, and its pages play beside those that 0.12.0 has built.
+// The dice project that the previous release made: its tests pass with this package, and its pages play beside those that it has built.
 import { cpSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -8,11 +8,11 @@ import { createDice, nameRelays, npm, serve } from '../../kit/dice.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { unpackArchives } from '../../released/archives.mjs';
 import { buildOf } from '../../released/checkout.mjs';
-import { RELEASES } from '../../released/releases.mjs';
+import { PREVIOUS } from '../../released/releases.mjs';
 import { finish, PATIENT } from './dice-players.ts';
 import { useBrowser } from './harness.ts';
 
-const RELEASED = await buildOf(RELEASES.find(({ version }) => version === '0.12.0').commit);
+const RELEASED = await buildOf(PREVIOUS.commit);
 const openTab = useBrowser();
 
 /** The released project, with the package of this checkout installed. */
@@ -22,7 +22,7 @@ async function releasedProject(): Promise<string> {
   await createDice(project);
   for (const name of readdirSync(project))
     if (name !== 'node_modules') rmSync(join(project, name), { recursive: true });
-  cpSync(join(ROOT, 'test/released/0.12.0/data/project.tar.br'), join(folder, 'project.tar.br'));
+  cpSync(join(ROOT, `test/released/${PREVIOUS.version}/data/project.tar.br`), join(folder, 'project.tar.br'));
   unpackArchives(folder);
   cpSync(join(folder, 'project/dice'), project, { recursive: true });
   symlinkSync(join(ROOT, 'node_modules/.bin/tsc'), join(project, 'node_modules/.bin/tsc'));

@@ -1,4 +1,4 @@
-// Pages in all engines and a page of 0.10.0 play over TLS, through the relay and the Worker of this checkout and of 0.10.0.
+// Pages in all engines and a page of the previous release play over TLS, through the relay and the Worker of both releases.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { buildOf } from '../../released/checkout.mjs';
-import { RELEASES } from '../../released/releases.mjs';
+import { PREVIOUS } from '../../released/releases.mjs';
 import { hasWorkerd, startWorkerd } from '../../server/relay/workerd.ts';
 
 const PLAYER = new URL('../../../bench/relay/player.mjs', import.meta.url);
@@ -73,10 +73,10 @@ async function play(tabs, relay: string, profile: string) {
   return inAll('counts');
 }
 
-test('new pages send bundles only to new relays, and play with a page of 0.10.0 through every kind', {
+test('pages of both releases play through every kind of relay, and send bundles', {
   timeout: 900_000,
 }, async () => {
-  const earlier = await buildOf(RELEASES.find(({ version }) => version === '0.10.0').commit);
+  const earlier = await buildOf(PREVIOUS.commit);
   const certificate = await certificateFor(['127.0.0.1'], join(temporaryFolder(), 'certificate.json'));
   const site = await behindTls(await siteOf([ROOT, earlier]), certificate);
   const open = (engine, page) =>
@@ -87,13 +87,12 @@ test('new pages send bundles only to new relays, and play with a page of 0.10.0 
 
   for (const start of hasWorkerd() ? [relayOf, workerOf] : [relayOf])
     for (const checkout of [ROOT, earlier]) {
-      const isNew = checkout === ROOT;
-      const name = `${start.name} ${isNew ? 'new' : 'old'}`;
+      const name = `${start.name} ${checkout === ROOT ? 'new' : 'old'}`;
       const counts = await play(tabs, `wss://${await behindTls(await start(checkout), certificate)}/`, name);
       expect(
         counts.map(({ bundles }) => bundles > 0),
         name,
-      ).toEqual([isNew, isNew, isNew, false]);
+      ).toEqual([true, true, true, true]);
       expect(
         counts.map(({ closed }) => closed),
         name,

@@ -1,5 +1,3 @@
-// `quorumcast/screens` around a game of a few lines, from the packed package: without a framework, in React, and beside a page of 0.11.0.
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -7,7 +5,6 @@ import { startRelay } from '../../../dist/relay.js';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { createDice } from '../../kit/dice.ts';
 import { ROOT } from '../../kit/tree.ts';
-import { unpackArchives } from '../../released/archives.mjs';
 import { expectInView, expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
 
 const PHONE = { viewport: { width: 360, height: 640 } };
@@ -66,11 +63,8 @@ async function bundle(contents: string): Promise<string> {
 
 beforeAll(async () => {
   await createDice(project);
-  cpSync(join(ROOT, 'test/released/0.11.0/data/project.tar.br'), join(project, 'earlier/project.tar.br'));
-  unpackArchives(join(project, 'earlier'));
   pages.set('plain', [await bundle(PLAIN), PLAIN_BODY]);
   pages.set('react', [await bundle(REACT), '']);
-  pages.set('earlier', [await bundle("import './earlier/project/dice/page/main.tsx'"), '']);
 }, 300_000);
 
 /** Serves each page at `/NAME`, with a relay. Returns a function that opens a phone. */
@@ -81,8 +75,7 @@ async function startSite() {
       const [script, body] = pages.get(name) ?? [];
       const html = `<!doctype html><html lang="en"><title>Hands</title><link rel="stylesheet" href="${name}.css">
         <main>${body}</main><script type="module" src="${name}.js"></script>`;
-      const style = name === 'earlier' ? '' : STYLE;
-      const [type, content] = { js: ['javascript', script], css: ['css', style] }[extension] ?? [
+      const [type, content] = { js: ['javascript', script], css: ['css', STYLE] }[extension] ?? [
         'html',
         html,
       ];
@@ -233,16 +226,3 @@ test(
     expect(complaints).toEqual([]);
   },
 );
-
-test.each([
-  ['earlier', 'plain'],
-  ['plain', 'earlier'],
-])('at a table of the %s page, the %s page says that it cannot play', SLOW, async (first, second) => {
-  const open = await startSite();
-  const { page: host } = await open(first);
-  await host.click('text=Open a table');
-  await sit(host, 'Anna');
-  const { page: guest } = await open(second, fragmentOf(host));
-  await guest.waitForSelector('[role=alert]:has-text("This table has other rules than this page")');
-  expect(await guest.locator('#name').count()).toBe(0);
-});

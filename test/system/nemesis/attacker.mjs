@@ -4,7 +4,7 @@ import { connect as connectPlain } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'node:tls';
-import { FRAME_HEADER_BYTES, WIRE_VERSION } from '../../../dist/base/codec/frame.js';
+import { FRAME_HEADER_BYTES, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../dist/base/codec/frame.js';
 import { decodeHandshake, encodeHandshake } from '../../../dist/base/codec/handshake.js';
 import { loadClusterDefinition } from '../../../dist/host/membership/definition/definition.js';
 import { loadIdentity } from '../../../dist/host/membership/identity/identity.js';
@@ -47,7 +47,7 @@ async function flood(port, order, over, report) {
     const socket = await enter(port, identity, {
       kind: 'hello',
       versionMin: WIRE_VERSION,
-      versionMax: WIRE_VERSION,
+      versionMax: WIRE_VERSION_MAX,
       clusterDigest: cluster.digest,
       epoch: cluster.epoch,
       member: self,

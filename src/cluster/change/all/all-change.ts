@@ -1,10 +1,9 @@
 import { assert } from '../../../base/assert.ts';
-import { WIRE_VERSION_LIMITS } from '../../../base/codec/frame.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { isError } from '../../../base/realm.ts';
 import { requireSuccessor } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { changesLimits, supersedes } from '../../../host/membership/definition/next.ts';
+import { supersedes } from '../../../host/membership/definition/next.ts';
 import type { Logger } from '../../../host/options/api.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { BlockingChange, EpochsView } from '../../../node/calls/epochs.ts';
@@ -14,7 +13,7 @@ import { follows } from '../../../proof/definition.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import type { EpochDirectory, EpochRecord } from '../../epochs/epoch-directory.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
-import { alreadySwitchingError, givenUpError, notUpgraded, unupgradedError } from '../../epochs/refusals.ts';
+import { alreadySwitchingError, givenUpError, unupgradedError } from '../../epochs/refusals.ts';
 import { firstLogStart, isSameDefinition } from '../../epochs/start-point.ts';
 import type { RecordSync } from '../../sync/record-sync.ts';
 import type { BootstrapSession } from '../bootstrap-session.ts';
@@ -66,8 +65,6 @@ export interface AllChangeOptions extends ChangeContext {
  * gives up more members, and by none once the switch has started. New broadcasts wait during a change (see `barred`).
  */
 export class AllChange implements EpochChange {
-  /** The members that, judging by their last link, run a release that refuses a change of limits. */
-  readonly #outdated = new Set<string>();
   readonly #late = new LateMembers();
   readonly #node: ClusterNode;
   readonly #options: AllChangeOptions;
@@ -128,9 +125,7 @@ export class AllChange implements EpochChange {
     this.#late.clear();
   }
 
-  onUp(peer: NodeId, name: string, wireVersion: number): void {
-    if (wireVersion < WIRE_VERSION_LIMITS) this.#outdated.add(name);
-    else this.#outdated.delete(name);
+  onUp(peer: NodeId): void {
     this.#late.onUp(peer, this.#nowMs());
     this.#sendDefinition(peer);
   }
@@ -208,20 +203,10 @@ export class AllChange implements EpochChange {
 
   /** The errors that hold up the pending change. */
   get #troubles(): readonly string[] {
-    const refusing = this.#transition && this.#refusalOf(this.#transition.next.cluster);
+    const refusing = this.#transition && unupgradedError(this.#node, this.#transition.next.cluster);
     return [this.#trouble, refusing && `${refusing.message}: ${refusing.hint}`].filter(
       (one) => one !== undefined,
     );
-  }
-
-  /** Returns an error if the change needs members whose release would refuse it. */
-  #refusalOf(next: ClusterDefinition): QuorumcastError | undefined {
-    const names = this.#cluster.members
-      .map(({ name }) => name)
-      .filter((name) => this.#outdated.has(name) && !next.givenUp.includes(name));
-    return names.length > 0 && changesLimits(this.#cluster, next)
-      ? notUpgraded(names)
-      : unupgradedError(this.#node, next);
   }
 
   async accept(next: ClusterDefinition, handed: boolean): Promise<void> {
@@ -251,7 +236,7 @@ export class AllChange implements EpochChange {
     if (!leaves && !hasKey) throw keys.missing(next);
     // Refuse an operator's change if some members run a release that cannot follow it: broadcasts would wait until they
     // are upgraded. A change that a peer has begun goes on regardless.
-    const refusal = handed && before === undefined ? this.#refusalOf(next) : undefined;
+    const refusal = handed && before === undefined ? unupgradedError(this.#node, next) : undefined;
     if (refusal !== undefined) throw refusal;
     if (isEarlier) {
       this.#addReplaced(await directory.add(next));

@@ -9,11 +9,11 @@ import type { BootstrapSession } from '../bootstrap-session.ts';
  */
 export function mayLearnLater(
   cluster: ClusterDefinition,
-  { answered, earlier }: BootstrapSession,
+  { answered }: BootstrapSession,
   { unaware }: RecordSync,
   hasWaitedLong: boolean,
 ): boolean {
   if (cluster.record !== undefined) return false;
-  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
+  const unable = answered.filter((name) => unaware.has(name)).length;
   return unable >= cluster.committee.quorums.adopt || (unable > 0 && hasWaitedLong);
 }

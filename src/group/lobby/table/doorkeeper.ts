@@ -114,12 +114,11 @@ export class Doorkeeper {
   }
 
   async consider(certificate: Certificate, mayCheck: () => boolean): Promise<void> {
-    const { joining, leaving, switching, withdrawal } = this.#parts;
+    const { joining, leaving, switching } = this.#parts;
     const { seatedAt, record } = this.#context.store;
     if (seatedAt !== undefined) return switching.consider(seatedAt, certificate, mayCheck);
     await leaving.consider(certificate, mayCheck);
     if (!record.isLeaving || record.isWithdrawing) await joining.consider(certificate, mayCheck);
-    if (record.isWithdrawing) withdrawal.noteAnswer(certificate.sitting);
   }
 
   #showWhatIsAsked(hello: Hello, latestChange: Sitting): void {

@@ -4,7 +4,6 @@
  * Invariants:
  * - Silence ends the wait only for a person whom neither a host nor a table has ever answered. Anybody else may have a seat by now.
  * - Unless every seat has sent a final receipt, the wait outlasts the knock, so that the approvals of the other seats have lapsed.
- * - Answers stand in for receipts only if they show the highest list, come while no member has doubts, and span the whole wait.
  *
  * Such a person can check no list. So this protects the table from honest people's timing, and not from whoever forges the door's answers.
  */
@@ -22,10 +21,6 @@ interface Heard {
   readonly list: Sitting;
   /** The seats that have sent a final receipt. */
   readonly finals: Set<string>;
-  /** The seats whose latest receipt is not final. A member that is cut off sends final ones until it notices. */
-  readonly doubters: Set<string>;
-  /** The first and the last of the latest answers with this list that have come without a gap or a lost connection. */
-  answers?: { readonly firstTick: number; readonly lastTick: number } | undefined;
 }
 
 export class Withdrawal {
@@ -48,12 +43,10 @@ export class Withdrawal {
     if (!mayHaveSeat)
       return hasLeftLobby || this.#joining.hasSeenEnd || this.#connectedTicks >= PATIENCE_TICKS;
     if (shown === undefined) return false;
-    const { finals, answers } = this.#heardOf(shown);
+    const { finals } = this.#heardOf(shown);
     if (finals.size === shown.seats.length) return true;
     const { isUnanimous, quorum } = thresholdsAt(shown);
-    if (finals.size >= (isUnanimous ? 1 : quorum)) return this.#ticks >= PATIENCE_TICKS;
-    // Members of 0.11.0 send no receipts.
-    return answers !== undefined && answers.lastTick - answers.firstTick >= PATIENCE_TICKS;
+    return finals.size >= (isUnanimous ? 1 : quorum) && this.#ticks >= PATIENCE_TICKS;
   }
 
   /** The seats whose final receipt is missing. */
@@ -66,18 +59,6 @@ export class Withdrawal {
   tick(isConnected: boolean): void {
     this.#ticks += 1;
     this.#connectedTicks = isConnected ? this.#connectedTicks + 1 : 0;
-    if (!isConnected && this.#heard !== undefined) this.#heard.answers = undefined;
-  }
-
-  /** Called for each sitting that the door shows while this person is withdrawing. */
-  noteAnswer({ number }: Sitting): void {
-    const { shown, patienceMs } = this.#joining;
-    if (number !== shown?.number) return;
-    const heard = this.#heardOf(shown);
-    if (heard.doubters.size > 0) return;
-    const { answers } = heard;
-    const goesOn = answers !== undefined && this.#ticks - answers.lastTick <= patienceMs / 1_000;
-    heard.answers = { firstTick: goesOn ? answers.firstTick : this.#ticks, lastTick: this.#ticks };
   }
 
   async hear(
@@ -87,17 +68,12 @@ export class Withdrawal {
     const { shown } = this.#joining;
     if (leaver !== this.#context.store.publicKey || listNumber !== shown?.number || !seatOf(shown, publicKey))
       return;
-    const { finals, doubters } = this.#heardOf(shown);
-    const isKnown = isFinal ? finals.has(publicKey) && !doubters.has(publicKey) : doubters.has(publicKey);
-    if (isKnown || !(await isAuthentic('known'))) return;
-    if (isFinal) {
-      finals.add(publicKey);
-      doubters.delete(publicKey);
-    } else doubters.add(publicKey);
+    const { finals } = this.#heardOf(shown);
+    if (isFinal && !finals.has(publicKey) && (await isAuthentic('known'))) finals.add(publicKey);
   }
 
   #heardOf(list: Sitting): Heard {
-    if (this.#heard?.list !== list) this.#heard = { list, finals: new Set(), doubters: new Set() };
+    if (this.#heard?.list !== list) this.#heard = { list, finals: new Set() };
     return this.#heard;
   }
 }

@@ -2,7 +2,7 @@ import { bytesEqual } from '../../../base/bytes.ts';
 import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { ClusterDefinition } from './definition.ts';
 import { newRulesIn } from './machines.ts';
-import { canGiveUp, introducesUrls } from './next.ts';
+import { canGiveUp } from './next.ts';
 
 const LIMITS = [
   ['payloadBytes', 'the longest message'],
@@ -43,8 +43,6 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     if (url === undefined) changes.push(`${name} no longer has the URL ${was}`);
     else changes.push(`${name} gets the URL ${url}${was === undefined ? '' : ` in place of ${was}`}`);
   }
-  if (introducesUrls(now, next))
-    changes.push('the definition begins to name URLs: every member needs release 0.6.0 or later');
   for (const { name } of now.members) {
     if (next.memberNamed(name) === undefined)
       changes.push(next.givenUp.includes(name) ? `${name} is given up` : `${name} leaves`);
@@ -69,9 +67,7 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
   else if (now.orderVersion !== next.orderVersion)
     changes.push(`the rules of the order go from version ${now.orderVersion} to ${next.orderVersion}`);
   if (now.changes !== next.changes)
-    changes.push(
-      'later changes need only a quorum, and messages are delivered when they are ordered: upgrade clients and verifiers first',
-    );
+    changes.push('later changes need only a quorum, and messages are delivered when they are ordered');
   if (now.record === undefined && next.record !== undefined)
     changes.push('the record begins: messages of this epoch and later ones have receipts');
   for (const name of next.machines ?? [])

@@ -321,18 +321,6 @@ export function whyNotWithout(
   };
 }
 
-/** Whether `next` changes the limits, the form of broadcast or the order. Earlier releases refuse such a change. */
-export function changesLimits(before: ClusterDefinition, next: ClusterDefinition): boolean {
-  const rulesOf = ({ form, limits }: ClusterDefinition): string => canonicalDocument({ form, limits });
-  return rulesOf(before) !== rulesOf(next);
-}
-
-/** Whether `next` names public URLs and `before` does not. Members of earlier releases cannot read it then. */
-export function introducesUrls(before: ClusterDefinition, next: ClusterDefinition): boolean {
-  const hasUrls = ({ members }: ClusterDefinition): boolean => members.some(({ url }) => url !== undefined);
-  return hasUrls(next) && !hasUrls(before);
-}
-
 /** Whether the payload limit is large enough for the END message of an epoch change that evicts f lost members. */
 export function canGiveUp({ committee, limits, changes }: ClusterDefinition): boolean {
   return (

@@ -1,5 +1,4 @@
 import { toHex } from '../../../base/bytes.ts';
-import { WIRE_VERSION_LENGTHS } from '../../../base/codec/frame.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
 import { Prng } from '../../../base/prng.ts';
 import { reasonOf } from '../../../base/reason.ts';
@@ -244,9 +243,7 @@ class GroupRun {
       memory.hear(frames, epoch, true);
       return sendFrames(peer, frames);
     });
-    // One member knows no shorthand, so that both layouts of packets are replayed.
-    const offer = name === this.#correct[0]?.name && { wireVersion: WIRE_VERSION_LENGTHS };
-    server.start({ ...settings, send }, { ...internals, ...offer }, (error) =>
+    server.start({ ...settings, send }, internals, (error) =>
       this.#world.auditor.report(`errors: ${name} ends: ${reasonOf(error)}`),
     );
   }

@@ -1,6 +1,6 @@
 // The signatures of the next sitting count when they are delivered.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DeliveredSignatures } from '../../../../src/group/lobby/table/delivered-signatures.ts';
+import { readDeliveredSignatures } from '../../../../src/group/lobby/table/delivered-signatures.ts';
 import { encodeTableMessage } from '../../../../src/group/lobby/table/messages.ts';
 import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../../src/node/calls/reserved.ts';
@@ -31,25 +31,16 @@ test.each([2, 4, 7])(
   },
 );
 
-test.each([
-  ['until its signatures are ordered', 300, [300, 500]],
-  ['for a second at most', 5_000, [1_000, 1_050]],
-])('an old group runs on %s', async (_, stoppedMs, [leastMs, mostMs]) => {
+test("only a member's first signature is read ahead of the order", async () => {
   const world = new GroupWorld(4, 1);
   const [reader, signer] = await world.startAll();
-  const resume = stopOrder();
-  const signatures = new DeliveredSignatures(reader.parts);
+  stopOrder();
   const read = [];
-  void signatures.read((sender, { signature }) => read.push([sender, signature[0]]));
+  void readDeliveredSignatures(reader.parts, (sender, { signature }) => read.push([sender, signature[0]]));
   for (const byte of [1, 2]) {
     const signature = new Uint8Array(64).fill(byte);
     void signer.parts.node.broadcast(allowReserved(encodeTableMessage({ kind: 'signed', signature })));
   }
   await world.pass(100);
   expect(read).toEqual([['p01', 1]]);
-  const startMs = world.nowMs;
-  world.after(stoppedMs, resume);
-  await world.wait(signatures.untilOrdered());
-  expect(world.nowMs - startMs).toBeGreaterThanOrEqual(leastMs);
-  expect(world.nowMs - startMs).toBeLessThan(mostMs);
 });

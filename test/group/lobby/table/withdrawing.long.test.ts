@@ -1,9 +1,5 @@
 // People who leave before they have taken a seat. A `leave` that resolves must leave a table that can go on.
 import { describe, expect, test } from 'vitest';
-import { openPacket } from '../../../../src/group/lobby/messages.ts';
-import { decodeHello } from '../../../../src/group/lobby/table/hello.ts';
-import { roomsFor } from '../../../../src/group/lobby/table/sitting.ts';
-import { PLATFORM } from '../../../../src/group/platforms/node.ts';
 import { heldGames, never, Scene } from './scene.ts';
 
 const approvals = ({ status }) => status.knocks.map(({ approvedBy }) => approvedBy.length);
@@ -239,21 +235,11 @@ describe('a knocker', () => {
     await expectToGoOn(scene, people, dan);
   });
 
-  test.each([
-    ['a member has closed its tab', (_scene, ben) => ben.kill()],
-    [
-      'the members send no receipts, as in 0.11.0',
-      (scene) => {
-        const [door, cipher] = [roomsFor(scene.parsed, 'door'), PLATFORM.cipher()];
-        scene.passes = ({ room, bytes }) =>
-          room !== door.room || decodeHello(openPacket(door, cipher, bytes))?.kind !== 'receipt';
-      },
-    ],
-  ])('outwaits its knock if %s', async (_, prepare) => {
+  test('outwaits its knock if a member has closed its tab', async () => {
     const scene = new Scene({ isIdle: true });
     const [anna, ben] = await scene.begin(2);
     const zoe = await scene.knock('Zoe', [anna, ben]);
-    prepare(scene, ben);
+    ben.kill();
     const beganMs = scene.world.nowMs;
     await scene.world.wait(zoe.table.leave(), 20_000);
     expect(scene.world.nowMs - beganMs).toBeGreaterThan(10_000);

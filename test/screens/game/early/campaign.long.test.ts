@@ -1,17 +1,12 @@
-// Results that come before the order, against liars. `RUNS_FACTOR=10` plays ten times as many games.
-import { createRequire } from 'node:module';
 import { expect, onTestFinished, test } from 'vitest';
 import { patchedCopy } from '../../../../scripts/lab/patched-copy.mjs';
 import { FULL_SIZE, runs, variants } from '../../../kit/runs.ts';
-import { buildOf } from '../../../released/checkout.mjs';
-import { RELEASES } from '../../../released/releases.mjs';
 import { MOVE_LIES, runMoves } from './campaign.ts';
 import { MOVE_MUTANTS } from './mutants.ts';
 import { buildFrom } from './page.ts';
 
 /** How many seeds may be needed to expose a bug. */
 const SEEDS = 60;
-const RARE = ['an early move', 'an early die', 'an early sealed move', 'a power loss', 'a time-out'];
 
 /** Returns all that the runs have reached. */
 async function play(scenario, seeds) {
@@ -33,14 +28,6 @@ test.each(MOVE_LIES)('early results are final among four if a liar %s', async (l
 test.each(variants([5, 6, 7, 10]))('early results are final among %i', async (n) => {
   const reached = await play({ n }, n < 10 ? 12 : 4);
   if (FULL_SIZE) expect(reached.some((what) => what.startsWith('an early'))).toBe(true);
-});
-
-test('a member of 0.12.0 gets the same results', async () => {
-  const { commit } = RELEASES.find(({ version }) => version === '0.12.0');
-  const load = createRequire(`${await buildOf(commit)}/`);
-  const release = await buildFrom((path) => load(`./dist/${path}`));
-  const reached = await play({ n: 4, buildOf: (id) => (id === 1 ? release : undefined) }, 24);
-  if (FULL_SIZE) expect(reached).toEqual(expect.arrayContaining(RARE));
 });
 
 test.each(variants(MOVE_MUTANTS, 2))(

@@ -1,10 +1,6 @@
-// Short codes among honest people.
-import { createRequire } from 'node:module';
 import { expect, test } from 'vitest';
 import { CHECKS } from '../../../../../src/group/lobby/table/checks.ts';
 import { variants } from '../../../../kit/runs.ts';
-import { buildOf } from '../../../../released/checkout.mjs';
-import { RELEASES } from '../../../../released/releases.mjs';
 import { asked, CodeScene, checksOf, digitsAt, knockAt, renew } from './scene.ts';
 
 const SIX_DIGITS = /^\d{6}$/;
@@ -160,31 +156,6 @@ test('a member that was removed and knocks again gets new digits', async () => {
   people[0].table.subscribe(() => shown.add(knockAt(people[0], eva)?.digits));
   await scene.untilSame(eva, people);
   expect(shown).not.toContain(old);
-});
-
-test('a page of 0.11.0 ignores the messages: the start takes the fingerprint, and a knock does without it', async () => {
-  const root = await buildOf(RELEASES.find(({ version }) => version === '0.11.0').commit);
-  const { Device } = createRequire(`${root}/`)('./dist/lab/campaigns/tables/device.js');
-  const scene = new CodeScene();
-  const people = (await scene.meet(3)).map(asked);
-  const dan = await new Device('Dan', scene).open({ name: 'Dan' });
-  await scene.until(() => people[0].names.includes('Dan'));
-  await scene.wait(people[0].table.start());
-  await scene.pass(15_000);
-  for (const one of people) {
-    expect(checksOf(one).own).toEqual({ digits: undefined, isComing: true, missing: ['Dan'] });
-    expect(one.status.fingerprint).toBe(dan.status.fingerprint);
-    one.answer(true);
-  }
-  await scene.untilBreak([...people, dan]);
-
-  const eva = await scene.knockAndCompare('Eva', people);
-  await scene.approve(people, eva);
-  await scene.until(() => eva.answer);
-  expect(checksOf(eva).own).toMatchObject({ digits: expect.stringMatching(SIX_DIGITS), missing: ['Dan'] });
-  eva.answer(true);
-  await scene.untilBreak([...people, dan, eva]);
-  expect(dan.logged).toEqual([]);
 });
 
 test('without the screens, a table says, stores and shows nothing of short codes', async () => {
