@@ -31,14 +31,14 @@ async function commitOf(revision) {
 
 /**
  * Whether our `node_modules` has all that this checkout needs, in the versions that it locks.
- * @param {string} folder @param {boolean} needsTools whether development dependencies count
+ * @param {string} folder
  */
-function locksOurPackages(folder, needsTools) {
+function locksOurPackages(folder) {
   const [theirs, ours] = [folder, ROOT].map(
     (root) => JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')).packages,
   );
   return Object.entries(theirs)
-    .filter(([path, { dev }]) => path !== '' && (needsTools || !dev))
+    .filter(([path]) => path !== '')
     .every(([path, { version }]) => version === ours[path]?.version);
 }
 
@@ -90,21 +90,21 @@ async function unlessDone(marker, work) {
 
 /**
  * Returns a folder with the files of a commit and its locked dependencies.
- * @param {string} revision @param {boolean} needsTools @param {AbortSignal} [signal]
+ * @param {string} revision @param {AbortSignal} [signal]
  */
-async function sourcesOf(revision, needsTools, signal) {
+async function sourcesOf(revision, signal) {
   const commit = await commitOf(revision);
   const cwd = join(ROOT, '.released', commit);
   const [packages, installed] = [join(cwd, 'node_modules'), join(cwd, '.installed')];
   const isLinked = lstatSync(packages, { throwIfNoEntry: false })?.isSymbolicLink();
-  if (isLinked ? locksOurPackages(cwd, needsTools) : existsSync(installed)) return cwd;
+  if (isLinked ? locksOurPackages(cwd) : existsSync(installed)) return cwd;
   rmSync(cwd, { recursive: true, force: true });
   mkdirSync(cwd, { recursive: true });
   const archive = join(cwd, 'sources.tar');
   await run('git', ['archive', '--output', archive, commit], { cwd: ROOT, signal });
   await run('tar', ['-xf', archive], { cwd, signal });
   rmSync(archive);
-  if (locksOurPackages(cwd, needsTools)) symlinkSync(join(ROOT, 'node_modules'), packages, 'dir');
+  if (locksOurPackages(cwd)) symlinkSync(join(ROOT, 'node_modules'), packages, 'dir');
   else {
     // npm does not end at SIGTERM while it waits for the registry.
     await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd, signal, killSignal: 'SIGKILL' });
@@ -116,7 +116,7 @@ async function sourcesOf(revision, needsTools, signal) {
 /** The same, with `dist/`. @param {string} revision @param {AbortSignal} [signal] */
 export function buildOf(revision, signal) {
   return exclusively(revision, signal, async () => {
-    const cwd = await sourcesOf(revision, true, signal);
+    const cwd = await sourcesOf(revision, signal);
     await unlessDone(join(cwd, '.built'), () => run('npm', ['run', 'build'], { cwd, signal }));
     return cwd;
   });
@@ -126,10 +126,8 @@ export function buildOf(revision, signal) {
  * Returns the checkout of a release, with its library bundled as `library.mjs`.
  * @param {string} commit @param {import('./releases.mjs').Library} library @param {AbortSignal} [signal]
  */
-export async function libraryOf(commit, { entry, platform, needsBuild }, signal) {
-  const folder = await (needsBuild
-    ? buildOf(commit, signal)
-    : exclusively(commit, signal, () => sourcesOf(commit, false, signal)));
+export async function libraryOf(commit, { entry }, signal) {
+  const folder = await buildOf(commit, signal);
   async function bundle() {
     const { build } = await import('esbuild-wasm');
     const { outputFiles } = await build({
@@ -137,8 +135,7 @@ export async function libraryOf(commit, { entry, platform, needsBuild }, signal)
       absWorkingDir: folder,
       bundle: true,
       format: 'esm',
-      platform,
-      ...(platform === 'neutral' && { mainFields: ['module', 'main'] }),
+      platform: 'browser',
       write: false,
     });
     writeFileSync(join(folder, 'library.mjs'), outputFiles[0].contents);

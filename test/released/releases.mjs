@@ -12,8 +12,6 @@
  *
  * @typedef {object} Library What users of a release have bundled into their programs.
  * @property {string} entry a module in the root of the release's checkout
- * @property {'browser' | 'neutral'} platform
- * @property {boolean} needsBuild whether `entry` imports from `dist/`
  * @property {readonly string[]} usedBy the parts that import it, or other code of the release. For the others nothing is built
  */
 
@@ -58,13 +56,6 @@ export const RELEASES = [
       ['testing', 'broadcaster', 'proofs'],
     ],
     stored: ['solo'],
-    library: {
-      entry: `export { Committee, createBroadcaster } from './src/protocols.ts';
-        export { createClient, loadKey } from './src/client.ts';`,
-      platform: 'neutral',
-      needsBuild: false,
-      usedBy: ['data', 'broadcaster'],
-    },
   },
   {
     version: '0.6.0',
@@ -75,13 +66,10 @@ export const RELEASES = [
       ['users', 'group'],
     ],
     stored: ['solo'],
+    // It begins a login, whose stored state the checkout then reads.
     library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export { createClient } from './dist/client.js';
-        export * from './dist/sign-in.js';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['data', 'keys', 'users', 'group'],
+      entry: `export * from './dist/sign-in.js';`,
+      usedBy: ['users'],
     },
   },
   {
@@ -89,13 +77,6 @@ export const RELEASES = [
     commit: '9711ea046e022ff8c9df9168071dcb379eafa2e1',
     lanes: [['data', 'ceremony', 'topics'], ['export']],
     stored: ['playing', 'waiting', 'trimmed', 'quota', 'topics', 'project', 'ceremony', 'export'],
-    library: {
-      entry: `export * from './dist/bundled/group.mjs';
-        export * from './dist/bundled/lobby.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
-      usedBy: ['export'],
-    },
   },
   {
     version: '0.8.0',
@@ -140,8 +121,6 @@ export const RELEASES = [
         export * from './dist/bundled/lobby.mjs';
         export * from './dist/bundled/screens.mjs';
         export * from './dist/bundled/secrets.mjs';`,
-      platform: 'browser',
-      needsBuild: true,
       usedBy: ['mixed'],
     },
   },

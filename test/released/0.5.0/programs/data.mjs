@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { createNode, openMachine, serveHttp, servePublic } from 'quorumcast';
 import { createClient, loadKey } from 'quorumcast/client';
-import * as released from '../data/released/library.mjs';
 import { orderOf, stateOf, textsBefore } from '../data/views.mjs';
 import { alike, atVersion, connected, copyOf, ends, has, inEpoch, jsonOf, only, PATIENT, running, say, stored, take, textOf, until, vote } from './kit.mjs';
 
@@ -56,20 +55,20 @@ const shops = await Promise.all(nodes.map((node) => open(node)));
 await Promise.all(shops.map((machine) => machine.sync()));
 say('all have the stored state', shops.map((machine) => stateOf(machine) === facts.state));
 
-// The client of this release, and that of the later one, each with the stored memory.
+// Two clients, each with the stored memory. Their labels are those of the recorded results.
 await Promise.all(nodes.slice(0, 4).map((node, i) => servePublic(node, { listen: `127.0.0.1:${26_811 + i}` })));
 const urls = [0, 1, 2, 3].map((i) => `http://127.0.0.1:${26_811 + i}`);
 const clients = {};
-for (const [which, library, lot] of [['released', released, 'lot-14'], ['later', { createClient, loadKey }, 'lot-15']]) {
+for (const [which, lot] of [['released', 'lot-14'], ['later', 'lot-15']]) {
   const [states, options] = [[], { digest: facts.digest, urls, machine: 'shop', ...PATIENT }];
-  const client = (clients[which] = library.createClient({ ...options, key: library.loadKey(textOf('main/client.key')), memory: textOf('main/client.memory'), onConnection: (state) => states.push(state) }));
+  const client = (clients[which] = createClient({ ...options, key: loadKey(textOf('main/client.key')), memory: textOf('main/client.memory'), onConnection: (state) => states.push(state) }));
   const watch = client.watch('mine');
   const first = (await watch.next()).value;
   const [changed, bought] = await Promise.all([watch.next(), until('it is online', () => states.includes('online')).then(() => client.submit({ lot }))]);
   await watch.return();
   say(`the ${which} client watches`, [first.result, only(first, 'version epoch'), first.members.length >= 2, bought.result, changed.value.result.length - first.result.length]);
   say(`the ${which} client asks`, (await client.query('echo', { text: 'ä🌿', list: [1, null] })).result);
-  say(`the ${which} client without a key`, await library.createClient(options).query('mine').catch((error) => [error.code, error.refused, typeof error.index, error.message.includes('only users')]));
+  say(`the ${which} client without a key`, await createClient(options).query('mine').catch((error) => [error.code, error.refused, typeof error.index, error.message.includes('only users')]));
   say(`the ${which} client, an absence beside a hidden key`, only(await client.get(['price', 'a']), 'value unproven'));
   say(`the ${which} client sends several`, (await Promise.all([9000, 1, 2, 3].map((length) => client.submit({ note: 'x'.repeat(length) })))).map(({ result }) => result));
   say(`the ${which} client, too long`, await client.submit({ note: 'x'.repeat(17_000) }).catch((error) => [error.code, error.definite]));

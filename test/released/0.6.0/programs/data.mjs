@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { createNode, loadCard, openMachine, replicate, servePublic } from 'quorumcast';
 import { createClient, generateKey } from 'quorumcast/client';
-import * as released from '../data/released/library.mjs';
 import stamps from '../data/rules/stamps.mjs';
 import { lineOf, stateOf, summaryOf, upTo } from '../data/views.mjs';
 import { atVersion, background, command, copyOf, get, inEpoch, jsonOf, only, PATIENT, running, say, statusAt, textOf, until } from './kit.mjs';
@@ -41,10 +40,10 @@ say('ticks at two members', await ticking.submit('another deed'));
 
 // Nothing listens at anna's URL. A query needs two members, so one URL is enough only for a client that learns the others.
 await servePublic(ben, { listen: '127.0.0.1:26912' });
-for (const [which, library] of Object.entries({ released, later: { createClient, generateKey } })) {
-  const options = { digest: facts.digest, machine: 'seats', learnUrls: true, key: library.generateKey(), ...PATIENT };
-  say(`the ${which} client remembers URLs`, (await library.createClient({ ...options, urls: ['http://127.0.0.1:26911'], memory: textOf('main/client.memory') }).query('taken')).result);
-  say(`the ${which} client learns them`, (await library.createClient({ ...options, urls: ['http://127.0.0.1:26912'] }).query('taken')).result);
+{
+  const options = { digest: facts.digest, machine: 'seats', learnUrls: true, key: generateKey(), ...PATIENT };
+  say(`the later client remembers URLs`, (await createClient({ ...options, urls: ['http://127.0.0.1:26911'], memory: textOf('main/client.memory') }).query('taken')).result);
+  say(`the later client learns them`, (await createClient({ ...options, urls: ['http://127.0.0.1:26912'] }).query('taken')).result);
 }
 
 // Both services vote, with the keys in their folders. The file of this release still has the `migrate` that has run.

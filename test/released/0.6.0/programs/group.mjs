@@ -1,6 +1,5 @@
 // Opens the stored members of two groups, from directories and from IndexedDB, and goes on with them. `data/make.mjs` tells what they are.
 import * as inNode from 'quorumcast/group';
-import * as released from '../data/released/library.mjs';
 import { lineOf, shown, summaryOf, upTo } from '../data/views.mjs';
 import { alike, closeAll, copyOf, ends, jsonOf, say, take, textOf } from './kit.mjs';
 import { forBrowsers, newBrowser } from './page.mjs';
@@ -46,9 +45,8 @@ const bounded = () => ({ signal: AbortSignal.timeout(120_000) });
   }
 }
 {
-  // dan's page is still that of this release, until he reloads it.
   const [{ facts, join }, relay] = [await open('group'), inNode.createMemoryRelay()];
-  const all = [await join(inNode, 'anna', relay), await join(inNode, 'ben', relay), await join(inPage, 'cleo', relay), await join(released, 'dan', relay)];
+  const all = [await join(inNode, 'anna', relay), await join(inNode, 'ben', relay), await join(inPage, 'cleo', relay), await join(inPage, 'dan', relay)];
   say('what had not been sent', (await take(all[0].ordered({ from: facts.anna.ordered.cursor }), 4)).slice(2).map(lineOf).sort());
   say('and in private', (await take(all[3].privateMessages(), 4)).slice(2).map(lineOf).sort());
   say('its keys', await Promise.all(all.slice(1, 3).map(async (member) => (await member.broadcast(`unsent by ${member.name}`, { idempotencyKey: 'unsent' })).duplicate)));

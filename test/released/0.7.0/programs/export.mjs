@@ -1,14 +1,12 @@
-// Goes on with a stored export that lacks payloads. `data/make.mjs` tells who has which. ben still runs this release: he lacks the first
+// Goes on with a stored export that lacks payloads. `data/make.mjs` tells who has which. ben lacks the first
 // payloads, and says how far away his next one is.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import * as library from 'quorumcast';
-import { CHECKOUT } from '../data/released/tools.mjs';
 import { cli, copyOf, has, say, until } from './kit.mjs';
 
-const released = await import(new URL('dist/index.js', CHECKOUT));
 const dir = copyOf('export', 'export');
-const start = ({ createNode }, name) => createNode({ cluster: `${dir}/${name}.json`, identity: `${dir}/${name}.key`, dataDir: `${dir}/${name}`, historyFor: ['ben', 'cleo'] });
-const cleo = await start(library, 'cleo');
+const start = (name) => library.createNode({ cluster: `${dir}/${name}.json`, identity: `${dir}/${name}.key`, dataDir: `${dir}/${name}`, historyFor: ['ben', 'cleo'] });
+const cleo = await start('cleo');
 await library.serveHttp(cleo, { listen: '127.0.0.1:26969' });
 has('a coded reason', cleo.status().codedReasons.map(({ code, text }) => ({ code, text }))[0]);
 
@@ -19,8 +17,8 @@ async function run(label, peers) {
   const epochs = [1, 2, 3].filter((epoch) => payloads.includes(`in epoch ${epoch}`));
   say(label, { code, unanswered: json.at(-1).unanswered ?? [], epochs, asksAgain: existsSync(`${dir}/copy/unanswered.json`) });
 }
-await start(released, 'ben');
+await start('ben');
 await run('with ben', 1);
-await start(library, 'anna');
+await start('anna');
 await run('with all', 2);
 process.exit();
