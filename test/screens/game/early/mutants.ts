@@ -51,8 +51,8 @@ export const MOVE_MUTANTS = [
   {
     name: 'a game ends before its last move is ordered',
     file: 'group/ask/asks.js',
-    find: 'await Promise.all(this.#closing);',
-    replace: '',
+    find: 'while (book.hasUnorderedResult)',
+    replace: 'while (false)',
     scenario: { n: 4, lie: 'moves in time' },
     checker: /^ending: /,
   },
