@@ -24,7 +24,7 @@ const inBoth = (work) => act(() => actInScreens(async () => void work()));
  */
 function fakeSeat(version: string, names = ['Anna', 'Ben']) {
   const calls = [];
-  const methods = ['ready', 'remove', 'approve', 'leave', 'start', 'setName'].map((method) => [
+  const methods = ['ready', 'remove', 'approve', 'refuse', 'leave', 'start', 'setName'].map((method) => [
     method,
     async (...given) => void calls.push([method, ...given]),
   ]);
@@ -41,10 +41,17 @@ function fakeSeat(version: string, names = ['Anna', 'Ben']) {
       fingerprint: 'AAAA-BBBB',
       data: dataOf(version),
       seatsMax: 12,
-      knocks: [],
       reason: '',
       ...changes,
-      [CHECKS]: { own: { isComing: false, missing: [] }, knocks: {}, arrivals: [], door: {}, ...checks },
+      knocks: (changes.knocks ?? []).map((knock) => ({ refusedBy: [], ...knock })),
+      [CHECKS]: {
+        own: { isComing: false, missing: [] },
+        knocks: {},
+        arrivals: [],
+        door: {},
+        unheardMax: 0,
+        ...checks,
+      },
       seats: names.map((name) => ({
         member: idOf(name),
         name,

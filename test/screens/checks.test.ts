@@ -72,12 +72,11 @@ test('a newcomer must hear every seat, by the digits or by the long code', async
 });
 
 test.each([
-  [3, {}, 'gone for good, you need a new table'],
-  [4, { isStart: true }, 'gone for good, you need a new table'],
-  [4, {}, 'you can leave out one player who has gone'],
-  [6, {}, 'you can leave out one player who has gone'],
-  [7, {}, 'you can leave out up to 2 players who have gone'],
-  [11, {}, 'you can leave out up to 3 players who have gone'],
+  [3, {}, 'gone for good, compare nothing: you need a new table'],
+  [4, { isStart: true }, 'gone for good, compare nothing: you need a new table'],
+  [4, { unheardMax: 1 }, 'you can leave out one player who has gone'],
+  [7, { unheardMax: 2 }, 'you can leave out up to 2 players who have gone'],
+  [11, { unheardMax: 3 }, 'you can leave out up to 3 players who have gone'],
 ])('a list of %i says what to do if somebody cannot be asked: %j', async (count, checks, advice) => {
   const names = ['Anna', ...'BCDEFGHJKL'].slice(0, count);
   const { ask, seat } = open(names);
@@ -89,7 +88,7 @@ test('a false table cannot show a knocker digits in the name of a seat', async (
   const { show, after } = open();
   const own = { isComing: true, missing: ['482 913'] };
   await show({ state: 'knocking', code: CODE, checks: { own } }, { hasSat: false });
-  expect(await after(10)).toMatch(/no answer from ••• •••.*held up by ••• •••/);
+  expect(await after(10)).toMatch(/no digits from ••• •••.*held up by ••• •••/);
 });
 
 test.each([{ own: DIGITS }, { consent: { gone: [], come: [] } }])(

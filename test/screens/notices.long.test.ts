@@ -19,10 +19,10 @@ test('a lost phone at a unanimous table of five leads to a new table with the wi
   expect(phone.text).toMatch(
     /your old device must let this one in.*If it is lost, ask a player to tap “Open a new table”/,
   );
-  expect(finn.text).toMatch(/no answer from Eve.*Open a new table/);
+  expect(finn.text).toMatch(/no digits from Eve.*nobody gets in until they return.*Open a new table/);
   expect(dan.cards.map(textOf)).toEqual([
     expect.stringMatching(/the seat of Eve.*old device must come back.*open a new table/),
-    'Finn asks to join. Nobody can be let in while Eve is away.',
+    'Finn asks to join. Nobody can be let in while Eve is away. No: refuse Finn',
   ]);
   for (const page of [phone, finn, dan]) expect(page.control(/^(Same|Compare)/)).toBeUndefined();
   expect(dan.control(/^Open a new table/)).toBeDefined();

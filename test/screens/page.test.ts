@@ -182,7 +182,7 @@ test('one tap sits out, one plays, and the page says "ready" only once the table
   await show();
   expect(await tap('Sit out')).toEqual([['ready', false]]);
   expect(await show({ seats: { Anna: { plays: false } } })).toMatch(
-    /A game needs 2 players. Keep this page open/,
+    /A game needs 2 players. Whoever sits out can still choose to play. Keep this page open/,
   );
   expect(await tap('Play again')).toEqual([['ready']]);
   expect(await show({}, { choice: { games: 1, plays: true } })).toContain('Sending your choice');
@@ -558,7 +558,7 @@ test('everybody learns who has given up, during the game and after it', async ()
 
 test('a board that has failed gets a notice', async () => {
   expect(await open().show(PLAYING, { boardError: new Error('x is undefined') })).toContain(
-    'The board may be out of date, since drawing it has failed: x is undefined',
+    'The board may be out of date, since drawing it has failed.Details for the maker of this gamex is undefined',
   );
 });
 

@@ -10,10 +10,10 @@ import { Pages } from '../screens/pages.ts';
 import { withoutPauses } from './kit.ts';
 
 /** All move, and then the highest card wins. `change(name, group)` can give a member other `Steps` or another group. */
-function eveningWith(change = () => ({})) {
+function eveningWith(change = () => ({}), cards = undefined) {
   const evening = new Pages();
   async function rules(_, game, secrets) {
-    const deck = await secrets.shuffle(game.players.keys());
+    const deck = await secrets.shuffle(Array(cards ?? game.players.length).keys());
     await game.askMoves('turn', game.players, { schema: v.literal('go'), timeoutMs: 5_000 });
     return { winners: [game.players[(await secrets.reveal(deck)).indexOf(0)]] };
   }
@@ -64,6 +64,46 @@ test('a page that closes at the start has the game called off, and the others pl
   expect(anna.text).not.toContain('called off');
 });
 
+test('a player whose absence has called a game off reads the same news on its return', async () => {
+  const evening = eveningWith(
+    (name, group) => name === 'Eve' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
+  );
+  const pages = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve']);
+  const [anna, eve] = [pages[0], pages[4]];
+  await anna.reads(/Preparing the game… Waiting for Eve/);
+  eve.close();
+  await evening.until(() => anna.status.games === 1, 200_000);
+  await eve.open();
+  await eve.reads(/Game 1 was called off.*The page of Eve did not answer at the start/);
+});
+
+test('a connected page that takes no part in the opening, beside a closed one, stalls an ordinary table', async () => {
+  const evening = eveningWith(
+    (name, group) => name === 'Ben' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
+  );
+  const [anna, , , dan] = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan']);
+  await anna.reads(/Preparing the game/);
+  dan.close();
+  await anna.reads(/The game needs more pages to answer.*Open a new table/);
+});
+
+test.each([[2], [4]])('a slow phone with a large deck raises no alarm among %i', async (count) => {
+  class Slow extends Steps {
+    async isValid(step, sender, bytes) {
+      if (step.message.kind === 'shuffle') await new Promise((resolve) => setTimeout(resolve, 35_000));
+      return super.isValid(step, sender, bytes);
+    }
+  }
+  const evening = eveningWith((name) => name === 'Ben' && { Kind: Slow }, 52);
+  const pages = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan'].slice(0, count));
+  const [anna] = pages;
+  await anna.reads(/Shuffling/);
+  pages[3]?.close();
+  const isAlarmed = () => anna.control(/Open a new table/) !== undefined;
+  await evening.until(() => isAlarmed() || pages[1].seat.state.move, 600_000);
+  expect(isAlarmed()).toBe(false);
+});
+
 /** Spoils its messages of one kind. */
 const spoiling = (kind) =>
   class extends Steps {
@@ -73,7 +113,7 @@ const spoiling = (kind) =>
     }
   };
 
-test('a cheat is still named after a reload in the break, unless that note is damaged', async () => {
+test('a cheat is still named after a reload in the break, and a damaged note is ignored', async () => {
   const evening = eveningWith((name) => name === 'Ben' && { Kind: spoiling('deal') });
   const [anna] = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan']);
   for (const page of evening.all) page.moves = true;
@@ -84,7 +124,8 @@ test('a cheat is still named after a reload in the break, unless that note is da
   expect(sessionStorage[item]).toMatch(/^\S{44} \{"game":1,"isCalledOff":false,"text":"The page of/);
   sessionStorage[item] = sessionStorage[item].replace('Ben', 'Dan');
   await reload(anna);
-  expect(anna.text).not.toContain('tried to cheat');
+  await anna.reads(/The page of Ben tried to cheat/);
+  expect(anna.text).not.toContain('The page of Dan');
 });
 
 test('a false shuffle at a unanimous table is named, and a new table is offered', async () => {

@@ -71,7 +71,11 @@ export function parseInvitation(given: string): Invitation {
         : 'ask the host for the whole link',
     );
   if (body[0] !== VERSION)
-    throw new LobbyError('damaged-link', 'this link is from a later version', 'update this program');
+    throw new LobbyError(
+      'damaged-link',
+      'this link is from a later version',
+      'reload this page, or update this program',
+    );
   return invitationOf(body.subarray(1, 1 + SECRET_BYTES), body.subarray(1 + SECRET_BYTES));
 }
 

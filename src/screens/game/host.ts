@@ -12,8 +12,16 @@ export interface SecretsProgress {
   readonly activity?: Activity | undefined;
   /** Whose messages are lacking, and whether the game cannot go on without some of them. `number` changes when the game advances. */
   readonly wait?:
-    | { readonly number: number; readonly awaited: readonly string[]; readonly isNeeded: boolean }
+    | {
+        readonly number: number;
+        readonly awaited: readonly string[];
+        readonly isNeeded: boolean;
+        /** As in a `Question`. */
+        readonly dueAt?: number | undefined;
+      }
     | undefined;
+  /** How long a slow phone may compute for the largest message so far. */
+  readonly computingMs?: number;
   /** Who has sent a false proof. */
   readonly cheats?: readonly string[];
   /** Whose silence or cheating has ended the game in its opening. */

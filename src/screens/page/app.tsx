@@ -2,13 +2,14 @@
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LobbyError } from '../../lobby.ts';
+import { PlayerError } from '../player-error.ts';
 import { doubtsDoor, objectionTo } from '../table/objections.ts';
 import { isGameOn } from '../table/presence.ts';
 import { hasLeft, invite, type Seat, type Setup } from '../table/seat.ts';
 import { useRememberedStandings } from './carried.ts';
 import { Checking } from './check.tsx';
 import { Copyable } from './copy.tsx';
-import { isStorageBlocked } from './explain.ts';
+import { isDamage, isStorageBlocked } from './explain.ts';
 import type { Target } from './fragment.ts';
 import { useKeptIncident } from './kept-incident.ts';
 import { Knocking } from './knocking.tsx';
@@ -70,7 +71,7 @@ function Content({ setup, target, seat, failure }: AppProps): ComponentChild {
   const code = target?.kind === 'watch' ? target.fragment.slice('watch-'.length) : undefined;
   if (code !== undefined && setup.watchers)
     return <Watching setup={setup} watchers={setup.watchers} code={code} />;
-  if (code !== undefined) return <Failure error={new Error('This game has no links for watching.')} />;
+  if (code !== undefined) return <Failure error={new PlayerError('This game has no links for watching.')} />;
   if (failure !== undefined)
     return isBlockedInFrame(failure) ? (
       <OwnTab reason={NO_STORAGE} target={target} />
@@ -130,12 +131,12 @@ function OwnTab({ reason, target }: Pick<AppProps, 'target'> & { readonly reason
 }
 
 function Failure({ error }: { readonly error: Error & { code?: string } }): ComponentChild {
-  const isLocked = error.code === 'ERR_DATA_DIR_LOCKED';
   return (
     <section>
-      <Problem
-        error={isLocked ? new Error('This table is open in another tab. Play there, or close it.') : error}
-      />
+      <Problem error={error} />
+      {isDamage(error) && (
+        <small>To return to this table, open its link in another browser, and ask for your seat.</small>
+      )}
       <Reload>Try again</Reload>
       <NewGame />
     </section>
@@ -164,7 +165,8 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   const [isVoting, setVoting] = useState(false);
   if (state === 'ended' && (error as LobbyError | undefined)?.reason === 'removed')
     return <Removed seat={seat} />;
-  if (state === 'ended') return <Failure error={error ?? new Error('This page has closed its table.')} />;
+  if (state === 'ended')
+    return <Failure error={error ?? new PlayerError('This page has closed its table.')} />;
   const isSeated = state === 'break' || state === 'playing';
   const objection = isSeated ? objectionTo(seat.status(), seat.terms) : undefined;
   if (isLeaving)

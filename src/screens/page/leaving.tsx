@@ -8,6 +8,7 @@ import { NewTable } from './notices.tsx';
 import { Action, Fold, type SeatProps, useHasLasted } from './parts.tsx';
 import { LastWinners } from './result.tsx';
 import { Settled } from './settled.tsx';
+import { countWithout, shortageWithout } from './shortage.ts';
 import { fewOf, listOf, winsAt } from './words.ts';
 
 /** An ordinary farewell takes less than this. */
@@ -64,6 +65,7 @@ export function VoteOut({
 }: SeatProps & { readonly onToggle: (isOpen: boolean) => void }): ComponentChild {
   const { state, seats, member } = seat.status();
   const { away, spare } = presenceAt(seat);
+  const { playersMin } = seat.terms;
   const removable = removableAt(seat);
   const others = seats.filter((one) => one.member !== member && !removable.includes(one.member));
   const isBreak = state === 'break' || (state === 'leaving' && !isGameOn(seat));
@@ -74,6 +76,9 @@ export function VoteOut({
     <Fold title="Vote somebody out" onToggle={onToggle}>
       <section>
         <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
+        {countWithout(seat, []) <= playersMin && (
+          <p className="note">{`A game needs ${playersMin} players, and that would leave fewer.`}</p>
+        )}
         {others.map((one, at) => (
           <Settled
             key={`${one.member} is ${at} of ${others.length}`}
@@ -130,6 +135,7 @@ export function Leaving({ seat }: SeatProps): ComponentChild {
       <p role="status" className="note">
         {isSlow || isGameOn(seat) ? delayOfLeaving(seat) : ''}
       </p>
+      {isSlow && absent.length > 0 && <small>{shortageWithout(seat, absent)}</small>}
       {isSlow && absent.length > 0 && (
         <Settled key={absent.join()} run={freeSeats}>
           {`Leave, and free the ${absent.length === 1 ? 'seat' : 'seats'} of ${listOf(seat, absent)}`}

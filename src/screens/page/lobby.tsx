@@ -31,6 +31,7 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
   const { state, seats, member, waitingFor } = seat.status();
   const missing = seat.terms.playersMin - seats.length;
   const isNamed = state !== 'unnamed';
+  const wins = seats.length > 0 ? winsAt(seat) : '';
   let progress = seat.isHost ? 'Start when everybody is here.' : 'Waiting for the host to start.';
   if (missing > 0) progress = `Waiting for at least ${missing} more.`;
   if (state === 'joining') progress = 'Asking the host for a seat…';
@@ -54,6 +55,9 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
         <p role="status">{progress}</p>
         {waitingFor === 'host' && seats.length > 0 && (
           <small>Ask the host to return to this page, and to keep it open.</small>
+        )}
+        {isNamed && wins !== '' && (
+          <small>{`Wins from an earlier table: ${wins}. The same name keeps them.`}</small>
         )}
         {seat.isHost && isNamed && <small>Keep this page open, or nobody can sit down.</small>}
       </section>
@@ -83,7 +87,7 @@ export function NameForm({ seat }: SeatProps): ComponentChild {
   const [error, setError] = useState<Error>();
   const [isWaiting, setWaiting] = useState(false);
   const { seats } = seat.status();
-  const wins = seats.length > 0 ? winsAt(seat) : '';
+  const wins = seats.length > 0 || seat.isHost ? winsAt(seat) : '';
   function submit(event: Event): void {
     event.preventDefault();
     setError(undefined);

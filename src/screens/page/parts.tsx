@@ -2,7 +2,7 @@
 import type { ComponentChild, ComponentChildren, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Seat } from '../table/seat.ts';
-import { browserErrorOf, explain, type Failure } from './explain.ts';
+import { browserErrorOf, detailsOf, explain, type Failure } from './explain.ts';
 import { useWays } from './ways.ts';
 
 export interface SeatProps {
@@ -58,7 +58,23 @@ export function Code({ value = '' }: { readonly value: string | undefined }): Co
 export function Problem({ error }: { readonly error: Failure | undefined }): ComponentChild {
   // The player does not read the browser's own text, but a developer needs it.
   useEffect(() => void (browserErrorOf(error) && console.warn(error)), [error]);
-  return error === undefined ? null : <p role="alert">{explain(error)}</p>;
+  if (error === undefined) return null;
+  return (
+    <>
+      <p role="alert">{explain(error)}</p>
+      <Details text={detailsOf(error)} />
+    </>
+  );
+}
+
+/** Words for programmers, which a player can pass on. */
+export function Details({ text }: { readonly text: string | undefined }): ComponentChild {
+  if (text === undefined) return null;
+  return (
+    <Fold title="Details for the maker of this game">
+      <small translate={false}>{text}</small>
+    </Fold>
+  );
 }
 
 interface PageLinkProps {

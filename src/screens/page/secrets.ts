@@ -1,5 +1,7 @@
 // What the screens say about a game of `withSecrets`, as plain text.
 import type { SecretsProgress } from '../game/host.ts';
+import { checksOf } from '../table/checks.ts';
+import { readNews } from '../table/news.ts';
 import { isGameOn } from '../table/presence.ts';
 import type { Incident, Seat } from '../table/seat.ts';
 import { delayOf, fewOf, isolated, joined } from './words.ts';
@@ -22,13 +24,18 @@ export function activityAt(seat: Seat): string {
 
 /** Who has cheated, and why the game was called off; undefined if neither has happened. */
 export function incidentAt(seat: Seat): Incident | undefined {
-  const { cheats = [], calledOffBy } = secretsAt(seat);
-  const [game, kept] = [gameAt(seat), seat.state.keptIncident];
-  if (cheats.length === 0 && calledOffBy === undefined) return kept?.game === game ? kept : undefined;
+  const [game, kept, own] = [gameAt(seat), seat.state.keptIncident, secretsAt(seat)];
+  const isKnown = own.cheats !== undefined || own.calledOffBy !== undefined;
+  if (!isKnown && kept?.game === game) return kept;
+  const { cheats = [], calledOffBy } =
+    isKnown || isGameOn(seat) ? own : readNews(checksOf(seat.status()).news);
+  if (cheats.length === 0 && calledOffBy === undefined) return undefined;
   // They may have left the table since.
   function pagesOf(members: readonly string[]): string {
-    const names = seat.state.about?.seats.filter(({ member }) => members.includes(member)) ?? [];
-    return `The ${members.length > 1 ? 'pages' : 'page'} of ${joined(names.map(({ name }) => isolated(name)))}`;
+    const seats = [...(seat.state.about?.seats ?? []), ...seat.status().seats];
+    const names = members.map((member) => seats.find((one) => one.member === member)?.name);
+    const those = names.map((name) => (name === undefined ? 'a former player' : isolated(name)));
+    return `The ${members.length > 1 ? 'pages' : 'page'} of ${joined(those)}`;
   }
   const silent = calledOffBy?.filter((member) => !cheats.includes(member)) ?? [];
   const sentences = [

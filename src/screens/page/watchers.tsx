@@ -1,6 +1,7 @@
 // For people without a seat: the link that a player gives them, and the page that it opens.
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { PlayerError } from '../player-error.ts';
 import { publicBoardOf } from '../table/board.ts';
 import { asError, relaysOf, type Seat, type Setup } from '../table/seat.ts';
 import type { Watchers } from '../table/types.ts';
@@ -66,14 +67,20 @@ export function useSharing(seat: Seat): Sharing {
   async function toggle(): Promise<void> {
     if (!item) return;
     // Where it is turned off, as in some apps' built-in browsers, it is null.
-    if (!localStorage) throw new Error('This browser cannot store a link for watching.');
+    if (!localStorage) throw new PlayerError('This browser cannot store a link for watching.');
     if (link === undefined) localStorage.setItem(item, JSON.stringify(await createLink()));
     else localStorage.removeItem(item);
     setLink(storedLink(item));
   }
   const problem = sender.publisher?.problem() ?? '';
   const isCutOff = useHasLasted(problem !== '', SILENCE_MS);
-  return { link, error: isCutOff ? new Error(`watchers get nothing: ${problem}`) : sender.error, toggle };
+  return {
+    link,
+    error: isCutOff
+      ? new PlayerError('Watchers get nothing, since no relay answers. This page keeps trying.')
+      : sender.error,
+    toggle,
+  };
 }
 
 export function ShareWithWatchers({

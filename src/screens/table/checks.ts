@@ -17,6 +17,7 @@ const NO_CODE: ShortCode = { digits: undefined, isComing: false, missing: [] };
 const NO_CHECKS: Checks = {
   own: NO_CODE,
   isStart: false,
+  unheardMax: 0,
   canRenew: false,
   isRenewed: false,
   knocks: {},
@@ -25,6 +26,7 @@ const NO_CHECKS: Checks = {
   consent: undefined,
   door: { list: undefined, obstacle: undefined },
   isLeftBehind: false,
+  news: undefined,
 };
 
 /** Where the table says nothing, people compare the long codes. */
@@ -53,6 +55,10 @@ export async function seekKnock(table: Table, typed: string): Promise<string> {
 
 export function keepAsking(table: Table): void {
   (table as WithChecks<CheckCalls>)[CHECKS]?.keepAsking();
+}
+
+export function tell(table: Table, game: number, news: string | undefined): void {
+  if (news !== undefined) (table as WithChecks<CheckCalls>)[CHECKS]?.tell(game, news);
 }
 
 /** Only a tap may call this. */

@@ -8,7 +8,7 @@ const MOMENT_MS = 4_000;
 const PAUSE_MS = 15_000;
 /** Players connect only once they have checked a new list, which takes longer. */
 const ARRIVAL_MS = 90_000;
-/** Far longer than a page computes for one step. The time to think does not count. */
+/** Far longer than a page computes for a small step. The time to think does not count. */
 const STALL_MS = 30_000;
 
 export interface Presence {
@@ -18,12 +18,14 @@ export interface Presence {
   readonly checking: readonly string[];
   /** The others. */
   readonly gone: readonly string[];
+  /** The members whose players have said no to the list. */
+  readonly declined: readonly string[];
   /** Without how many members the table goes on. */
   readonly spare: number;
   /** The members for whose pages the game has waited for some seconds. */
   readonly awaited: readonly string[];
-  /** Why the table has stopped: this page has failed, pages ask different questions, too many are `away`, or a connected page withholds its part. */
-  readonly halt: 'error' | 'conflict' | 'absence' | 'stall' | undefined;
+  /** Why the table has stopped: this page has failed, pages ask different questions, too many are `away` or have `declined`, or a connected page withholds its part. */
+  readonly halt: 'error' | 'conflict' | 'absence' | 'refusal' | 'stall' | undefined;
 }
 
 interface Memory {
@@ -65,13 +67,16 @@ export function presenceAt(seat: Seat): Presence {
     memory.arrived = fingerprint;
   const patienceMs = state.isListNew && memory.arrived !== fingerprint ? ARRIVAL_MS : PAUSE_MS;
   const waitingFor = (isPlaying && state.group?.status().waitingFor) || [];
+  const wait = isPlaying ? state.secrets?.wait : undefined;
+  // A liar can make the group wait for its own messages. That holds up nobody while the time for an answer runs.
+  const isTimed = !unanimous && ((state.move ?? wait)?.dueAt ?? 0) > Date.now();
   const isHeldUp =
-    isPlaying && !isPaused && (state.standings !== undefined || (unanimous && waitingFor.length > 0));
+    isPlaying && !isPaused && (state.standings !== undefined || (waitingFor.length > spare && !isTimed));
+  const stallMs = STALL_MS + (state.secrets?.computingMs ?? 0);
 
   let halt: Presence['halt'];
-  if (isHeldUp && hasLasted(`stall ${waitingFor}`, STALL_MS)) halt = 'stall';
-  const wait = isPlaying ? state.secrets?.wait : undefined;
-  if (wait?.isNeeded && !isPaused && hasLasted(`needed ${wait.number}`, STALL_MS)) halt = 'stall';
+  if (isHeldUp && hasLasted(`stall ${waitingFor} ${wait?.number}`, stallMs)) halt = 'stall';
+  if (wait?.isNeeded && !isPaused && hasLasted(`needed ${wait.number}`, stallMs)) halt = 'stall';
   // Without enough members no answer counts, so the question then awaits correct members too.
   const late = wait && !isPaused && hasLasted(`wait ${wait.number}`, MOMENT_MS) ? wait.awaited : [];
   const lacking = waitingFor.filter((member) => hasLasted(`awaited ${member}`, MOMENT_MS));
@@ -81,12 +86,16 @@ export function presenceAt(seat: Seat): Presence {
   if (absent.filter(isGone).length > spare && hasLasted('pause', patienceMs)) halt = 'absence';
   // Whoever asks from a new device is not reloading the old one.
   if (gone.length > spare && knocks.some(({ replaces = '' }) => gone.includes(replaces))) halt = 'absence';
+  const declined = seats.filter(({ hasDeclined }) => hasDeclined).map(({ member }) => member);
+  if (step === 'break' && declined.length > 0 && new Set([...gone, ...declined]).size > spare)
+    halt = 'refusal';
   if (isPlaying && state.isStopped) halt = 'conflict';
   if (error !== undefined || (isPlaying && state.error !== undefined)) halt = 'error';
   return {
     away,
     checking,
     gone,
+    declined,
     spare,
     awaited: lacking.length > 0 ? lacking : late,
     halt,

@@ -3,6 +3,7 @@
 
 import { fromHex, toHex } from '../../base/bytes.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
+import { PlayerError } from '../player-error.ts';
 
 /** Televisions have old browsers, whose WebCrypto has P-256 and no Ed25519. */
 const CURVE = { name: 'ECDSA', namedCurve: 'P-256' };
@@ -43,7 +44,7 @@ export async function createLink(): Promise<WatchLink> {
 export async function checkCode(code: string): Promise<void> {
   const [, body, , checksum] = CODE.exec(code) ?? [];
   if (body !== undefined && checksum === (await checksumOf(body))) return;
-  throw new Error(
+  throw new PlayerError(
     /^1[0-9a-f]{36}$/.test(code)
       ? 'This link for watching comes from an older page. Ask the player to reload, and to create a new link.'
       : 'This link for watching is damaged. Ask the player for it again.',
@@ -63,7 +64,7 @@ export async function signerOf(link: WatchLink): Promise<(text: string) => Promi
   } catch {
     // Every kind of damage has the same remedy.
   }
-  throw new Error('The stored link is damaged. Turn it off, and create a new one.');
+  throw new PlayerError('The stored link is damaged. Turn it off, and create a new one.');
 }
 
 /** Whether the maker of this code has signed this text. */

@@ -33,6 +33,7 @@ export class Turns {
   readonly #away = new Set<string>();
   /** Who has given an invalid answer, or a wrong share. */
   readonly #excluded = new Set<string>();
+  #computingMsMax = 0;
 
   constructor(steps: Steps) {
     const { members, status } = steps.session.group;
@@ -96,7 +97,11 @@ export class Turns {
   }
 
   async #ask(message: Message, from: readonly string[], patience: number, isNeeded: boolean): Promise<Valid> {
-    const timeoutMs = patience * (TIMEOUT_MS + WORD_MS * message.words);
+    const computingMs = WORD_MS * message.words;
+    // A slow page may still check this message while the others wait for it in a later step.
+    if (computingMs > this.#computingMsMax) this.steps.session.host.show({ computingMs });
+    this.#computingMsMax = Math.max(this.#computingMsMax, computingMs);
+    const timeoutMs = patience * (TIMEOUT_MS + computingMs);
     const limit = this.#isUnanimous ? NO_LIMIT : { timeoutMs };
     const answers = await this.steps.ask(message, from, limit, isNeeded || this.#isUnanimous);
     const valid: Valid = new Map();

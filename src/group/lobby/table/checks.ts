@@ -28,6 +28,14 @@ export interface Consent {
   readonly liarsBefore: number;
 }
 
+/** How a person without a seat must check a list that it is offered. */
+export interface Admission {
+  /** Whether the list is the first, for which all make digits together. */
+  readonly isStart: boolean;
+  /** How many of its other seats the person need not hear. */
+  readonly unheardMax: number;
+}
+
 /** The latest list that the door has shown. */
 export interface DoorList {
   /** The JSON of its last result, or before the first game its `data`. */
@@ -36,6 +44,9 @@ export interface DoorList {
   /** Whether its `unanimousUpTo` or `payloadBytes` differs from this page's, so that this page would never be offered it. */
   readonly hasOtherTerms: boolean;
   readonly isUnanimous: boolean;
+  readonly size: number;
+  /** How many of its seats seem to refuse this person's knock. */
+  readonly refusals: number;
   /** Without how many of its seats it goes on. */
   readonly spare: number;
   readonly isFull: boolean;
@@ -57,14 +68,14 @@ export interface Checks extends Comparisons {
   readonly door: DoorView;
   /** Whether the table seems to have gone on with seats that this member cannot check. */
   readonly isLeftBehind: boolean;
+  /** What more members than may lie have passed to `tell` about the last game. */
+  readonly news: string | undefined;
 }
 
 /** What people compare, as of the status that holds it. */
-export interface Comparisons {
+export interface Comparisons extends Admission {
   /** For the list about which this person is asked, or else for its own knock. */
   readonly own: ShortCode;
-  /** Whether that list is the first, for which all make digits together. */
-  readonly isStart: boolean;
   /** Whether `renew` can bring other digits for the own knock. */
   readonly canRenew: boolean;
   /** Whether this person may have read out other digits for this knock before. */
@@ -86,4 +97,6 @@ export interface CheckCalls {
   seek(typed: string): Promise<string>;
   /** Says that a person without a name waits for the door's list, so that this page asks for it as often as a knocker does. */
   keepAsking(): void;
+  /** Tells the members who have missed the game with this number what its result does not say, in up to 1,000 bytes. */
+  tell(game: number, news: string): void;
 }

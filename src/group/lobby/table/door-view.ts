@@ -6,12 +6,16 @@ import { keyAt, NOBODY, type Sitting, seatOf, thresholdsAt } from './sitting.ts'
 import type { TableStore } from './table-store.ts';
 import { seatNameFor } from './voting.ts';
 
-export function doorViewOf(joining: Joining, store: TableStore): DoorView {
+export function doorViewOf(joining: Joining, store: TableStore, refusals: number): DoorView {
   const { shown, obstacle } = joining;
-  return { obstacle, list: shown && doorListOf(shown, joining, store) };
+  return { obstacle, list: shown && { ...doorListOf(shown, joining, store), refusals } };
 }
 
-function doorListOf(sitting: Sitting, joining: Joining, { typedName, publicKey }: TableStore): DoorList {
+function doorListOf(
+  sitting: Sitting,
+  joining: Joining,
+  { typedName, publicKey }: TableStore,
+): Omit<DoorList, 'refusals'> {
   const { data, result, seats, seatsMax } = sitting;
   const name = seatNameFor(sitting, typedName);
   const { isUnanimous, quorum } = thresholdsAt(sitting);
@@ -20,6 +24,7 @@ function doorListOf(sitting: Sitting, joining: Joining, { typedName, publicKey }
     seatsMax,
     hasOtherTerms: !joining.hasOwnTerms(sitting),
     isUnanimous,
+    size: seats.length,
     spare: seats.length - quorum,
     isFull: seats.filter(({ isLeaving }) => !isLeaving).length >= seatsMax,
     replaces: keyAt(sitting, name) === NOBODY ? undefined : name,

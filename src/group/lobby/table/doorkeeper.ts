@@ -11,6 +11,7 @@ import type { Greeting, Hello, HelloCheck } from './hello.ts';
 import type { Joining } from './joining.ts';
 import type { Leaving } from './leaving.ts';
 import { CONFIRMING_EVERY_MS, type Presence } from './presence.ts';
+import type { Refusals } from './refusals.ts';
 import { type Sitting, seatOf } from './sitting.ts';
 import type { Switching } from './switching.ts';
 import type { Voting } from './voting.ts';
@@ -27,6 +28,7 @@ export interface DoorkeeperParts {
   readonly presence: Presence;
   readonly joining: Joining;
   readonly leaving: Leaving;
+  readonly refusals: Refusals;
   readonly switching: Switching;
   readonly voting: Voting;
   readonly withdrawal: Withdrawal;
@@ -49,10 +51,11 @@ export class Doorkeeper {
 
   /** Says what is due. Called about once a second. */
   async tick(): Promise<void> {
-    const { catchUp, door, withdrawal } = this.#parts;
+    const { catchUp, door, refusals, withdrawal } = this.#parts;
     this.#receipted.clear();
     if (this.#context.store.record.isWithdrawing) withdrawal.tick(door.status()?.connected === true);
     await this.greet();
+    for (const subject of refusals.tick()) await this.#say({ kind: 'refusal', subject });
     catchUp.showNext();
   }
 
@@ -94,10 +97,11 @@ export class Doorkeeper {
   }
 
   async hear(hello: Hello, isAuthentic: HelloCheck): Promise<void> {
-    const { approvals, leaving, presence, withdrawal } = this.#parts;
+    const { approvals, leaving, presence, refusals, withdrawal } = this.#parts;
     const { latest, latestChange, ownSeat, publicKey } = this.#context.store;
     if (hello.publicKey === publicKey) return;
     if (hello.kind === 'receipt') return withdrawal.hear(hello, isAuthentic);
+    if (hello.kind === 'refusal') return refusals.hear(hello, isAuthentic);
     if (latest === undefined || latestChange === undefined) return;
     await leaving.hear(hello, isAuthentic);
     if (await leaving.mayAnswer(hello, isAuthentic)) this.#showWhatIsAsked(hello, latestChange);

@@ -11,10 +11,19 @@ import type { ClientKey } from '../../../keys/key.ts';
 import { verifySignature } from '../../../keys/platform-crypto.ts';
 import { signWith } from '../../../keys/sign.ts';
 import { derive, type Invitation } from '../invitation.ts';
-import { type Holder, readHolder, writeHolder } from './sitting.ts';
+import { type Holder, readHolder, readText, writeHolder, writeText } from './sitting.ts';
 
-/** The first byte of a hello. Version 0.11.0 knows only 1, and ignores 3 to 5. */
-const KINDS = { knock: 1, request: 1, progress: 1, farewell: 3, receipt: 4, confirming: 5 } as const;
+/** The first byte of a hello. A page ignores those that it does not know. */
+const KINDS = {
+  knock: 1,
+  request: 1,
+  progress: 1,
+  farewell: 3,
+  receipt: 4,
+  confirming: 5,
+  refusal: 7,
+} as const;
+const REFUSAL_VERSION = 1;
 /** With the longest name. */
 const HELLO_BYTES_MAX = 231;
 
@@ -36,13 +45,15 @@ export type Greeting =
       readonly isFinal: boolean;
     }
   /** The sender's person is being asked about a list. */
-  | { readonly kind: 'confirming'; readonly listNumber: number };
+  | { readonly kind: 'confirming'; readonly listNumber: number }
+  /** The sender's person has said no to the knock with this code, or to the list with this id. */
+  | { readonly kind: 'refusal'; readonly subject: string };
 
 /** A greeting, and the key that claims to have signed it. */
 export type Hello = Greeting & { readonly publicKey: string };
 
 /** Verifies a hello. Resolves to false without a check if the bound for this purpose is reached. */
-export type HelloCheck = (purpose: 'stranger' | 'known' | 'presence') => Promise<boolean>;
+export type HelloCheck = (purpose: 'stranger' | 'known' | 'presence' | 'refusal') => Promise<boolean>;
 
 /** What a newcomer reads out. A forger must match a given code, so 80 bits suffice. */
 export function codeOf({ id }: Invitation, knock: Holder): string {
@@ -76,6 +87,9 @@ function writeHello(hello: Hello): ByteWriter {
       return writeKey(hello.leaver).u8(Number(hello.isFinal));
     case 'confirming':
       return writeKey(publicKey).u32(hello.listNumber);
+    case 'refusal':
+      writer.u8(REFUSAL_VERSION);
+      return writeText(writeKey(publicKey), hello.subject);
   }
 }
 
@@ -101,6 +115,9 @@ function readHello(reader: ByteReader): Hello | undefined {
     }
     case KINDS.confirming:
       return { kind: 'confirming', publicKey: readKey(), listNumber: reader.u32() };
+    case KINDS.refusal:
+      if (reader.u8() !== REFUSAL_VERSION) return undefined;
+      return { kind: 'refusal', publicKey: readKey(), subject: readText(reader) };
     default:
       return undefined;
   }

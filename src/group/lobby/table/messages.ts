@@ -5,7 +5,7 @@ import { ByteReader } from '../../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../../base/codec/byte-writer.ts';
 import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
 import { RESERVED_PREFIX } from '../../../node/calls/reserved.ts';
-import { type Holder, readHolder, readList, writeHolder } from './sitting.ts';
+import { type Holder, readHolder, readList, readText, writeHolder, writeText } from './sitting.ts';
 
 /** This many of the longest votes fit the smallest `payloadBytes`. */
 export const VOTES_MAX = 6;
@@ -13,7 +13,7 @@ export const VOTES_MAX = 6;
 const FORMAT = 0x85;
 const VERSION = 1;
 const HASH_BYTES = 32;
-const KINDS = ['votes', 'farewell', 'answer', 'choice', 'begin', 'returned', 'signed'] as const;
+const KINDS = ['votes', 'farewell', 'answer', 'choice', 'begin', 'returned', 'signed', 'news'] as const;
 
 export type TableMessage =
   /** Replaces the sender's votes. */
@@ -27,7 +27,9 @@ export type TableMessage =
   /** The hash of what the sender's rules have returned. */
   | { readonly kind: 'returned'; readonly hash: string }
   /** The sender's signature of the next sitting. */
-  | { readonly kind: 'signed'; readonly signature: Uint8Array };
+  | { readonly kind: 'signed'; readonly signature: Uint8Array }
+  /** What the sender's screens say of the last game. It changes nothing in the tally. */
+  | { readonly kind: 'news'; readonly text: string };
 
 export function encodeTableMessage(message: TableMessage): Uint8Array {
   const writer = new ByteWriter().raw(RESERVED_PREFIX).u8(FORMAT).u8(VERSION);
@@ -39,6 +41,7 @@ export function encodeTableMessage(message: TableMessage): Uint8Array {
   else if (message.kind === 'choice') writer.u8(Number(message.plays));
   else if (message.kind === 'returned') writer.raw(fromHex(message.hash) as Uint8Array);
   else if (message.kind === 'signed') writer.raw(message.signature);
+  else if (message.kind === 'news') writeText(writer, message.text);
   return writer.take();
 }
 
@@ -66,6 +69,8 @@ function readBody(reader: ByteReader): TableMessage | undefined {
       return { kind, hash: toHex(reader.view(HASH_BYTES)) };
     case 'signed':
       return { kind, signature: reader.copy(SIGNATURE_BYTES) };
+    case 'news':
+      return { kind, text: readText(reader) };
     default:
       return kind && { kind };
   }

@@ -8,19 +8,8 @@
  * - Nothing here differs between engines. So the test for names that read alike is left to the voters.
  */
 
-import { bytesEqual } from '../../../base/bytes.ts';
 import type { Invitation } from '../invitation.ts';
-import {
-  encodeSitting,
-  firstSitting,
-  type Holder,
-  keyAt,
-  listIdOf,
-  NOBODY,
-  type Sitting,
-  seatOf,
-  thresholdsAt,
-} from './sitting.ts';
+import { type Holder, keyAt, listIdOf, NOBODY, type Sitting, seatOf, thresholdsAt } from './sitting.ts';
 
 /** What the seats of a sitting have said, by their names. */
 export interface Said {
@@ -70,21 +59,8 @@ function canDoWithoutNewcomers(last: Sitting, said: Said, seats: readonly Holder
 }
 
 /** How many of `n` keys have taken part before, at least, in any list but the first. */
-function provenMin(sitting: Sitting, n: number): number {
+export function provenMin(sitting: Sitting, n: number): number {
   return Math.min(n - 1, thresholdsAt(sitting, n).quorum);
-}
-
-/**
- * Whether a true change of seats can bring in this key like that. A list with a past needs seats that have taken part, and their
- * people know whether they have. So a liar cannot get everybody to accept one invented result, with equal fingerprints.
- */
-export function couldAdmit(sitting: Sitting, publicKey: string): boolean {
-  const { seats, seatsMax, number } = sitting;
-  if (number === 1)
-    return bytesEqual(encodeSitting(sitting), encodeSitting(firstSitting(sitting, seatsMax, sitting)));
-  const own = seatOf(sitting, publicKey);
-  const proven = seats.filter(({ isAwaited }) => !isAwaited).length;
-  return own?.isAwaited === true && !own.isLeaving && proven >= provenMin(sitting, seats.length);
 }
 
 function hasTakenPart(last: Sitting, { speakers }: Said, { publicKey }: Holder): boolean {

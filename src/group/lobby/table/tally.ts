@@ -39,6 +39,8 @@ export class Tally implements Said {
   players: readonly string[] | undefined;
   /** The hash of the game's result, once it is final. */
   resultHash: string | undefined;
+  /** The first news of each seat. */
+  readonly #news = new Map<string, string>();
   readonly #sitting: Sitting;
   readonly #memberOf: (name: string) => string;
   readonly #quorum: number;
@@ -73,6 +75,13 @@ export class Tally implements Said {
     return this.#sitting.seats.some(({ name }) => this.isGoing(name));
   }
 
+  /** What a correct member, among others, has said of the last game. */
+  get news(): string | undefined {
+    const texts = [...this.#news.values()];
+    const { liars } = thresholdsAt(this.#sitting);
+    return texts.find((text) => texts.filter((other) => other === text).length > liars);
+  }
+
   votersFor({ name, publicKey }: Holder): string[] {
     return [...this.votes].flatMap(([voter, votes]) => (votes.get(name) === publicKey ? [voter] : []));
   }
@@ -87,7 +96,9 @@ export class Tally implements Said {
     const name = this.#sitting.seats[at]?.name as string;
     if (message.kind === 'signed' && !this.signatures.some((one) => one.at === at))
       this.signatures.push({ at, signature: message.signature });
-    if (this.isOver) return;
+    if (message.kind === 'news' && !this.#news.has(name)) this.#news.set(name, message.text);
+    // A member that does not know this kind must count the same speakers.
+    if (this.isOver || message.kind === 'news') return;
     this.speakers.add(name);
     if (message.kind === 'votes') this.#takeVotes(name, message.votes);
     else if (message.kind === 'farewell') this.#takeFarewell(name);

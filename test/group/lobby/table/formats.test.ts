@@ -158,6 +158,7 @@ test.each([
     `04${key.publicKey}00000007${'ab'.repeat(32)}01`,
   ],
   [{ kind: 'confirming', listNumber: 7 }, `05${key.publicKey}00000007`],
+  [{ kind: 'refusal', subject: 'SR0Q' }, `0701${key.publicKey}000453523051`],
 ])(
   'the hello %o has these bytes and their signature, and no other bytes read as it',
   async (greeting, hex) => {
@@ -172,6 +173,15 @@ test.each([
     }
   },
 );
+
+test('news has these bytes', () => {
+  const [message, prefix] = [
+    { kind: 'news', text: '{}' },
+    toHex(encodeTableMessage({ kind: 'begin' })).slice(0, -2),
+  ];
+  expect(toHex(encodeTableMessage(message))).toBe(`${prefix}0800027b7d`);
+  expect(decodeTableMessage(fromHex(`${prefix}0800027b7d`))).toEqual(message);
+});
 
 test("Node's own hash gives the fingerprint as the format page says", () => {
   const encoded = encodeCertificate({ sitting, signatures: [] }).subarray(0, -1);

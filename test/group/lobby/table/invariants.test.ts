@@ -1,6 +1,7 @@
 // The parts of a table that need no group: the tally, the seats that follow from it, certificates, results and the door's bounds.
 import { describe, expect, test } from 'vitest';
 import { invitationOf } from '../../../../src/group/lobby/invitation.ts';
+import { admissionTo } from '../../../../src/group/lobby/table/admission.ts';
 import { CatchUp } from '../../../../src/group/lobby/table/catch-up.ts';
 import { follows, statementOf } from '../../../../src/group/lobby/table/certificate.ts';
 import { Confirmation } from '../../../../src/group/lobby/table/confirmation.ts';
@@ -8,7 +9,7 @@ import { Door } from '../../../../src/group/lobby/table/door.ts';
 import { Knocks } from '../../../../src/group/lobby/table/knocks.ts';
 import { Leaving } from '../../../../src/group/lobby/table/leaving.ts';
 import { encodeResult } from '../../../../src/group/lobby/table/result.ts';
-import { couldAdmit, successorOf } from '../../../../src/group/lobby/table/seating.ts';
+import { successorOf } from '../../../../src/group/lobby/table/seating.ts';
 import { firstSitting, isWeaker, NOBODY } from '../../../../src/group/lobby/table/sitting.ts';
 import { keptAfter } from '../../../../src/group/lobby/table/switching.ts';
 import { TableStore } from '../../../../src/group/lobby/table/table-store.ts';
@@ -122,12 +123,38 @@ describe('seats', () => {
       const first = sittingOf('abcdefghij'.slice(0, n));
       const offeredTo = (awaited) => {
         const seats = first.seats.map((seat, at) => ({ ...seat, isAwaited: at < awaited }));
-        return seats.filter(({ publicKey }) => couldAdmit({ ...first, number: 2, seats }, publicKey)).length;
+        return seats.filter(({ publicKey }) => admissionTo({}, { ...first, number: 2, seats }, publicKey))
+          .length;
       };
       const counts = first.seats.map((_, at) => offeredTo(at + 1));
       expect(Math.max(...counts)).toBe(Math.max(1, Math.floor((n - 1) / 3)));
     },
   );
+
+  test.each([
+    [3, 0],
+    [4, 1],
+    [6, 1],
+    [7, 2],
+    [11, 3],
+  ])('a newcomer at a list of %i may leave out %i, and nobody at a first list', (n, unheardMax) => {
+    const { seats, ...rest } = sittingOf('abcdefghijk'.slice(0, n));
+    const [host, own] = [seats[0].publicKey, seats[1].publicKey];
+    const later = { ...rest, number: 2, seats: seats.map((seat, at) => ({ ...seat, isAwaited: at === 1 })) };
+    expect(admissionTo({ host }, later, own)).toEqual({ isStart: false, unheardMax });
+    const first = firstSitting(later, 12, later);
+    expect(admissionTo({ host }, first, own)).toEqual({ isStart: true, unheardMax: 0 });
+    expect(admissionTo({ host: own }, first, own)).toBeUndefined();
+  });
+
+  test('news counts once more seats than may lie have sent it, and makes no seat a speaker', () => {
+    const tally = new Tally(sittingOf('abcd'), (name) => name);
+    for (const text of ['false', 'false', 'true']) tally.take(0, { kind: 'news', text });
+    tally.take(1, { kind: 'news', text: 'true' });
+    expect(tally.news).toBeUndefined();
+    tally.take(2, { kind: 'news', text: 'true' });
+    expect([tally.news, tally.speakers.size]).toEqual(['true', 0]);
+  });
 
   test('no list gets two names with the same member, which would define no group', () => {
     const { say, next } = breakOf('abcdefg', 32, (name) => name.replace(/[yz]/, 'g'));

@@ -8,9 +8,10 @@
  * - Nothing else at the table waits for digits.
  */
 
+import { admissionTo } from '../admission.ts';
 import type { Approvals } from '../approvals.ts';
 import type { Certificate } from '../certificate.ts';
-import type { Comparisons, ShortCode } from '../checks.ts';
+import type { Admission, Comparisons, ShortCode } from '../checks.ts';
 import type { Confirmation } from '../confirmation.ts';
 import { consentAt } from '../consent.ts';
 import type { TableContext } from '../context.ts';
@@ -24,6 +25,8 @@ import { decodeCodeMessage, subjectOf } from './messages.ts';
 import { OwnKnock } from './own-knock.ts';
 
 const SEED_BYTES = 32;
+/** Liars may have signed a member's list that it has not accepted. If it vouched for that, a newcomer could leave out an invented seat. */
+const OF_MEMBER: Admission = { isStart: false, unheardMax: 0 };
 
 export interface ShortCodeParts {
   readonly door: Door;
@@ -65,7 +68,7 @@ export class ShortCodes {
     const offered = this.#parts.confirmation.offer?.sitting;
     return {
       own: this.#ownCode(),
-      isStart: offered !== undefined && this.#isStart(offered),
+      ...this.#admission,
       canRenew: this.#isKnocking && this.#ownKnock.canRenew,
       isRenewed: store.ownSeat === undefined && this.#attempts.countIn(this.#era) > 1,
       knocks: Object.fromEntries(knocks.map(([code, knock]) => [code, this.#codeOfKnock(knock)])),
@@ -124,7 +127,7 @@ export class ShortCodes {
   #agendaWithoutSeat(): Agenda {
     const { era, attemptsMax, attempt, topics } = this.#ownKnock;
     const list = this.#parts.confirmation.offer?.sitting;
-    if (list !== undefined && this.#isStart(list)) {
+    if (list !== undefined && this.#admission.isStart) {
       const subject = subjectOf(this.#idOf(list));
       return { era, attemptsMax: 1, topics: [{ subject, list }], awaited: [subject], served: [] };
     }
@@ -143,7 +146,7 @@ export class ShortCodes {
   }
 
   #codeOfList(list: Sitting): ShortCode {
-    if (this.#isStart(list)) return this.#exchange.codeAt(subjectOf(this.#idOf(list)));
+    if (this.#admission.isStart) return this.#exchange.codeAt(subjectOf(this.#idOf(list)));
     const knock = this.#ownKnock;
     if (knock.attempt === undefined || !knock.vouchesFor(list)) return NO_CODE;
     const code = this.#exchange.codeAt(knock.attempt.subject);
@@ -165,9 +168,11 @@ export class ShortCodes {
     return ofKnock ?? this.#attempts.at(subjectOf(this.#era));
   }
 
-  /** Anybody with the link can offer a first list, but only the host leads. */
-  #isStart({ number, seats }: Sitting): boolean {
-    return number === 1 && seats[0]?.publicKey === this.#context.invitation.host;
+  /** Of the list about which this person is asked. */
+  get #admission(): Admission {
+    const { invitation, store } = this.#context;
+    const list = store.ownSeat === undefined ? this.#parts.confirmation.offer?.sitting : undefined;
+    return (list && admissionTo(invitation, list, store.publicKey)) ?? OF_MEMBER;
   }
 
   get #arrivals(): readonly Holder[] {

@@ -1,0 +1,19 @@
+// What the page says when the table has fewer players than the game needs, or a vote would leave fewer.
+import type { Seat } from '../table/seat.ts';
+import { countOf, fewOf } from './words.ts';
+
+/** How many seats stay without `going`. This player's earlier votes count as successful. */
+export function countWithout(seat: Seat, going: readonly string[]): number {
+  const { seats, member = '' } = seat.status();
+  const stays = (one: (typeof seats)[number]): boolean =>
+    !one.isLeaving && !going.includes(one.member) && !one.against.includes(member);
+  return seats.filter(stays).length;
+}
+
+/** Empty if enough players are left without `going`. */
+export function shortageWithout(seat: Seat, going: readonly string[]): string {
+  const [count, { playersMin }] = [countWithout(seat, going), seat.terms];
+  if (count >= playersMin) return '';
+  const start = going.length === 0 ? 'The table' : `Without ${fewOf(seat, going)}, the table`;
+  return `${start} has ${countOf(count, 'player')}, and a game needs ${playersMin}.`;
+}

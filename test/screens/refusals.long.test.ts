@@ -1,0 +1,154 @@
+// Whole pages in virtual time: players say no to a knock or to a list, and the others learn of it.
+import { expect, test } from 'vitest';
+import { keyNamed } from '../../src/keys/key.ts';
+import { Pages, textOf } from './pages.ts';
+
+const NAMES = ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve', 'Gus', 'Hal'];
+const REFUSED = /The players seem to have said no, so you get no seat/;
+
+async function inBreak(count) {
+  const evening = new Pages();
+  const pages = await evening.start(NAMES.slice(0, count));
+  await evening.finishGame(pages);
+  return { evening, pages, fred: await evening.page('Fred').open('Fred') };
+}
+
+async function reload(page) {
+  page.close();
+  await page.open();
+}
+
+test.each([
+  [2, 1],
+  [4, 2],
+  [7, 3],
+])('at a table of %i, a latecomer reads of its refusal once %i have said no', async (count, needed) => {
+  const { evening, pages, fred } = await inBreak(count);
+  for (const page of pages.slice(0, needed)) {
+    await evening.pass(5_000);
+    expect(fred.text).not.toMatch(REFUSED);
+    await page.tap(/^No: refuse Fred/);
+    expect(page.cards).toEqual([]);
+  }
+  await fred.reads(REFUSED);
+  expect(fred.status).toMatchObject({ state: 'knocking', isRefused: true });
+  await pages.at(-1).reads(/said no, so too few are left to agree/);
+  await evening.finishGame(pages);
+  await reload(fred);
+  await fred.reads(REFUSED);
+  expect(pages[0].cards).toEqual([]);
+  await fred.tap(/^Leave$/);
+  await fred.reads(/You have left/);
+});
+
+test('one No keeps nobody out whom enough others let in, and that page still has the digits', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  const [anna, ...others] = pages;
+  await anna.tap(/^No: refuse Fred/);
+  await fred.reads(/You need 3 of the 4 players to let you in, and 1 seems to have said no/);
+  const [digits] = /\d{3} \d{3}/.exec(fred.text);
+  for (const page of others) await page.tap(/^Same digits: let Fred in/);
+  await anna.reads(new RegExp(`Fred is checking.*${digits}`));
+  await fred.tap(/^Yes to both/);
+  await evening.until(() => fred.status.state === 'break');
+});
+
+test('a No takes back a vote, and a reload takes back a No', async () => {
+  const { evening, pages, fred } = await inBreak(2);
+  const [anna, ben] = pages;
+  await anna.tap(/^Same digits/);
+  await evening.until(() => ben.status.knocks[0].approvedBy.length === 1);
+  await anna.tap(/^No: refuse Fred/);
+  await evening.until(() => ben.status.knocks[0].approvedBy.length === 0);
+  await ben.tap(/^Same digits/);
+  await fred.reads(REFUSED);
+  await reload(anna);
+  await fred.reads(/Once the players have let you in/);
+  await anna.tap(/^Same digits/);
+  await fred.tap(/^Yes to both/);
+});
+
+test('refusals of strangers count for nothing, and replayed ones end no knock', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  await evening.until(() => fred.status.code);
+  const refusal = { kind: 'refusal', subject: fred.status.code };
+  let keys = ['one', 'two', 'three'].map((name) => keyNamed(name));
+  const own = await Promise.all(pages.map(({ device }) => evening.keyOf(device)));
+  keys.push(...own.map(({ publicKey }) => ({ ...keys[0], publicKey })));
+  (function repeat() {
+    for (const key of keys) void evening.door.greet(key, refusal);
+    evening.world.after(2_000, repeat);
+  })();
+  await evening.pass(10_000);
+  expect(fred.text).not.toContain('said no');
+  keys = own;
+  await fred.reads(REFUSED);
+  expect(fred.text).toMatch(/Read \d{3} \d{3} to the table/);
+  for (const page of pages.slice(1)) await page.tap(/^Same digits: let Fred in/);
+  await fred.tap(/^Yes to both/);
+  await evening.until(() => fred.status.state === 'break');
+});
+
+test('refused knocks leave their places to others', async () => {
+  const evening = new Pages();
+  const [anna] = await evening.start(['Anna', 'Ben']);
+  const keys = Array.from({ length: 16 }, (_, at) => keyNamed(`stranger ${at}`));
+  (function knock() {
+    for (const key of keys) void evening.door.greet(key, { kind: 'knock', name: 'Nobody' });
+    evening.world.after(1_000, knock);
+  })();
+  await evening.until(() => anna.status.knocks.length === 16);
+  const fred = await evening.page('Fred').open('Fred');
+  await fred.reads(/If they are here, compare the long code/);
+  for (const { code } of anna.status.knocks) await evening.wait(anna.seat.refuse(code));
+  await evening.pass(3_000);
+  expect(anna.status.knocks.map(({ name }) => name)).toEqual(['Fred']);
+  await evening.wait(anna.seat.refuse(fred.status.code));
+  await fred.reads(REFUSED);
+  await expect(evening.wait(anna.seat.refuse('short'))).rejects.toMatchObject({ code: 'ERR_USAGE' });
+  await expect(evening.wait(fred.seat.refuse(fred.status.code))).rejects.toMatchObject({ code: 'ERR_USAGE' });
+});
+
+test('a fifth knock is led to the long code, and is not told that the players are away', async () => {
+  const { evening, pages, fred } = await inBreak(2);
+  let last = fred;
+  for (const name of ['Gus', 'Hal', 'Ida', 'Jo']) {
+    await last.reads(/Read \d{3} \d{3}/);
+    last.close();
+    last = await evening.page(name).open(name);
+  }
+  await last.tap(/^Compare the long code/);
+  expect(last.text).not.toContain('no answer from');
+  for (const page of pages) {
+    expect(page.cards.map(textOf)).toEqual([expect.stringContaining('Jo asks to join')]);
+    await page.tap(/^Compare the long code/);
+    await page.tap(/^Same code: let Jo in/);
+  }
+  await last.reads(/Check before you play/);
+});
+
+test('the others learn that a player has said no to a weaker table, until that player says yes', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  const [anna, ben, cleo, dan] = pages;
+  fred.close();
+  await evening.wait(anna.seat.leave());
+  await ben.tap(/^No$/);
+  await ben.reads(/You have said no to these players.*Try again/);
+  for (const page of [cleo, dan]) await page.tap(/^Yes: go on/);
+  for (const page of [cleo, dan])
+    await page.reads(/Ben has said no to this list of players.*Open a new table/);
+  await reload(ben);
+  await ben.tap(/^Yes: go on/);
+  await ben.reads(/Play again/);
+  await evening.finishGame([ben, cleo, dan]);
+  expect(cleo.text).not.toContain('said no');
+});
+
+test('the others learn that a newcomer has said no to the list, and an ordinary table goes on', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  for (const page of pages.slice(1)) await page.tap(/^Same digits: let Fred in/);
+  await fred.tap(/^No$/);
+  await pages[0].reads(/Play again without Fred.*Fred ?has said no/);
+  expect(pages[0].control(/^Open a new table/)).toBeUndefined();
+  await evening.finishGame(pages);
+});
