@@ -45,4 +45,4 @@ const options: RehearseOptions = { shuffle: (nth: number) => (nth === 1 ? [2, 0]
 export const result: Promise<GameResult> = rehearse((group) => runGame(group, { number: 1, players: group.members }, play, ({ move }) => move?.answer?.(0)), options).then(({ result }) => result);
 
 type Figures = ReturnType<Relay['stats']> & { readonly receivedMessages: number; readonly receivedPackets: number };
-export const figures = (relay: Relay): Figures => relay.stats<Figures>();
+export const figures = (relay: Relay): Figures => relay.stats();
