@@ -1,7 +1,8 @@
 // The time from the start of a game of five to its first move. Members are 25 ms apart in virtual time, which also advances by the
 // processor time that each takes here to make and check its messages.
+
 import { randomBytes } from 'node:crypto';
-import { REHEARSAL } from '../../dist/group/member/rehearsed.js';
+import { withInner } from '../../dist/lab/rehearse/copies.js';
 import { GroupWorld } from '../../dist/lab/virtual/group-world.js';
 import { runGame } from '../../dist/screens/game/run-game.js';
 import { patchedCopy } from '../../scripts/lab/patched-copy.mjs';
@@ -68,7 +69,7 @@ export async function firstMoveTimer() {
     const startMs = world.nowMs;
     const games = members.map(({ group }) =>
       runGame(
-        { ...group, [REHEARSAL]: rehearsed },
+        withInner(group, { rehearsal: rehearsed }),
         { number: 1, players: group.members },
         (...given) => playWithSecrets(...given, rules, Charged),
         () => undefined,

@@ -16,7 +16,7 @@ const { outputFiles } = await build({
   write: false,
 });
 const { playDice, TURNS } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
-const { ASK } = await importBuilt(ROOT, 'group/ask/ask.js');
+const { withAsk } = await importBuilt(ROOT, 'lab/rehearse/copies.js');
 const { runGame } = await importBuilt(ROOT, 'screens/game/run-game.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/virtual/group-world.js');
 
@@ -38,10 +38,10 @@ const SIX = Uint8Array.from({ length: 32 }, (_, at) => (at === 3 ? 6 : 0));
 const players = world.names.slice(0, 4);
 
 function play({ group }) {
-  const ask = async (topic, options) => ({ ...(await group[ASK](topic, options)), random: SIX });
+  const rollSix = async (topic, options, ask) => ({ ...(await ask(topic, options)), random: SIX });
   const gather = isChecked ? group.gather : async () => ({ contributions: [] });
   const person = ({ view, move }) => move?.answer?.(view.turn.pot === 0 ? 'roll' : 'hold');
-  return runGame({ ...group, [ASK]: ask, gather }, { number: 1, players }, playDice, person);
+  return runGame(withAsk({ ...group, gather }, rollSix), { number: 1, players }, playDice, person);
 }
 
 const leftBytes = () => members[0].group.status().quota.leftBytes;

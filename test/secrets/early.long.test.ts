@@ -1,7 +1,8 @@
 // A secret move that has counted before it was ordered, and a power loss before its question closes.
+
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { REHEARSAL } from '../../src/group/member/rehearsed.ts';
+import { withInner } from '../../src/lab/rehearse/copies.ts';
 import { withSecrets } from '../../src/secrets.ts';
 import { variants } from '../kit/runs.ts';
 import { tableOf } from '../screens/game/early/table.ts';
@@ -23,7 +24,7 @@ async function votedEarly(n) {
     life.opened = await secrets.reveal(moves.values());
     return {};
   });
-  const table = await tableOf(n, (game, group) => play({ ...group, [REHEARSAL]: rehearsed }, game), {
+  const table = await tableOf(n, (game, group) => play(withInner(group, { rehearsal: rehearsed }), game), {
     payloadBytes: 3_000,
   });
   const { world, pages } = table;

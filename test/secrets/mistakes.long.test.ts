@@ -1,7 +1,8 @@
 // Mistakes of authors and odd answers of liars, which must neither hang a game nor blame a correct member.
+
 import { expect, test } from 'vitest';
-import { ASK } from '../../src/group/ask/ask.ts';
-import { REHEARSAL } from '../../src/group/member/rehearsed.ts';
+import { INNER } from '../../src/group/ask/inner.ts';
+import { withAsk, withInner } from '../../src/lab/rehearse/copies.ts';
 import { intercepting } from '../../src/lab/rehearse/liar.ts';
 import { rehearse } from '../../src/rehearse.ts';
 import { runGame } from '../../src/screens/game/run-game.ts';
@@ -11,11 +12,10 @@ import { played, stepping, table } from './kit.ts';
 const deal = async (secrets) => (await secrets.reveal(await secrets.shuffle([1, 2, 3, 4]))).sort();
 
 /** A `wrap` in which `name` changes the options of its questions of this kind. */
-const changing = (name, kind, change) => (group) => ({
-  ...group,
-  [ASK]: (topic, options) =>
-    group[ASK](topic, group.name === name && topic.includes(` ${kind} `) ? change(options) : options),
-});
+const changing = (name, kind, change) => (group) =>
+  withAsk(group, (topic, options, ask) =>
+    ask(topic, group.name === name && topic.includes(` ${kind} `) ? change(options) : options),
+  );
 
 test('an opening that cannot get enough deals is called off', async () => {
   const withheld = (options) => intercepting(options, async () => {});
@@ -39,7 +39,7 @@ test('choices that differ between members make nobody a cheat', async () => {
   }
   await expect(played(rules, { ...table(2), person })).rejects.toMatchObject({ code: 'parted' });
   // A page does not compare the calls.
-  const wrap = (group) => ({ ...group, [REHEARSAL]: { ...group[REHEARSAL], compare() {} } });
+  const wrap = (group) => withInner(group, { rehearsal: { ...group[INNER].rehearsal, compare() {} } });
   await expect(played(rules, { ...table(2), person, wrap, withinMs: 10_000 })).rejects.toMatchObject({
     code: 'endless',
   });

@@ -1,6 +1,7 @@
 // What liars and curious members can and cannot do, beside forging proofs.
+
 import { expect, test } from 'vitest';
-import { ASK } from '../../src/group/ask/ask.ts';
+import { withAsk } from '../../src/lab/rehearse/copies.ts';
 import { rehearse } from '../../src/rehearse.ts';
 import { startGame } from '../../src/screens/game/run-game.ts';
 import { Cards } from '../../src/secrets/calls/cards.ts';
@@ -143,12 +144,12 @@ test.each(['never', 'after its answer'])(
       const held = [];
       const broadcast = async (...call) =>
         / shuffle \w+ \d/.test(call[1]?.idempotencyKey) ? held.push(call) : group.broadcast(...call);
-      async function ask(topic, options) {
-        const result = await group[ASK](topic, options);
+      async function askFirst(topic, options, ask) {
+        const result = await ask(topic, options);
         if (when !== 'never') for (const call of held.splice(0)) await group.broadcast(...call);
         return result;
       }
-      return { ...group, broadcast, [ASK]: ask };
+      return withAsk({ ...group, broadcast }, askFirst);
     }
     const rules = async (secrets) => (await secrets.reveal(await secrets.shuffle([1, 2, 3, 4]))).sort();
     expect(await playedWith(rules, { ...table(4), bens: Steps, wrap })).toEqual({

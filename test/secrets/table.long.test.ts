@@ -1,9 +1,9 @@
 // Whole pages with real seats play a game with secrets, in virtual time.
+
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { ASK } from '../../src/group/ask/ask.ts';
-import { REHEARSAL } from '../../src/group/member/rehearsed.ts';
+import { withAsk, withInner } from '../../src/lab/rehearse/copies.ts';
 import { Steps } from '../../src/secrets/steps/steps.ts';
 import { playWithSecrets } from '../../src/secrets/with-secrets.ts';
 import { Pages } from '../screens/pages.ts';
@@ -21,7 +21,7 @@ function eveningWith(change = () => ({}), cards = undefined) {
     const { name } = evening.all.find(({ seat }) => seat?.status().member === real.name);
     const { Kind = Steps, group = real } = change(name, real) ?? {};
     return playWithSecrets(
-      { ...group, [REHEARSAL]: withoutPauses(() => randomBytes(32)) },
+      withInner(group, { rehearsal: withoutPauses(() => randomBytes(32)) }),
       game,
       rules,
       Kind,
@@ -46,7 +46,7 @@ async function reload(page) {
 
 test('a page that closes at the start has the game called off, and the others play on without it', async () => {
   const evening = eveningWith(
-    (name, group) => name === 'Eve' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
+    (name, group) => name === 'Eve' && { group: withAsk(group, () => new Promise(() => {})) },
   );
   const [anna, ...others] = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve']);
   await anna.reads(/Preparing the game… Waiting for Eve/);
@@ -66,7 +66,7 @@ test('a page that closes at the start has the game called off, and the others pl
 
 test('a player whose absence has called a game off reads the same news on its return', async () => {
   const evening = eveningWith(
-    (name, group) => name === 'Eve' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
+    (name, group) => name === 'Eve' && { group: withAsk(group, () => new Promise(() => {})) },
   );
   const pages = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve']);
   const [anna, eve] = [pages[0], pages[4]];
@@ -79,7 +79,7 @@ test('a player whose absence has called a game off reads the same news on its re
 
 test('a connected page that takes no part in the opening, beside a closed one, stalls an ordinary table', async () => {
   const evening = eveningWith(
-    (name, group) => name === 'Ben' && { group: { ...group, [ASK]: () => new Promise(() => {}) } },
+    (name, group) => name === 'Ben' && { group: withAsk(group, () => new Promise(() => {})) },
   );
   const [anna, , , dan] = await begin(evening, ['Anna', 'Ben', 'Cleo', 'Dan']);
   await anna.reads(/Preparing the game/);

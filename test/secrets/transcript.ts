@@ -1,7 +1,7 @@
 // Plays the tour between two members with fixed keys and seeds, and writes down what they send.
 
-import { REHEARSAL } from '../../src/group/member/rehearsed.ts';
 import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { withInner } from '../../src/lab/rehearse/copies.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { startGame } from '../../src/screens/game/run-game.ts';
 import { Steps } from '../../src/secrets/steps/steps.ts';
@@ -46,11 +46,10 @@ export async function transcriptOf({ spoils }) {
         transcript.pieceHeaders[sending.idempotencyKey] = hex(payload.subarray(0, 35));
       return group.broadcast(payload, sending);
     }
-    const rehearsed = {
-      ...group,
-      broadcast,
-      [REHEARSAL]: withoutPauses(() => new Uint8Array(32).fill(3 + id)),
-    };
+    const rehearsed = withInner(
+      { ...group, broadcast },
+      { rehearsal: withoutPauses(() => new Uint8Array(32).fill(3 + id)) },
+    );
     const play = (...given) => playWithSecrets(...given, rules, Recording);
     await startGame(rehearsed, { number: 7, players: names }, play, saboteur).result;
   }

@@ -46,13 +46,13 @@ export class ResultQueue {
 
   /**
    * Settles like `work`, once it is its turn. The refusal of an open round follows all closed ones; other errors do not wait.
-   * `early` may resolve to the same result before the close, and never rejects.
+   * `early` may resolve to the same result, without an index, before the close, and never rejects.
    */
-  async inTurn<Result extends { readonly index: number }>(
+  async inTurn<Result extends { readonly index: number }, Early = never>(
     work: Promise<Result>,
     closedAt: WaitingCall['closedAt'],
-    early?: Promise<Result>,
-  ): Promise<Result> {
+    early?: Promise<Early>,
+  ): Promise<Result | Early> {
     const call: WaitingCall = { closedAt };
     this.#calls.add(call);
     const ordered = work.then(async (result) => {

@@ -1,7 +1,4 @@
-/** What a group of `rehearse` offers to `quorumcast/secrets`. The two are bundled apart, so they meet through a registered symbol. */
-
-/** No group of `joinGroup`, a lobby or a table has this key. */
-export const REHEARSAL: unique symbol = Symbol.for('quorumcast.rehearsal');
+/** What a group of `rehearse` offers to `assertSame` and to `quorumcast/secrets`, in its `Inner`. */
 
 /** A call of the rules that consists of several questions and messages. */
 export interface WatchedCall<Result> {
@@ -15,6 +12,8 @@ export interface WatchedCall<Result> {
 }
 
 export interface Rehearsed {
+  /** Learns the state behind the next `gather`. */
+  onState(state: unknown): void;
   /** 32 bytes that the seed of the run decides. */
   randomBytes(): Uint8Array;
   /** The order that the test has chosen for a game's nth shuffle: a permutation of the indexes below `length`. */

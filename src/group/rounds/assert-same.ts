@@ -7,6 +7,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { visible } from '../../base/visible.ts';
+import { findInner } from '../ask/inner.ts';
 import { checkRoundTopic } from '../books/round-calls.ts';
 import type { Group } from '../member/types.ts';
 import { encodeState } from './state-encoding.ts';
@@ -15,9 +16,6 @@ export const TOPIC_PREFIX = 'quorumcast/same ';
 /** What the prefix leaves of a topic of `gather`. */
 const TOPIC_BYTES_MAX = 112;
 const VERSION = 1;
-
-/** The key of a method by which the group of a rehearsal learns the state behind its next `gather`. */
-export const ON_STATE: unique symbol = Symbol.for('quorumcast.onState');
 
 /**
  * Compares `state` with the states of the other members, which must all call it. All correct members for which it resolves have
@@ -47,7 +45,7 @@ export async function assertSame(
   checkRoundTopic(topic);
 
   const own = Uint8Array.of(VERSION, ...portableSha256(encodeState(state)));
-  (group as { [ON_STATE]?(state: unknown): void })[ON_STATE]?.(state);
+  findInner(group)?.rehearsal?.onState(state);
   const { contributions } = await group.gather(TOPIC_PREFIX + topic, own, options);
   const differing = contributions.filter(({ payload }) => !bytesEqual(payload, own));
   // All see the same n−f contributions. With at most f others, n−2f are equal to this one, and that is more than half.

@@ -1,16 +1,15 @@
 /** Decides from a seed what goes wrong in a run: delays, reloads, missed turns and liars. */
 
 import { Prng } from '../../base/prng.ts';
-import { ask } from '../../group/ask/ask.ts';
 import type { JoinedGroup } from '../../group/member/types.ts';
 import type { GroupWorld } from '../virtual/group-world.ts';
+import { withAsk } from './copies.ts';
 import { intercepting, lyingGroup } from './liar.ts';
 import { asJson } from './odd-values.ts';
 import type { Setup } from './options.ts';
 import { needsEverybody } from './secrets.ts';
 import { PATIENCE_MS, type Spread, spreadOf } from './spread.ts';
 import type { Player } from './types.ts';
-import { withAsk } from './watched-group.ts';
 
 /** The time between a member and the relay. */
 const LINES_MS = [1, 3, 10, 25, 60];
@@ -110,8 +109,8 @@ export class Explorer {
         stepsBegun,
         note,
       });
-    return withAsk(real, (topic, options) => {
-      if (needsEverybody(topic, setup.group.unanimous === true)) return ask(real, topic, options);
+    return withAsk(real, (topic, options, ask) => {
+      if (needsEverybody(topic, setup.group.unanimous === true)) return ask(topic, options);
       const asked = Array.isArray(options?.from) ? options.from : real.members;
       const isMissed = this.#missingIn(topic, asked, options?.timeoutMs).includes(real.name);
       const take = async (value: unknown, answer: (value: unknown) => Promise<void>): Promise<void> => {
@@ -119,7 +118,7 @@ export class Explorer {
         if (!options.sealed) this.#known.push(asJson(value));
         return answer(value);
       };
-      const result = ask(real, topic, intercepting(options, take));
+      const result = ask(topic, intercepting(options, take));
       return result;
     });
   }
@@ -133,7 +132,8 @@ export class Explorer {
     );
     let missing: readonly string[] = [];
     const isSpared =
-      this.#spread !== undefined && (this.#steps <= 0 || this.#spread.isMild || timeoutMs > PATIENCE_MS);
+      timeoutMs === Number.POSITIVE_INFINITY ||
+      (this.#spread !== undefined && (this.#steps <= 0 || this.#spread.isMild || timeoutMs > PATIENCE_MS));
     if (!isSpared) this.#questions += 1;
     if (!isSpared && correct.length > 0 && this.#strikes(1 + this.#questions)) {
       missing = this.#prng.chance(1, 3) ? correct : [this.#prng.pick(correct)];

@@ -199,7 +199,7 @@ export class Run implements StageContext {
     const { withinMs, seeds, spread } = this.#setup;
     const elapsedMs = this.nowMs() - this.#startMs;
     if (elapsedMs <= withinMs) return;
-    const isGranted = (ms: number): boolean => ms > 0 && !(spread && ms > PATIENCE_MS);
+    const isGranted = (ms: number): boolean => ms > 0 && Number.isFinite(ms) && !(spread && ms > PATIENCE_MS);
     const timeouts = seeds === undefined ? [] : [...this.#stage.steps.values()].filter(isGranted);
     const limitMs = timeouts.slice(0, GRANTED_TIME_OUTS).reduce((sum, ms) => sum + ms, withinMs);
     if (elapsedMs > limitMs) {
@@ -224,7 +224,7 @@ export class Run implements StageContext {
   #tellOfLongWait(): void {
     if (this.#hasToldOfWait) return;
     const waits = this.#stage.lives.flatMap((life) => (life.isRunning ? [...life.waits.keys()] : []));
-    const long = waits.findLast(({ ms = 0 }) => ms > PATIENCE_MS);
+    const long = waits.findLast(({ ms = 0 }) => ms > PATIENCE_MS && Number.isFinite(ms));
     if (long === undefined) return;
     this.#hasToldOfWait = true;
     process.emitWarning(

@@ -1,6 +1,5 @@
 /** The topics and answers of moves and of giving up. They are a format: see `docs/reference/formats/screens.md`. */
 
-import { UNTIMED } from '../../group/ask/untimed.ts';
 import type { AskOptions } from '../../group.ts';
 import type { Schema } from './types.ts';
 
@@ -8,10 +7,10 @@ const VERSION = 1;
 
 /** What the prefixes below leave of the topics of `ask` and `assertSame`. */
 export const TOPIC_BYTES_MAX = 100;
-/** The largest `timeoutMs`, which is almost 25 days. */
+/** The largest `timeoutMs` of a move, which is almost 25 days. */
 export const TIMEOUT_MS_MAX: number = 2 ** 31 - 1;
 /** The options of `ask` for a question without a time limit. */
-export const NO_LIMIT: Pick<AskOptions, 'timeoutMs'> = { timeoutMs: TIMEOUT_MS_MAX, ...{ [UNTIMED]: true } };
+export const NO_LIMIT: Pick<AskOptions, 'timeoutMs'> = { timeoutMs: Number.POSITIVE_INFINITY };
 
 /** In place of a move: the sender gives up. */
 export const GIVES_UP = 'quorumcast/gives-up';

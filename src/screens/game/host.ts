@@ -1,6 +1,8 @@
 /** What `quorumcast/secrets` needs of a running game. The two are bundled apart, so they meet through a registered symbol. */
 
-import type { OpenMove } from './types.ts';
+import { INNER_VERSION, otherRelease } from '../../group/ask/inner.ts';
+import { usage } from './checks.ts';
+import type { Game, OpenMove } from './types.ts';
 
 /** The key under which a `Game` has its `Host`. */
 export const HOST: unique symbol = Symbol.for('quorumcast.game');
@@ -29,6 +31,7 @@ export interface SecretsProgress {
 }
 
 export interface Host {
+  readonly version: typeof INNER_VERSION;
   /** Aborts when the game is over. */
   readonly signal: AbortSignal;
   /** Treats an error as that of a question. */
@@ -37,4 +40,17 @@ export interface Host {
   show(fields: SecretsProgress): void;
   /** From now on, the board gets the open question as this function returns it. */
   translate(translation: ((move: OpenMove) => OpenMove) | undefined): void;
+}
+
+export interface WithHost {
+  readonly [HOST]: Host;
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+export function hostOf(game: Game): Host {
+  const host = (game as Partial<WithHost> | undefined)?.[HOST];
+  if (host === undefined)
+    throw usage('the result of withSecrets must be passed as `play` to mountTable or runGame');
+  if (host.version !== INNER_VERSION) throw otherRelease('the game that withSecrets has got');
+  return host;
 }

@@ -1,6 +1,5 @@
 /** Checks what rules pass, for authors without a compiler. Every function throws ERR_USAGE. */
 
-import { PAYLOAD_LIMIT } from '../../group/member/payload-limit.ts';
 import type { JoinedGroup } from '../../group.ts';
 import { usage } from '../../screens/game/checks.ts';
 import type { Plain } from './types.ts';
@@ -24,8 +23,7 @@ export function adviceOn(value: unknown, otherwise: string): string {
   return shown(value) === 'a promise' ? 'an `await` is missing' : otherwise;
 }
 
-export function checkGroup(group: JoinedGroup & { readonly [PAYLOAD_LIMIT]?: number }): void {
-  const { members, status, [PAYLOAD_LIMIT]: payloadBytes = PAYLOAD_BYTES_MIN } = group;
+export function checkGroup({ members, status, payloadBytes }: JoinedGroup): void {
   if (members.length > MEMBERS_MAX)
     throw usage(
       `withSecrets takes groups of up to ${MEMBERS_MAX} members, and this one has ${members.length}`,

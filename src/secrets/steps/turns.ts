@@ -39,7 +39,7 @@ export class Turns {
     const { members, status } = steps.session.group;
     const { tolerates, unanimous } = status();
     this.steps = steps;
-    this.t = members.length - (tolerates?.absent ?? 0);
+    this.t = members.length - tolerates.absent;
     this.#isUnanimous = unanimous === true;
   }
 

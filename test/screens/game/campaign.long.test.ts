@@ -1,13 +1,14 @@
 // Seeded games in which turns, simultaneous moves and the rules' own questions alternate, while people give up, leave, reload and lie.
+
 import { expect, test } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
 import { ask } from '../../../src/group.ts';
+import { withAsk } from '../../../src/lab/rehearse/copies.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 import { startGame } from '../../../src/screens/game/run-game.ts';
 import { runs, variants } from '../../kit/runs.ts';
 import { GIVES_UP, MOVE, plain, YIELDS } from './kit.ts';
 
-const ASK = Symbol.for('quorumcast.ask');
 const STEPS = 4;
 const LIES = [GIVES_UP, YIELDS, YIELDS, { gaveUp: 'p0' }, [1], null, 4, 1];
 
@@ -34,17 +35,17 @@ async function mixed(group, game, mayGiveUp, log) {
 
 /** A group whose member sends lies in place of moves, and answers its standing question with anything, at any time. */
 function lying(group, player, prng) {
-  function askFalsely(topic, options) {
+  function askFalsely(topic, options, ask) {
     const lie = prng.pick(topic.startsWith('give-up') ? [true, true, false, 'true'] : LIES);
     const delayMs = prng.below(topic.startsWith('give-up') ? 4_000 : 500);
     const onChange = ({ answer }) => answer && player.after(delayMs).then(() => answer(lie));
     // Its own rules must read the answers as all others do, or they would stop the game.
     return Promise.all([
-      group[ASK](topic, { ...options, schema: undefined, onChange }),
-      group[ASK](topic, { ...options, onChange: undefined }),
+      ask(topic, { ...options, schema: undefined, onChange }),
+      ask(topic, { ...options, onChange: undefined }),
     ]).then(([, result]) => result);
   }
-  return { ...group, [ASK]: askFalsely };
+  return withAsk(group, askFalsely);
 }
 
 async function campaign(n, unanimous, seed) {

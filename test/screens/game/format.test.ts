@@ -1,11 +1,11 @@
 // The vector of `docs/reference/formats/screens.md`: all that one member of a duel passes to its group.
+
 import { expect, test } from 'vitest';
+import { withAsk } from '../../../src/lab/rehearse/copies.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 import { runGame } from '../../../src/screens/game/run-game.ts';
 import { read } from '../../kit/tree.ts';
 import { MOVE, TWO } from './kit.ts';
-
-const ASK = Symbol.for('quorumcast.ask');
 
 const VECTOR = [
   '| `give-up/1 7 anna` | anna | no | `false` |',
@@ -25,14 +25,14 @@ async function play(_, game) {
 
 /** Notes the terms and the first own answer of each call. */
 function watched(group, rows) {
-  function askWatched(topic, { onChange, ...options }) {
+  function askWatched(topic, { onChange, ...options }, ask) {
     const row = [`\`${topic}\``, options.from.join(', '), options.sealed ? 'yes' : 'no', ''];
     rows.push(row);
     const noting = (answer) => (value) => {
       row[3] ||= `\`${JSON.stringify(value)}\``;
       return answer(value);
     };
-    return group[ASK](topic, {
+    return ask(topic, {
       ...options,
       onChange: (question) => onChange?.({ ...question, answer: question.answer && noting(question.answer) }),
     });
@@ -41,7 +41,7 @@ function watched(group, rows) {
     rows.push([`\`${topic}\``, '', '', '']);
     return group.gather(topic, ...others);
   }
-  return { ...group, [ASK]: askWatched, gather };
+  return withAsk({ ...group, gather }, askWatched);
 }
 
 test('topics and answers are those of version 1, and of the reference', async () => {

@@ -1,8 +1,9 @@
 // ben is losing a game, and tries to win it while anna has walked away from her page.
+
 import { expect, test } from 'vitest';
 import { playHand } from '../../../examples/cards/game.ts';
 import { LIMITS, openCards } from '../../../examples/cards/lib/cards.ts';
-import { ASK } from '../../../src/group/ask/ask.ts';
+import { withAsk } from '../../../src/lab/rehearse/copies.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 import { runGame } from '../../../src/screens/game/run-game.ts';
 import { playDice, TURN_MS } from '../../../template-group/game.ts';
@@ -15,10 +16,7 @@ const TRICKS = [
   { trick: 'reloads', before: (player) => player.reloads < 2 && player.reload() },
   {
     trick: "says that anna's time is up",
-    groupOf: (group) => ({
-      ...group,
-      [ASK]: (topic, options) => group[ASK](topic, { ...options, timeoutMs: 900 }),
-    }),
+    groupOf: (group) => withAsk(group, (topic, options, ask) => ask(topic, { ...options, timeoutMs: 900 })),
   },
 ];
 
