@@ -101,7 +101,7 @@ interface GroupStatus {
         readonly messages: number;
         readonly bytes: number;
     };
-    readonly tolerates?: {
+    readonly tolerates: {
         readonly absent: number;
         readonly liars: number;
     };
@@ -124,6 +124,7 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
     readonly name: string;
     readonly members: readonly string[];
     readonly digest: string;
+    readonly payloadBytes: number;
     whenReady(options?: {
         readonly signal?: Signal;
     }): Promise<void>;
