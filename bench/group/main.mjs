@@ -38,8 +38,8 @@
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --apart MS,...      the one-way delays in relay and single. Default: 0,25
-//   --beside FOLDER     a built checkout of 0.6.0 or later, which also runs moves, computing, long and downlink without shards, and members
-//                       For waits, history and die it must be 0.9.0 or later, and for games 0.12.0 or later
+//   --beside FOLDER     a built checkout of 0.9.0 or later, which also runs moves, computing, long and downlink without shards, and members
+//                       For games it must be 0.12.0 or later
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
 //   Prints the memory of four members after each minute of load.

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 const client = fileURLToPath(import.meta.resolve('quorumcast/client'));
 const FOLDERS = Object.entries({
   '/quorumcast/': dirname(client),
+  '/bytes/': dirname(createRequire(client).resolve('@exodus/bytes/encoding-lite.js')),
   '/curves/': dirname(createRequire(client).resolve('@noble/curves/ed25519.js')),
   '/hashes/': dirname(createRequire(client).resolve('@noble/hashes/sha2.js')),
   '/': fileURLToPath(new URL('page', import.meta.url)),

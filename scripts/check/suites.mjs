@@ -49,7 +49,7 @@ const LOBBIES = [
 /** `createBroadcaster` is also a name of `quorumcast/protocols`. */
 const GROUPS = [
   'src/(?:group|rehearse)\\.ts',
-  'src/group/(?!(?:create-broadcaster|platforms/runtime-hashing)\\.ts)',
+  'src/group/(?!create-broadcaster\\.ts)',
   'src/lab/(?:rehearse|campaigns/groups)/',
   'test/group/',
   'examples/(?:cards|ceremony|sidecar|signing)/',

@@ -1,4 +1,7 @@
+import { hexToBytes } from '@noble/hashes/utils.js';
 import { assert } from './assert.ts';
+
+export { bytesToHex as toHex, concatBytes } from '@noble/hashes/utils.js';
 
 /** Whether two byte strings are equal. Not constant-time: compares public values only. */
 export function bytesEqual(a: Uint8Array, b: Uint8Array): boolean {
@@ -15,19 +18,6 @@ export function bytesEqualAt(part: Uint8Array, whole: Uint8Array, at: number): b
   return true;
 }
 
-/** A new array holding `parts` one after another. */
-export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const whole = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
-}
-
 /** Encodes an integer from 0 to 2^53 - 1 in eight bytes, big-endian. */
 export function u64Bytes(value: number): Uint8Array {
   assert(Number.isSafeInteger(value) && value >= 0, 'the value does not fit in an unsigned 64-bit integer');
@@ -37,27 +27,33 @@ export function u64Bytes(value: number): Uint8Array {
   return bytes;
 }
 
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+/** The bytes of a hexadecimal text of even length; undefined if it is not one. */
+export function fromHex(text: string): Uint8Array | undefined {
+  try {
+    return hexToBytes(text);
+  } catch {
+    return undefined;
+  }
+}
 
-/** Lower-case hexadecimal, two digits a byte. */
-export function toHex(bytes: Uint8Array): string {
+/** Code units for one call of `String.fromCharCode`, which takes a limited number of arguments. */
+const CHUNK_BYTES = 8_192;
+
+/** Copies an array into a byte string, which has one code unit for each byte. */
+export function toByteString(bytes: Uint8Array): string {
+  if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, undefined, bytes);
   let text = '';
-  for (let i = 0; i < bytes.length; i += 1) text += HEX[bytes[i] as number];
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + CHUNK_BYTES));
+  }
   return text;
 }
 
-/** The bytes of a hexadecimal text of even length; undefined if it is not one. */
-export function fromHex(text: string): Uint8Array | undefined {
-  if (text.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(text)) return undefined;
-  const bytes = new Uint8Array(text.length / 2);
-  for (let i = 0; i < bytes.length; i += 1) bytes[i] = 16 * digitAt(text, 2 * i) + digitAt(text, 2 * i + 1);
+/** Copies a byte string into a new array. */
+export function fromByteString(text: string): Uint8Array {
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
   return bytes;
-}
-
-/** The value of a hexadecimal digit. The codes of "a" and "A" end in the bits of 1, and have bit 6 set. */
-function digitAt(text: string, at: number): number {
-  const code = text.charCodeAt(at);
-  return (code & 15) + 9 * (code >> 6);
 }
 
 /** Always a copy. `slice` of Node's `Buffer`, which is a `Uint8Array`, is a view. */

@@ -1,6 +1,8 @@
+import { HASHING } from '#runtime-crypto';
+import { toByteString } from '../base/bytes.ts';
 import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
-import { sha256, verifySignature } from '../keys/platform-crypto.ts';
+import { verifySignature } from '../keys/platform-crypto.ts';
 import {
   formatCheckpoint,
   type Policy,
@@ -10,7 +12,6 @@ import {
   withVerifiedLines,
 } from '../proof/checkpoint.ts';
 import { formatReceipt, parseReceipt, type ReceiptParts } from '../proof/receipt.ts';
-import { toByteString } from '../proof/trie/byte-string.ts';
 import type { CachingCrypto } from '../proof/verify-outcome.ts';
 
 const REMEMBERED_MAX = 64;
@@ -36,7 +37,7 @@ export class ProofChecks {
   /** Its `verify` is the portable one, for work that verifies signatures too seldom for speed to matter. */
   readonly crypto: ProofCrypto = {
     ...portableCrypto,
-    sha256,
+    sha256: HASHING.sha256,
     keyPair: (seed) => {
       const name = toByteString(seed);
       const pair = this.#pairs.get(name) ?? portableCrypto.keyPair(seed);
@@ -87,7 +88,7 @@ export class ProofChecks {
   #assuming(assumed: Promise<boolean>[], accepted: Verified[]): CachingCrypto {
     const verdicts = this.#verdicts;
     const crypto: CachingCrypto = {
-      sha256,
+      sha256: HASHING.sha256,
       keyPair: this.crypto.keyPair,
       verify: (...signed) => {
         if (signed[2].length !== SIGNATURE_BYTES) return false;

@@ -1,7 +1,7 @@
+import { HASHING } from '#runtime-crypto';
 import { MemberDriver, TICK_MS } from '../protocol/broadcaster/member-driver.ts';
 import type { Broadcaster, BroadcasterOptions } from '../protocol/broadcaster/options.ts';
 import { RETENTION } from '../protocol/broadcaster/settings.ts';
-import { runtimeHashing } from './platforms/runtime-hashing.ts';
 
 /** The timer is late after this many ticks. A hidden tab runs it as rarely as once a minute, but still gets packets at once. */
 const LATE_TICKS = 5;
@@ -33,7 +33,7 @@ const OWED_TICKS_MAX = 20;
  * @throws UsageError or RangeError for an invalid option
  */
 export function createBroadcaster(options: BroadcasterOptions): Broadcaster {
-  const driver = new MemberDriver(options, RETENTION, runtimeHashing());
+  const driver = new MemberDriver(options, RETENTION, HASHING);
   // Not every runtime has a monotonic clock. A jump of the wall clock costs only some extra ticks.
   const clock = globalThis.performance ?? Date;
   let tickedMs = clock.now();

@@ -1,11 +1,10 @@
 // The client's cryptography. It uses the platform's Ed25519, which is many times faster than the portable code: WebCrypto
 // in browsers, and in Node the synchronous functions, which cost a third less than its WebCrypto. The portable code takes
 // over where the platform has no Ed25519, as on pages without HTTPS.
-import { toBase64 } from '../base/base64.ts';
-import { concatBytes, fromHex, toHex } from '../base/bytes.ts';
-import { portableSha256, type Sha256, type Sign } from '../base/crypto/digest.ts';
+import { NATIVE_CURVES } from '#runtime-crypto';
+import { fromHex, toHex } from '../base/bytes.ts';
+import type { Sign } from '../base/crypto/digest.ts';
 import { isWeakKey, isWeakSignature, portableCrypto } from '../base/crypto/ed25519.ts';
-import { fromByteString } from '../proof/trie/byte-string.ts';
 
 type Verifier = (message: Uint8Array, signature: Uint8Array) => boolean | Promise<boolean>;
 type Signer = (message: Uint8Array) => Uint8Array | Promise<Uint8Array>;
@@ -16,21 +15,6 @@ const SPKI_PREFIX = '302a300506032b6570032100';
 const PKCS8_PREFIX = '302e020100300506032b657004220420';
 const KEYS_MAX = 256;
 const verifiers = new Map<string, Promise<Verifier>>();
-
-/** Undefined outside Node. An import would make bundlers for browsers look for the module. */
-const node = (() => {
-  try {
-    return globalThis.process?.getBuiltinModule?.('crypto');
-  } catch {
-    // Some edge runtimes have a `process` whose functions throw.
-    return undefined;
-  }
-})();
-
-export const sha256: Sha256 =
-  node?.hash === undefined
-    ? portableSha256
-    : (...parts) => fromByteString(node.hash('sha256', concatBytes(...parts), 'binary'));
 
 /** Weak keys and signatures, on which implementations differ, are rejected before the platform is asked. */
 export async function verifySignature(
@@ -80,16 +64,9 @@ export async function signWithKey(key: SigningKey, message: Uint8Array): Promise
 
 /** Node's X25519. Undefined elsewhere, and for keys that it refuses or should refuse: the portable code decides on those. */
 export function nativeX25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Array | undefined {
-  if (node === undefined) return undefined;
-  const textOf = (bytes: Uint8Array): string =>
-    toBase64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  if (NATIVE_CURVES === undefined) return undefined;
   try {
-    // Reading PKCS#8 takes many times as long as the exchange. Of a private JWK, Node reads only `d`.
-    const curve = { kty: 'OKP', crv: 'X25519' };
-    const shared = node.diffieHellman({
-      privateKey: node.createPrivateKey({ key: { ...curve, d: textOf(secret), x: '' }, format: 'jwk' }),
-      publicKey: node.createPublicKey({ key: { ...curve, x: textOf(publicKey) }, format: 'jwk' }),
-    });
+    const shared = NATIVE_CURVES.x25519(secret, publicKey);
     return shared.reduce((bits, byte) => bits | byte, 0) === 0 ? undefined : new Uint8Array(shared);
   } catch {
     return undefined;
@@ -97,20 +74,13 @@ export function nativeX25519(secret: Uint8Array, publicKey: Uint8Array): Uint8Ar
 }
 
 async function importVerifier(der: Uint8Array<ArrayBuffer>): Promise<Verifier> {
-  if (node !== undefined) {
-    const key = node.createPublicKey({ key: der as Buffer, format: 'der', type: 'spki' });
-    return (message, signature) => node.verify(null, message, key, signature);
-  }
+  if (NATIVE_CURVES !== undefined) return NATIVE_CURVES.verifier(der);
   const key = await crypto.subtle.importKey('spki', der, 'Ed25519', false, ['verify']);
   return (message, signature) => crypto.subtle.verify('Ed25519', key, signature.slice(), message.slice());
 }
 
 async function importSigner(seed: Uint8Array): Promise<Signer> {
-  if (node !== undefined) {
-    const der = derOf(PKCS8_PREFIX + toHex(seed));
-    const key = node.createPrivateKey({ key: der as Buffer, format: 'der', type: 'pkcs8' });
-    return (message) => node.sign(null, message, key);
-  }
+  if (NATIVE_CURVES !== undefined) return NATIVE_CURVES.signer(derOf(PKCS8_PREFIX + toHex(seed)));
   const key = await importSeed(seed);
   return (message) => signWithKey(key, message);
 }

@@ -8,7 +8,7 @@ import { visible } from '../base/visible.ts';
 import { ProofError } from './error.ts';
 import { isCount } from './tree.ts';
 
-/** The contents of a text file: as a string, or as bytes in UTF-8 or UTF-16. */
+/** The contents of a text file: as a string, or as bytes in UTF-8, or in UTF-16 with a byte order mark. */
 export type TextInput = string | Uint8Array;
 
 /** The size limit of a proof. A receipt, policy or handover of 256 members is smaller, even in UTF-16. */

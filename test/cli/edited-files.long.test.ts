@@ -46,7 +46,7 @@ describe.each(SAVED)('saved %s', (_how, save) => {
 test('a file in an older code page is refused with the line', async () => {
   writeFileSync(join(dir, 'old.json'), Buffer.from('{\n  // Schl\xfcssel\n}', 'latin1'));
   const { code, stderr } = await run('config', 'check', 'old.json');
-  expect(stderr).toMatch(/^ERR_CONFIG {2}old\.json cannot be read: line 2 is not in UTF-8/);
+  expect(stderr).toMatch(/^ERR_CONFIG {2}old\.json cannot be read: it is not valid UTF-8/);
   expect(code).toBe(78);
 });
 

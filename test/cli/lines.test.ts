@@ -37,8 +37,8 @@ describe('the lines of a text', () => {
   });
 
   test('are passed on as bytes, whether they are valid text or not', async () => {
-    const bytes = Uint8Array.of(0xff, 0xc0, 0x00, 0x0a, 0xc3, 0x0a);
-    expect(await linesOf(file('binary', bytes))).toEqual(['\xff\xc0\x00', '\xc3']);
+    const bytes = Uint8Array.of(0xff, 0xc0, 0x01, 0x0a, 0xc3, 0x0a);
+    expect(await linesOf(file('binary', bytes))).toEqual(['\xff\xc0\x01', '\xc3']);
   });
 
   test.each([
@@ -47,6 +47,18 @@ describe('the lines of a text', () => {
     ['in UTF-16, big end first', Buffer.from('\ufeffone\r\ntwö\r\n', 'utf16le').swap16()],
   ])('of a text %s are converted to UTF-8', async (_how, bytes) => {
     expect(await linesOf(file('marked', bytes))).toEqual(['one', 'tw\xc3\xb6']);
+  });
+
+  test.each([
+    ['in UTF-16 without a mark', Buffer.from('one\ntwo\n', 'utf16le'), 'without a byte order mark'],
+    ['in UTF-32', Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), 'UTF-32'],
+    ['in UTF-16 and cut off', Buffer.from('\ufeffone', 'utf16le').subarray(0, 7), 'not valid UTF-16LE'],
+    ['in UTF-16 with half a character', Buffer.from('\ufeffa\ud83db\n', 'utf16le'), 'not valid UTF-16LE'],
+  ])('of a text %s are refused with the name of the file', async (_how, bytes, cause) => {
+    await expect(linesOf(file('unread', bytes))).rejects.toMatchObject({
+      code: 'ERR_USAGE',
+      message: expect.stringMatching(`unread cannot be read: .*${cause}`),
+    });
   });
 
   test('are found across the chunks in which a file is read', async () => {

@@ -154,7 +154,7 @@ describe('a mistake', () => {
     ["import 'reads';", 'index.js:1:9: rules cannot import "fs"', 'runs in browsers'],
     ["import 'absent';", 'r.ts:1:8: "absent" is not found', 'install it'],
     ["import './style.css';", 'r.ts:1:8: rules cannot import "./style.css"', 'JSON'],
-    ["import './latin.js';", 'line 1 is not in UTF-8', 'check the file'],
+    ["import './latin.js';", 'it is not valid UTF-8', 'check the file'],
     [
       "import { createNode } from 'quorumcast';\ncreateNode();",
       'r.ts:1:10: rules cannot import "createNode"',

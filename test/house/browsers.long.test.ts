@@ -31,6 +31,7 @@ const OPTIONAL = {
   'css.properties.text-wrap.balance': 'lines are uneven',
   'css.selectors.has': 'an open list of knocks sticks to the window',
   'css.types.color.light-dark': 'system colours',
+  'javascript.builtins.ArrayBuffer.detached': '@exodus/bytes tests for it',
   'javascript.builtins.Symbol.asyncDispose': 'only `await using` calls these methods',
   'javascript.builtins.Uint8Array.fromHex': '@noble/hashes tests for it',
   'javascript.builtins.Uint8Array.toHex': '@noble/hashes tests for it',

@@ -6,7 +6,9 @@ import { expect, test } from 'vitest';
 import { firstEpoch, SampleRecord, textOf } from '../kit/proof.ts';
 import { ROOT } from '../kit/tree.ts';
 
-test('quorumcast/testing runs without Node: it needs the language and events', async () => {
+const CODECS = { TextEncoder, TextDecoder, atob, btoa };
+
+test('quorumcast/testing runs without Node: it needs the language, codecs and events', async () => {
   const { outputFiles } = buildSync({
     entryPoints: [join(ROOT, 'dist/testing.js')],
     bundle: true,
@@ -24,10 +26,10 @@ test('quorumcast/testing runs without Node: it needs the language and events', a
       await cluster.settle();
       for await (const delivery of cluster.node(1).ordered()) return delivery.text();
     })()`;
-  expect(await runInNewContext(code, { EventTarget, CustomEvent })).toBe('héllo');
+  expect(await runInNewContext(code, { ...CODECS, EventTarget, CustomEvent })).toBe('héllo');
 });
 
-test('createBroadcaster needs only the language and a timer, and has under 45 kB', () => {
+test('createBroadcaster needs only the language, codecs and a timer, and has under 45 kB', () => {
   const [{ text }] = buildSync({
     stdin: {
       contents: "export { Committee, createBroadcaster } from './dist/protocols.js'",
@@ -48,12 +50,24 @@ test('createBroadcaster needs only the language and a timer, and has under 45 kB
       onDeliver: ({ payload }) => delivered.push(String.fromCharCode(...payload)),
     }));
     members[0].broadcast('hello');`;
-  runInNewContext(`${text}; ${program}`, { delivered, setInterval: () => 0 });
+  runInNewContext(`${text}; ${program}`, { ...CODECS, delivered, setInterval: () => 0 });
   expect(delivered).toEqual(['hello', 'hello', 'hello', 'hello']);
   expect(gzipSync(text).length).toBeLessThan(45_000);
 });
 
-test('quorumcast/verify needs the language alone, and has under 39 kB', () => {
+test.each(['protocols', 'client'])(
+  "quorumcast/%s takes Node's SHA-256 in Node, and the portable one elsewhere",
+  (entry) => {
+    const modulesOn = (platform: 'node' | 'browser'): string[] => {
+      const entryPoints = [join(ROOT, `dist/${entry}.js`)];
+      const { metafile } = buildSync({ entryPoints, bundle: true, write: false, metafile: true, platform });
+      return Object.keys(metafile.inputs).flatMap((path) => /(?:node|portable)-crypto/.exec(path) ?? []);
+    };
+    expect([modulesOn('node'), modulesOn('browser')]).toEqual([['node-crypto'], ['portable-crypto']]);
+  },
+);
+
+test('quorumcast/verify needs only the language and codecs, and has under 39 kB', () => {
   const [{ text }] = buildSync({
     entryPoints: [join(ROOT, 'dist/verify.js')],
     bundle: true,
@@ -65,6 +79,8 @@ test('quorumcast/verify needs the language alone, and has under 39 kB', () => {
   }).outputFiles;
   const [definition, record] = [firstEpoch(), new SampleRecord(3)];
   const given = { receipt: record.receipt(1, record.checkpoint(definition)), cluster: textOf(definition) };
-  expect(runInNewContext(`${text}; verify.verifyReceipt(receipt, { cluster }).from`, given)).toBe('globex');
+  expect(
+    runInNewContext(`${text}; verify.verifyReceipt(receipt, { cluster }).from`, { ...CODECS, ...given }),
+  ).toBe('globex');
   expect(gzipSync(text).length).toBeLessThan(39_000);
 });

@@ -1,13 +1,14 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { TextDecoder } from 'node:util';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { reasonOf } from '../../base/reason.ts';
-import { startOfText } from '../../base/text.ts';
+import { HAS_NUL } from '../../base/text.ts';
 import { usage } from '../shell/command-error.ts';
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
-/** Number of bytes needed to detect the encoding. */
-const START_BYTES = 4;
+/** The length of the longest byte order mark. */
+const MARK_BYTES_MAX = 3;
 
 /** A text to be broadcast, line by line. */
 export interface TextLines extends AsyncIterable<Uint8Array> {
@@ -17,7 +18,7 @@ export interface TextLines extends AsyncIterable<Uint8Array> {
 /**
  * Opens a file or standard input (`-`) before any other work begins. Returns lines as bytes without line ends; UTF-16 is
  * converted to UTF-8.
- * @throws CommandError ERR_USAGE; while reading also for a line longer than `bytesMax`
+ * @throws CommandError ERR_USAGE; while reading also for a NUL, damage after a byte order mark, or a line longer than `bytesMax`
  */
 export async function openLines(file: string, bytesMax: number): Promise<TextLines> {
   if (file === '-') {
@@ -40,30 +41,34 @@ async function openText(path: string): Promise<FileHandle> {
   throw refuse('it is a folder');
 }
 
-/** Converts the text to UTF-8 without a byte order mark. */
+/** Converts a text with a byte order mark to UTF-8 without one. Other bytes stay as they are. */
 async function* inUtf8(chunks: AsyncIterable<Buffer>, name: string): AsyncGenerator<Buffer> {
   let start: Buffer | undefined = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
-  const begin = (bytes: Buffer): Buffer => {
-    const { encoding, markBytes } = startOfText(bytes);
-    if (encoding === 'utf-32') throw usage(`${name} is in UTF-32`, 'save it as UTF-8');
-    if (encoding !== 'utf-8') decoder = new TextDecoder(encoding, { ignoreBOM: true });
-    return bytes.subarray(markBytes);
-  };
-  const convert = (bytes: Buffer): Buffer =>
-    decoder === undefined ? bytes : Buffer.from(decoder.decode(bytes, { stream: true }));
-  for await (const chunk of chunks) {
-    if (start === undefined) {
-      yield convert(chunk);
-      continue;
+  const convert = (bytes: Buffer, stream: boolean): Buffer => {
+    if (start !== undefined) {
+      const encoding = getBOMEncoding(bytes);
+      if (encoding !== null) decoder = new TextDecoder(encoding, { fatal: true });
+      start = undefined;
     }
-    start = Buffer.concat([start, chunk]);
-    if (start.length < START_BYTES) continue;
-    yield convert(begin(start));
-    start = undefined;
+    let converted = bytes;
+    try {
+      if (decoder !== undefined) converted = Buffer.from(decoder.decode(bytes, { stream }));
+    } catch {
+      throw usage(
+        `${name} cannot be read: it is not valid ${decoder?.encoding.toUpperCase()}`,
+        'save it as UTF-8',
+      );
+    }
+    if (converted.includes(0))
+      throw usage(`${name} cannot be read: ${HAS_NUL}`, 'give a text without NUL characters');
+    return converted;
+  };
+  for await (const chunk of chunks) {
+    if (start !== undefined) start = Buffer.concat([start, chunk]);
+    if (start === undefined || start.length >= MARK_BYTES_MAX) yield convert(start ?? chunk, true);
   }
-  if (start !== undefined && start.length > 0) yield convert(begin(start));
-  if (decoder !== undefined) yield Buffer.from(decoder.decode());
+  yield convert(start ?? Buffer.alloc(0), false);
 }
 
 async function* split(

@@ -1,6 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { reasonOf } from '../../base/reason.ts';
-import { decodeText, startOfText } from '../../base/text.ts';
+import { decodeText } from '../../base/text.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import { pathFrom } from './files.ts';
@@ -79,8 +80,8 @@ function asText(bytes: Buffer, name: string, { text }: PayloadOptions): Buffer {
 
 /** The byte order mark of a text; undefined without one, and for binary formats that begin with the same bytes. */
 function markOf(bytes: Buffer): string | undefined {
-  const { encoding, markBytes } = startOfText(bytes);
-  if (markBytes === 0 || encoding === 'utf-32') return undefined;
+  const encoding = getBOMEncoding(bytes);
+  if (encoding === null) return undefined;
   try {
     // biome-ignore lint/suspicious/noControlCharactersInRegex: no text has these characters.
     if (/[\u0000-\u0008\u000e-\u001a]/.test(decodeText(bytes))) return undefined;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { reasonOf } from '../../base/reason.ts';
-import { startOfText } from '../../base/text.ts';
 import type { TraceEvent } from '../../lab/simulator/event.ts';
 import type { Trace } from '../../lab/simulator/trace/check.ts';
 import { parseTraceEvent, parseTraceHeader, type TraceHeader } from '../../lab/simulator/trace/parse.ts';
@@ -137,12 +137,13 @@ function* linesOf(file: string, path: string, from: number, to: number): Generat
   }
 }
 
-/** Length of a byte order mark. @throws CommandError for a text that is not in UTF-8 */
+/** Length of a byte order mark. @throws CommandError for that of UTF-16 */
 function markBytes(open: number, path: string): number {
-  const start = Buffer.alloc(4);
-  const { encoding, markBytes: bytes } = startOfText(start.subarray(0, readSync(open, start, 0, 4, 0)));
-  if (encoding === 'utf-8') return bytes;
-  throw wrongLine(path, 1, `it is in ${encoding.slice(0, 6).toUpperCase()}: save it as UTF-8`);
+  const start = Buffer.alloc(3);
+  const encoding = getBOMEncoding(start.subarray(0, readSync(open, start, 0, start.length, 0)));
+  if (encoding === null) return 0;
+  if (encoding === 'utf-8') return start.length;
+  throw wrongLine(path, 1, 'it is in UTF-16: save it as UTF-8');
 }
 
 function opened(file: string, path: string): number {

@@ -1,6 +1,6 @@
+import { HASHING } from '#runtime-crypto';
 import { visible } from '../../base/visible.ts';
 import type { ClientKey } from '../../keys/key.ts';
-import { sha256 } from '../../keys/platform-crypto.ts';
 import { signWith } from '../../keys/sign.ts';
 import { PSEUDONYM_PATTERN } from '../../machine/users/terms.ts';
 import { isProviderUrl, signInBytes } from '../../proof/sign-in.ts';
@@ -42,7 +42,7 @@ export class OwnMember {
 
   /** Resolves to the user's pseudonym once the member has vouched for the key. @throws SignInError */
   async vouch(token: string, key: ClientKey, salt: string): Promise<string> {
-    const signature = await signWith(key, signInBytes(sha256, token));
+    const signature = await signWith(key, signInBytes(HASHING.sha256, token));
     const request = posting({ token, client: key.publicKey, salt, signature });
     const { user } = await this.#ask(request).catch(async (error: SignInError) => {
       if (!error.retryable) throw error;

@@ -1,5 +1,7 @@
 // Fills a data directory from a backup. No protocol messages or votes are restored, so restoring cannot make a member
 // contradict itself.
+
+import { toByteString } from '../../base/bytes.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { ownerOfStates } from '../../machine/seals/seal-store.ts';
@@ -11,7 +13,6 @@ import { MerkleLog } from '../../node/record/merkle-log.ts';
 import { encodeNote } from '../../node/record/record-note.ts';
 import { checkedBundles } from '../../proof/audit.ts';
 import { TILE_WIDTH } from '../../proof/tile.ts';
-import { toByteString } from '../../proof/trie/byte-string.ts';
 import type { StateStore } from '../../proof/trie/store.ts';
 import type { Backup, BackupState } from './backup.ts';
 import { type BackupWork, outcomeEdges, readBlock, readPiece, reportProgress, rootOf } from './contents.ts';

@@ -1,5 +1,6 @@
 // Reads the data directory of a stopped member as the source of a backup. This needs no key and no network.
 
+import { fromByteString } from '../../base/bytes.ts';
 import { deliveredMessages } from '../../base/codec/batch.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { readState, storedMachines } from '../../host/lmdb/check.ts';
@@ -36,7 +37,6 @@ import {
 } from '../../proof/layout.ts';
 import type { FetchPath } from '../../proof/reader.ts';
 import { parseTilePath, TILE_WIDTH } from '../../proof/tile.ts';
-import { fromByteString } from '../../proof/trie/byte-string.ts';
 import { makePiece } from '../../proof/trie/piece.ts';
 import type { StateStore } from '../../proof/trie/store.ts';
 import { EpochDirectory } from '../epochs/epoch-directory.ts';

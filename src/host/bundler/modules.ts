@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, sep } from 'node:path';
 import type { Loader } from 'esbuild-wasm';
-import { decodeText } from '../../base/text.ts';
+import { decodeStrictly, decodeText } from '../../base/text.ts';
 
 /** One file that goes into the rules. */
 export interface Module {
@@ -42,7 +42,9 @@ export function loaderOf(path: string): Loader | undefined {
  * @throws Error that names the cause
  */
 export function readModule(path: string): string {
-  return decodeText(readFileSync(path)).replace(/\r\n?/g, '\n');
+  // Minifiers leave NUL characters in the strings of libraries.
+  const decode = /[\\/]node_modules[\\/]/.test(path) ? decodeStrictly : decodeText;
+  return decode(readFileSync(path)).replace(/\r\n?/g, '\n');
 }
 
 /**

@@ -45,7 +45,7 @@ export function describeOtherKind(
 }
 
 /**
- * Reads a text file in UTF-8 or UTF-16, with or without a byte order mark.
+ * Reads a text file in UTF-8, or in UTF-16 with a byte order mark.
  * @throws errors of the file system; Error that names the cause for other files
  */
 export async function readTextFile(path: string): Promise<string> {

@@ -1,5 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { toBase64 } from '../../base/base64.ts';
+import { toByteString } from '../../base/bytes.ts';
 import { checkCall } from '../../base/call-options.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { parseJson } from '../../base/parse-json.ts';
@@ -11,7 +12,6 @@ import { abortError, ignoreUnhandledClose, withSignal } from '../../node/calls/w
 import { discloseEvents } from '../../proof/events.ts';
 import { hexField, type SignedCommand, signedFields } from '../../proof/signed-command.ts';
 import { isCount } from '../../proof/tree.ts';
-import { toByteString } from '../../proof/trie/byte-string.ts';
 import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../../proof/trie/key.ts';
 import { proofStaysWithin } from '../../proof/trie/proof.ts';
 import { type ProvenEvents, proveEvents } from '../../proof/trie/proven-events.ts';

@@ -1,6 +1,6 @@
-import { fromHex, toHex } from '../../base/bytes.ts';
+import { fromByteString, fromHex, toByteString, toHex } from '../../base/bytes.ts';
 import type { StateChanges } from '../../node/calls/feed.ts';
-import { type ByteString, fromByteString, toByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { decodeKey, USER_SPACE } from '../../proof/trie/key.ts';
 import type { StateStore, StateView, Writes } from '../../proof/trie/store.ts';
 

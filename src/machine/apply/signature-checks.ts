@@ -1,12 +1,11 @@
 import { aborter } from '../../base/abort.ts';
-import { concatBytes } from '../../base/bytes.ts';
+import { concatBytes, toByteString } from '../../base/bytes.ts';
 import { KEY_BYTES, type ProofCrypto } from '../../base/crypto/ed25519.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { DeliveryBatch } from '../../node/calls/node.ts';
 import { Condition } from '../../node/calls/wait.ts';
 import type { Node } from '../../node/node.ts';
 import { commandPrefix } from '../../proof/signed-command.ts';
-import { toByteString } from '../../proof/trie/byte-string.ts';
 import type { CountSigned } from '../executor/clients/client-commands.ts';
 import type { SignedPart } from '../executor/model/signed-list.ts';
 import type { EpochMembers, OrderedMessage } from '../executor/model/steps.ts';

@@ -1,11 +1,11 @@
 import { aborter } from '../../base/abort.ts';
-import { toHex } from '../../base/bytes.ts';
+import { fromByteString, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { Divergence } from '../../node/calls/machines.ts';
 import { type NodeClock, pause } from '../../node/clock.ts';
 import { decodeOutcomeEntry } from '../../proof/outcome.ts';
-import { type ByteString, fromByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { USER_SPACE } from '../../proof/trie/key.ts';
 import { describeKey } from '../executor/state/own-keys.ts';
 import type { OutcomeLog } from '../outcomes/outcome-log.ts';

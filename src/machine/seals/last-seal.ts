@@ -3,11 +3,11 @@
 // docs/guides/backup.md.
 
 import { fromBase64, toBase64 } from '../../base/base64.ts';
-import { toHex } from '../../base/bytes.ts';
+import { fromByteString, toByteString, toHex } from '../../base/bytes.ts';
 import type { Sha256 } from '../../base/crypto/digest.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { Files } from '../../node/ports.ts';
-import { type ByteString, fromByteString, toByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import type { Path } from '../../proof/trie/nodes.ts';
 import { checkPiece } from '../../proof/trie/piece.ts';
 import type { StateReader } from '../../proof/trie/store.ts';

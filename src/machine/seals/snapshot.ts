@@ -1,11 +1,10 @@
 // Provides the state of one machine to a backup. See docs/guides/backup.md.
 
-import { toHex } from '../../base/bytes.ts';
+import { fromByteString, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import type { Node } from '../../node/node.ts';
-import { fromByteString } from '../../proof/trie/byte-string.ts';
 import type { Path } from '../../proof/trie/nodes.ts';
 import { makePiece } from '../../proof/trie/piece.ts';
 import type { StateReader } from '../../proof/trie/store.ts';

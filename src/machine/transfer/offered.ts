@@ -1,5 +1,6 @@
+import { toByteString } from '../../base/bytes.ts';
 import type { Cancel, NodeClock } from '../../node/clock.ts';
-import { type ByteString, toByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import type { Path } from '../../proof/trie/nodes.ts';
 import { type MadePiece, makePiece } from '../../proof/trie/piece.ts';
 import type { StateView } from '../../proof/trie/store.ts';

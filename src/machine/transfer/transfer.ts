@@ -1,9 +1,10 @@
 import { assert } from '../../base/assert.ts';
+import { toByteString } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import type { Channel, Channels } from '../../node/channels.ts';
 import type { NodeClock } from '../../node/clock.ts';
-import { type ByteString, toByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import type { Path } from '../../proof/trie/nodes.ts';
 import type { StateReader, StateStore, StateView } from '../../proof/trie/store.ts';
 import { TransferClient, type TransferFault } from './client.ts';

@@ -1,15 +1,13 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
+import { encodeUtf8, loneSurrogateIn } from '../../base/utf8.ts';
 
 /**
  * Encodes a caller's text as UTF-8. @throws QuorumcastError ERR_USAGE for a lone surrogate, which readers
  * would receive as U+FFFD
  */
 export function bytesOfText(text: string): Uint8Array {
-  return encodeUtf8(text, refuse);
-}
-
-function refuse(index: number): never {
+  const index = loneSurrogateIn(text);
+  if (index < 0) return encodeUtf8(text);
   throw new QuorumcastError(
     'ERR_USAGE',
     `the text has half a character at index ${index}: a lone surrogate`,

@@ -1,5 +1,6 @@
+import { fromByteString, toByteString } from '../../base/bytes.ts';
 import type { Sha256 } from '../../base/crypto/digest.ts';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decodeUtf8, encodeUtf8, loneSurrogateIn } from '../../base/utf8.ts';
 
 /**
  * Bytes as a string whose code units are all below 256 (latin1). Unlike arrays, such strings are keys of a `Map`, compare
@@ -10,47 +11,34 @@ export type ByteString = string;
 /** SHA-256 of a byte string, as one of 32 bytes. */
 export type HashBytes = (bytes: ByteString) => ByteString;
 
-/** Code units for one call of `String.fromCharCode`, which takes a limited number of arguments. */
-const CHUNK_BYTES = 8_192;
 const SHORT_TEXT_MAX = 16;
 const NOT_ASCII = /[\u0080-\uffff]/;
-
-/** Copies an array into a byte string. */
-export function toByteString(bytes: Uint8Array): ByteString {
-  if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, undefined, bytes);
-  let text = '';
-  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
-    text += Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + CHUNK_BYTES));
-  }
-  return text;
-}
-
-/** Copies a byte string into a new array. */
-export function fromByteString(text: ByteString): Uint8Array {
-  const bytes = new Uint8Array(text.length);
-  for (let i = 0; i < bytes.length; i += 1) bytes[i] = text.charCodeAt(i);
-  return bytes;
-}
 
 /** Returns the UTF-8 of a text. `onLone` throws for half a surrogate pair, which UTF-8 cannot hold. */
 export function utf8Of(text: string, onLone: () => never = illFormed): ByteString {
   if (!NOT_ASCII.test(text)) return text;
-  return shortUtf8Of(text) ?? toByteString(encodeUtf8(text, onLone));
+  return shortUtf8Of(text) ?? (loneSurrogateIn(text) < 0 ? toByteString(encodeUtf8(text)) : onLone());
 }
 
 /**
- * A fast path that avoids allocating two arrays for each short key part. Returns undefined for a long text, or one with
- * a surrogate.
+ * A fast path for each short key part, for which `TextEncoder` takes several times as long as the part's fuel pays for. Returns
+ * undefined for a long text, or one with a lone surrogate.
  */
 function shortUtf8Of(text: string): ByteString | undefined {
   if (text.length > SHORT_TEXT_MAX) return undefined;
   let bytes = '';
   for (let i = 0; i < text.length; i += 1) {
-    const unit = text.charCodeAt(i);
-    if (unit < 0x80) bytes += text[i];
-    else if (unit < 0x800) bytes += String.fromCharCode(0xc0 | (unit >> 6), 0x80 | (unit & 0x3f));
-    else if (unit >= 0xd800 && unit <= 0xdfff) return undefined;
-    else bytes += String.fromCharCode(0xe0 | (unit >> 12), 0x80 | ((unit >> 6) & 0x3f), 0x80 | (unit & 0x3f));
+    const point = text.codePointAt(i) as number;
+    const last = 0x80 | (point & 0x3f);
+    const middle = 0x80 | ((point >> 6) & 0x3f);
+    if (point < 0x80) bytes += text[i];
+    else if (point < 0x800) bytes += String.fromCharCode(0xc0 | (point >> 6), last);
+    else if (point >= 0xd800 && point <= 0xdfff) return undefined;
+    else if (point < 0x10000) bytes += String.fromCharCode(0xe0 | (point >> 12), middle, last);
+    else {
+      bytes += String.fromCharCode(0xf0 | (point >> 18), 0x80 | ((point >> 12) & 0x3f), middle, last);
+      i += 1;
+    }
   }
   return bytes;
 }

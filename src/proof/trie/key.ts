@@ -1,6 +1,7 @@
 // The order-preserving encoding of state keys. The error messages in this file are frozen: rules can catch them, so
 // rewording one could change outcomes.
-import { type ByteString, fromByteString, textOf, toByteString, utf8Of } from './byte-string.ts';
+import { fromByteString, toByteString } from '../../base/bytes.ts';
+import { type ByteString, textOf, utf8Of } from './byte-string.ts';
 import { StateInputError } from './errors.ts';
 
 /** One part of a key. */

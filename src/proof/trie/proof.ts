@@ -1,14 +1,7 @@
+import { fromByteString, toByteString } from '../../base/bytes.ts';
 import { portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
 import type { StoredLeaf } from './bucket.ts';
-import {
-  type ByteString,
-  fromByteString,
-  hashBytesWith,
-  toByteString,
-  u16,
-  u16At,
-  utf8Of,
-} from './byte-string.ts';
+import { type ByteString, hashBytesWith, u16, u16At, utf8Of } from './byte-string.ts';
 import {
   type Branch,
   BUCKET_KEYS_MAX,

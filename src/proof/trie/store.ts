@@ -1,6 +1,7 @@
 import { assert } from '../../base/assert.ts';
+import { fromByteString } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { type ByteString, fromByteString, type HashBytes, textOf } from './byte-string.ts';
+import { type ByteString, type HashBytes, textOf } from './byte-string.ts';
 import { pathOf } from './nodes.ts';
 import { proveKey } from './proof.ts';
 import type { Table } from './records.ts';

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ed25519 } from '@noble/curves/ed25519.js';
+import { buildSync } from 'esbuild';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
 import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
@@ -86,24 +87,34 @@ describe('data that libsodium cannot read', () => {
 });
 
 describe('a client', () => {
-  const CLIENT = `
-    const { signerOf, verifySignature: verify } = await import(${built('keys/platform-crypto.js')});
-    const { portableCrypto } = await import(${built('base/crypto/ed25519.js')});
+  /** The client's cryptography, as a bundler resolves it for this platform. */
+  function bundleFor(platform: 'node' | 'browser'): string {
+    const outfile = join(folderForTest(), 'client.mjs');
+    const contents = `export * from './keys/platform-crypto.js'; export * from './base/crypto/ed25519.js';`;
+    buildSync({
+      stdin: { contents, resolveDir: join(ROOT, 'dist') },
+      bundle: true,
+      format: 'esm',
+      platform,
+      outfile,
+    });
+    return JSON.stringify(pathToFileURL(outfile).href);
+  }
+  const clientOn = (platform: 'node' | 'browser'): string => `
+    const { portableCrypto, signerOf, verifySignature: verify } = await import(${bundleFor(platform)});
     let fallbacks = 0;
     const counted = (call) => (...given) => ((fallbacks += 1), call(...given));
     portableCrypto.verify = counted(portableCrypto.verify);
     const sign = signerOf(seed, counted(portableCrypto.keyPair(seed).sign));
     const note = () => (fallbacks > 0 ? 'portable' : 'platform');`;
-  const NOT_NODE = 'delete process.getBuiltinModule;';
   const NO_WEB_CRYPTO = "Object.defineProperty(crypto, 'subtle', { value: undefined });";
 
   test.each([
-    ['in Node', NO_WEB_CRYPTO, 'platform'],
-    ['with WebCrypto', NOT_NODE, 'platform'],
-    ['where `process` only throws', 'process.getBuiltinModule = () => { throw new Error() };', 'platform'],
-    ['with neither', NOT_NODE + NO_WEB_CRYPTO, 'portable'],
-  ])('%s', (_, surroundings, used) => {
-    expect(inProcess(surroundings + CLIENT)).toBe(used);
+    ['in Node', 'node', NO_WEB_CRYPTO, 'platform'],
+    ['with WebCrypto', 'browser', '', 'platform'],
+    ['with neither', 'browser', NO_WEB_CRYPTO, 'portable'],
+  ] as const)('%s', (_, platform, surroundings, used) => {
+    expect(inProcess(surroundings + clientOn(platform))).toBe(used);
   });
 });
 

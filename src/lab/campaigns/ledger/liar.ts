@@ -1,4 +1,5 @@
 import { fromBase64, toBase64 } from '../../../base/base64.ts';
+import { toByteString } from '../../../base/bytes.ts';
 import { channelFrame } from '../../../base/codec/channel-frame.ts';
 import type { Prng } from '../../../base/prng.ts';
 import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
@@ -18,7 +19,6 @@ import {
   encodeMessage as encodeTransferMessage,
 } from '../../../machine/transfer/messages.ts';
 import { allowReserved } from '../../../node/calls/reserved.ts';
-import { toByteString } from '../../../proof/trie/byte-string.ts';
 import type { Lie } from './plan.ts';
 import { FINGERPRINT, type Payment } from './rules.ts';
 
