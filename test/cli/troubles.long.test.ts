@@ -120,7 +120,8 @@ test('doctor checks the port for clients of a stopped member, and that no two li
 });
 
 test('a member that is behind is told so, although it is ready', async () => {
-  const lag = { behindMs: 70_000, reasons: ['900 instances behind the others, and 20 more every second'] };
+  const text = '900 instances behind the others, and 20 more every second';
+  const lag = { behindMs: 70_000, reasons: [text], codedReasons: [{ code: 'behind', text }] };
   const { status, doctor, metrics } = await outputsOf(reporting(await oneOf(1), () => lag));
   for (const { stdout } of [status, doctor])
     expect(stdout).toMatch(/900 instances behind.*\n +-> .*too slow for the load/);

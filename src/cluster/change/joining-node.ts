@@ -5,7 +5,7 @@ import { limitsOf } from '../../host/options/options.ts';
 import { retentionOf } from '../../host/options/store-notices.ts';
 import { notBegun, type QuorumcastError } from '../../host/platform/errors.ts';
 import { diskBoundOf } from '../../host/ports/storage.ts';
-import { VERSION } from '../../node/calls/node.ts';
+import { type CodedReason, VERSION } from '../../node/calls/node.ts';
 import { clusterInfo, peerView } from '../../node/calls/status.ts';
 import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
 import type { StatusSource } from '../../node/epochs.ts';
@@ -91,11 +91,17 @@ export class JoiningNode implements StatusSource {
         `only ${left} other members can still answer: this member can no longer join epoch ${epoch}`,
       );
     }
+    return [...reasons, ...this.#absences().map(({ text }) => text)];
+  }
+
+  #absences(): readonly CodedReason[] {
     const away = this.peers().filter(({ connected }) => !connected);
     // `not-a-member` means that the peer is still in the previous epoch, whose definition lacks this member's key.
-    const why = ({ reason, reasonCode }: PeerView): string =>
-      reasonCode === 'not-a-member' ? `has not begun epoch ${epoch} yet` : `is away: ${reason}`;
-    return [...reasons, ...away.map((peer) => `${peer.name} ${why(peer)}`)];
+    return away.map(({ name: member, reason, reasonCode }) =>
+      reasonCode === 'not-a-member'
+        ? { code: 'not-begun', member, text: `${member} has not begun epoch ${this.#definition.epoch} yet` }
+        : { code: 'away', member, text: `${member} is away: ${reason}` },
+    );
   }
 
   status(): NodeStatus {
@@ -109,6 +115,7 @@ export class JoiningNode implements StatusSource {
       version: VERSION,
       state: this.state,
       reasons: this.reasons(),
+      codedReasons: this.#absences().filter(({ code }) => code === 'away'),
       cluster: this.cluster,
       address: this.address,
       uptimeMs: 0,

@@ -126,6 +126,7 @@ test('a joining member reports over HTTP that it is alive, not ready, and which 
   expect(readiness.reasons.slice(1).join('\n')).toMatch(/^p1 is away: .*\np2 is away: .*\np3 is away: .*$/);
   const status = await (await get('/v1/status')).json();
   expect(status).toMatchObject({ name: 'p4', state: 'joining', reasons: readiness.reasons });
+  expect(status.codedReasons).toMatchObject(['p1', 'p2', 'p3'].map((member) => ({ code: 'away', member })));
   expect(await (await get('/v1/epochs')).json()).toMatchObject({ epoch: 2 });
   expect(await (await get('/metrics')).text()).toContain('\nquorumcast_ready 0\n');
   // The file that it was started with changes nothing.
