@@ -4,10 +4,9 @@
  */
 
 import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
-import { split } from '../crypto/lists.ts';
 import type { Session } from './session.ts';
 
-const TAG_BYTES = 16;
+export const TAG_BYTES = 16;
 /** A note costs a broadcast, so tags wait until they stand for this many bytes of messages. */
 const NOTE_AFTER_BYTES = 4_000;
 /** A shorter message counts as this long, which limits the length of a note. */
@@ -15,10 +14,13 @@ const MESSAGE_BYTES_MIN = 64;
 
 export class Checked {
   readonly #session: Session;
+  readonly #noted: ReadonlySet<string>;
   readonly #known = new Set<string>();
   #unnoted = { tags: [] as Uint8Array[], bytes: 0 };
 
-  constructor(session: Session) {
+  /** `noted` grows as this member's notes are read. */
+  constructor(session: Session, noted: ReadonlySet<string>) {
+    this.#noted = noted;
     this.#session = session;
   }
 
@@ -27,7 +29,8 @@ export class Checked {
   }
 
   has(tag: Uint8Array): boolean {
-    return this.#known.has(bytesToHex(tag));
+    const hex = bytesToHex(tag);
+    return this.#known.has(hex) || this.#noted.has(hex);
   }
 
   add(tag: Uint8Array, messageBytes: number): void {
@@ -43,9 +46,5 @@ export class Checked {
     if (bytes < NOTE_AFTER_BYTES) return undefined;
     this.#unnoted = { tags: [], bytes: 0 };
     return concatBytes(...tags);
-  }
-
-  readNote(note: Uint8Array): void {
-    for (const tag of split(note, TAG_BYTES)) this.#known.add(bytesToHex(tag));
   }
 }
