@@ -27,7 +27,14 @@ function report() {
 async function startMember(reader) {
   const { joinGroup, loadKey, webSocketTransport } = await import('quorumcast/group');
   const transport = webSocketTransport(task.addresses[0]);
-  const group = await joinGroup({ name: 'bench', members: task.members, key: loadKey(task.key), transport });
+  const limits = { storage: 'memory', quotaBytes: Number.POSITIVE_INFINITY, payloadBytes: 2 ** 20 };
+  const group = await joinGroup({
+    name: 'bench',
+    members: task.members,
+    key: loadKey(task.key),
+    transport,
+    ...limits,
+  });
   void (async () => {
     for await (const _ of group[reader]()) onMessage();
   })();

@@ -31,7 +31,16 @@ const join = (key) => {
       return socket.send(to, packet);
     },
   };
-  return joinGroup({ name: 'bench', members, key, transport, shards: true });
+  return joinGroup({
+    name: 'bench',
+    members,
+    key,
+    transport,
+    shards: true,
+    storage: 'memory',
+    quotaBytes: Number.POSITIVE_INFINITY,
+    payloadBytes: 2 ** 20,
+  });
 };
 const all = await Promise.all(keys.map(join));
 while (all.some((group) => group.status().state !== 'ready')) await sleep(100);

@@ -12,7 +12,7 @@ export const invite = (profile) => createInvitation({ storage, profile });
 /** Resolves once the player has a seat. */
 export async function enter({ invitation, relays, profile }) {
   const settings = { storage, unanimousUpTo: 3, group: { payloadBytes: 3_000 } };
-  lobby = await joinLobby({ ...settings, invitation, relays, profile, name: profile });
+  lobby = await joinLobby({ ...settings, invitation, relays, profile, name: profile, confirm: () => true });
   while (!lobby.status().seats.some(({ member }) => member === lobby.member))
     await new Promise((resolve) => setTimeout(resolve, 1));
 }

@@ -49,6 +49,7 @@ export async function runInTerminal({ size, threshold, text, lie, say }) {
         name,
         relay: relay.url,
         storage: 'memory',
+        confirm: () => true, // This program plays all parts, and compares their fingerprints below.
       });
       startWhenFull(person.lobby, (error) => changes.emit('error', error));
     }

@@ -14,7 +14,7 @@ import { readKey, useName } from './folder.ts';
 import { failure, type Params } from './json-rpc.ts';
 import { bytesOf, invalid, privateMessagesOf, textsOf, timeoutOf } from './params.ts';
 
-const RULES = { storage: 'memory', unanimous: true, quotaBytes: 2 ** 24 } as const;
+const RULES = { storage: 'memory', unanimous: true, quotaBytes: 2 ** 24, payloadBytes: 2 ** 20 } as const;
 const SESSION_TOPIC = 'session id';
 const [ROUND_MS, CLOSE_MS, RELAY_MS, STOP_MS, CHECK_MS] = [120_000, 60_000, 10_000, 1_000, 500];
 

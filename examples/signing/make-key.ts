@@ -23,7 +23,13 @@ export interface MakeKeyOptions
  */
 export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
   const { file, threshold, onStep, signal, transport, ...party } = options;
-  const settings = { ...party, storage: `${file}.group`, unanimous: true, quotaBytes: 2 ** 20 };
+  const settings = {
+    ...party,
+    storage: `${file}.group`,
+    unanimous: true,
+    quotaBytes: 2 ** 20,
+    payloadBytes: 2 ** 20,
+  };
   const terms = JSON.stringify([
     party.name,
     threshold,
@@ -57,7 +63,7 @@ export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
   const earlier = await readShareFile(file);
   if (earlier !== undefined && earlier.terms !== terms)
     throw new Error(`${file} holds the share of another generation`);
-  const hasStorage = await hasEntries(settings.storage);
+  const hasStorage = await hasGroup(settings.storage);
   if (earlier !== undefined && !hasStorage) {
     if (earlier.isFinished) return earlier;
     throw new Error(
@@ -72,9 +78,10 @@ export async function makeKey(options: MakeKeyOptions): Promise<ShareRecord> {
   return record;
 }
 
-function hasEntries(directory: string): Promise<boolean> {
+/** A folder `settings-…` has no secret, and outlasts `deleteGroup`. */
+function hasGroup(directory: string): Promise<boolean> {
   return readdir(directory).then(
-    (names) => names.length > 0,
+    (names) => names.some((name) => !name.startsWith('settings-')),
     (error) => (error.code === 'ENOENT' ? false : Promise.reject(error)),
   );
 }

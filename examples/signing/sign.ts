@@ -43,6 +43,7 @@ export async function sign(options: SignOptions): Promise<Uint8Array> {
     storage: 'memory',
     unanimous: true,
     quotaBytes: 2 ** 20,
+    payloadBytes: 2 ** 20,
   });
   try {
     const terms = sha256(concatBytes(...frostKey.public.commitments, sha256(message)));

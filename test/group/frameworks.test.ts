@@ -57,7 +57,14 @@ describe('a lobby that is joined again without waiting', () => {
   async function hostIn(storage) {
     const invitation = await createInvitation({ storage });
     return async (link = invitation) => {
-      const options = { invitation: link, name: 'Anna', storage, transport: createMemoryRelay, seatsMin: 1 };
+      const options = {
+        invitation: link,
+        name: 'Anna',
+        storage,
+        transport: createMemoryRelay,
+        confirm: () => true,
+        seatsMin: 1,
+      };
       const lobby = await joinLobby(options);
       onTestFinished(lobby.close);
       return lobby;
@@ -97,7 +104,12 @@ describe('a lobby that is joined again without waiting', () => {
     { name: 'Ben', profile: 'host', isHost: true },
   ])('in memory tells a guest from the host who has closed: %o', async ({ name, profile, isHost }) => {
     const place = { storage: 'memory', profile };
-    const options = { ...place, invitation: await createInvitation(place), transport: createMemoryRelay };
+    const options = {
+      ...place,
+      invitation: await createInvitation(place),
+      transport: createMemoryRelay,
+      confirm: () => true,
+    };
     const host = await joinLobby({ ...options, name: 'Anna' });
     await host.setName('Annie');
     await host.close();

@@ -131,7 +131,12 @@ describe('with a directory', () => {
 
     await again.close();
     await deleteGroup(optionsOf('anna'));
-    expect(readdirSync(storage).map((name) => name.split('-')[0])).toEqual(['ben', 'cleo', 'dan']);
+    expect(readdirSync(storage).map((name) => name.split('-')[0])).toEqual([
+      'ben',
+      'cleo',
+      'dan',
+      ...Array(4).fill('settings'),
+    ]);
   });
 
   test.each([
@@ -171,7 +176,16 @@ test.each([
   [{ validateValue: async () => true }, 'ERR_CONFIG', /not async/],
   [{ packetBytes: 100 }, 'ERR_CONFIG', /`packetBytes`/],
   [{ transport: { send() {} } }, 'ERR_CONFIG', /`transport`/],
-  [{ transport: { send() {}, listen() {} } }, 'ERR_CONFIG', /must return a function/],
+  [
+    {
+      transport: { send() {}, listen() {} },
+      storage: 'memory',
+      quotaBytes: Number.POSITIVE_INFINITY,
+      payloadBytes: 2 ** 20,
+    },
+    'ERR_CONFIG',
+    /must return a function/,
+  ],
 ])('invalid options are refused: %#', async (own, code, message) => {
   await expect(stage().start('anna', own)).rejects.toMatchObject({
     code,

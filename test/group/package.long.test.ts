@@ -21,14 +21,14 @@ test('the first program of the guide prints what the guide shows, and ends', asy
   expect(printed).toEqual({ stdout: shown, stderr: '' });
 });
 
-test('a page gets all of quorumcast/group and quorumcast/lobby in at most 265 kB, and nothing of Node', async () => {
+test('a page gets all of quorumcast/group and quorumcast/lobby in at most 270 kB, and nothing of Node', async () => {
   const stdin = {
     contents: "export * from 'quorumcast/group'; export * from 'quorumcast/lobby'",
     resolveDir: ROOT,
   };
   const { outputFiles } = await build({ stdin, bundle: true, minify: true, format: 'esm', write: false });
   // This catches an import by mistake. Raise it if code that groups need outgrows it.
-  expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(265_000);
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(270_000);
 });
 
 test('four processes of the program in the guide to lobbies meet, print the same, and end', async () => {
@@ -45,6 +45,7 @@ test('four processes of the program in the guide to lobbies meet, print the same
       env: { RELAY: relay.url },
     });
     onTestFinished(() => void running.child.kill());
+    running.child.stdin.end('yes\n');
     return running;
   }
   const host = run('Anna');
@@ -53,7 +54,10 @@ test('four processes of the program in the guide to lobbies meet, print the same
   const { stdout } = guests[0];
   expect(stdout).toMatch(/^(\w{4}-){7}\w{4} .*'Zoë'/);
   expect([...guests, await host]).toEqual(
-    [stdout, stdout, stdout, invitation + stdout].map((text) => ({ stdout: text, stderr: '' })),
+    [stdout, stdout, stdout, invitation + stdout].map((text) => ({
+      stdout: text,
+      stderr: expect.stringMatching(/^Are .* \(yes\/no\) $/),
+    })),
   );
 });
 
@@ -65,7 +69,17 @@ test('a member that is killed again and again loses no accepted message, and con
   const others = await Promise.all(
     keys
       .slice(1)
-      .map((key) => joinGroup({ name: 'kill', members, key, transport: webSocketTransport(relay.url) })),
+      .map((key) =>
+        joinGroup({
+          name: 'kill',
+          members,
+          key,
+          transport: webSocketTransport(relay.url),
+          storage: 'memory',
+          quotaBytes: Number.POSITIVE_INFINITY,
+          payloadBytes: 2 ** 20,
+        }),
+      ),
   );
   onTestFinished(() => Promise.all(others.map((group) => group.close())));
   const readers = others.map((group) => collect(group.ordered()));

@@ -5,7 +5,15 @@ const [url, storage] = process.argv.slice(2);
 const keys = Array.from({ length: 4 }, generateKey);
 const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
 const join = (key) =>
-  joinGroup({ name: 'runtime', members, key, transport: webSocketTransport(url), storage });
+  joinGroup({
+    name: 'runtime',
+    members,
+    key,
+    transport: webSocketTransport(url),
+    storage: storage ?? 'memory',
+    quotaBytes: Number.POSITIVE_INFINITY,
+    payloadBytes: 2 ** 20,
+  });
 
 async function expectFirst(reader, expected) {
   const found = (await reader.next()).value.text();

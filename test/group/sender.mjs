@@ -9,6 +9,8 @@ const group = await joinGroup({
   key: loadKey(key),
   transport: webSocketTransport(url),
   storage,
+  quotaBytes: Number.POSITIVE_INFINITY,
+  payloadBytes: 2 ** 20,
 });
 await group.whenReady();
 for (let count = 1; count <= 1_000; count += 1) {

@@ -21,7 +21,7 @@ const PAGE = `
   Date.now = () => now() + aheadMs;
   globalThis.join = async ({ key, url, ...options }) => {
     globalThis.transport = webSocketTransport(url);
-    globalThis.group = await joinGroup({ ...options, key: loadKey(key), storage: 'indexeddb', transport });
+    globalThis.group = await joinGroup({ quotaBytes: Infinity, payloadBytes: 2 ** 20, ...options, key: loadKey(key), storage: 'indexeddb', transport });
   };
   globalThis.turn = async (topic, player, timeoutMs, value) => {
     Object.assign(globalThis, { question: undefined, answers: undefined });

@@ -23,7 +23,15 @@ test("a player can decline the list of an older page's lobby, but not accept it"
     seatsMax: 12,
     data: 'dice 3',
   });
-  const host = await joinLobby({ ...place, profile: 'old', invitation, name: 'Anna', unanimousUpTo: 3 });
+  const host = await joinLobby({
+    ...place,
+    profile: 'old',
+    invitation,
+    name: 'Anna',
+    unanimousUpTo: 3,
+    confirm: () => true,
+    group: { payloadBytes: 3_000 },
+  });
   onTestFinished(host.close);
   const guest = await sitDown(GAME, place, invitation, 'Ben', () => {});
   // The first wish came before the host's list, and so was dropped.

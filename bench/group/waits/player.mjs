@@ -16,7 +16,7 @@ export const invite = (profile) => createInvitation({ storage, profile });
 
 /** Resolves once the player has a seat. */
 export async function enter({ invitation, relay, profile }) {
-  lobby = await joinLobby({ ...SETTINGS, invitation, relay, profile, name: profile });
+  lobby = await joinLobby({ ...SETTINGS, invitation, relay, profile, name: profile, confirm: () => true });
   while (!lobby.status().seats.some(({ member }) => member === lobby.member)) await sleep(1);
 }
 

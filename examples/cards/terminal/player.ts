@@ -110,6 +110,7 @@ const group = await joinGroup({
   members,
   key,
   transport: webSocketTransport(url),
+  storage: 'memory',
   unanimous: true,
   ...LIMITS,
 });

@@ -34,6 +34,7 @@ export async function reopen({ invitation, name, relay, confirm, options }) {
     f: Math.floor((sorted.length - 1) / 3),
     key,
     storage: 'indexeddb',
+    quotaBytes: Number.POSITIVE_INFINITY,
   };
   const group = (async () => {
     if (!seat.isConfirmed && (await confirm()))
@@ -57,7 +58,8 @@ export async function reopen({ invitation, name, relay, confirm, options }) {
     nameOf: (member) => member,
     async leave() {
       await joined?.close();
-      await deleteGroup(settings);
+      // A person who has never confirmed has stored no group.
+      await deleteGroup(settings).catch((error) => error.code === 'ERR_NOT_FOUND' || Promise.reject(error));
       await store.erase();
     },
   };

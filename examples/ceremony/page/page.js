@@ -87,7 +87,9 @@ async function main() {
   const [invitation, as] = location.hash.slice(1).split('&as=');
   // This finds a damaged link before a name is typed.
   if (isInvited() && as === undefined && !isEarlier(invitation))
-    await (await joinLobby({ invitation, storage: 'memory', transport: createMemoryRelay })).close();
+    await (
+      await joinLobby({ invitation, storage: 'memory', transport: createMemoryRelay, confirm: () => false })
+    ).close();
   onSubmit('enter', async ({ name, size, threshold }) => {
     const own = () =>
       createInvitation({ ...termsOf(Number(size), Number(threshold)), storage, profile: profileOf(name) });

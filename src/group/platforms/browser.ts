@@ -4,7 +4,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { randomBytes } from '../../keys/key.ts';
 import { portableCipher } from '../links/cipher.ts';
-import { Database, deleteDatabase } from './indexeddb.ts';
+import { Database, deleteDatabase, hasDatabase } from './indexeddb.ts';
 import { diskOf } from './indexeddb-disk.ts';
 import { logStorage } from './log-storage.ts';
 import type { GroupPlatform, HeldStorage, PlatformClock, StoragePlace } from './platform.ts';
@@ -62,10 +62,14 @@ const clock: PlatformClock = {
 
 const noLock: Unlock = async () => undefined;
 
-/** A member in memory does without its lock where there are none: without HTTPS, or where storage is denied. */
-async function lock({ storage, id }: StoragePlace): Promise<Unlock> {
+function checkStorage(storage: string): void {
   if (storage !== 'memory' && storage !== 'indexeddb')
     throw new QuorumcastError('ERR_CONFIG', "in a browser, `storage` must be 'indexeddb' or 'memory'");
+}
+
+/** A member in memory does without its lock where there are none: without HTTPS, or where storage is denied. */
+async function lock({ storage, id }: StoragePlace): Promise<Unlock> {
+  checkStorage(storage);
   return takeLock(databaseOf(id)).catch((cause: unknown) => {
     const isOurs = cause instanceof QuorumcastError;
     if (storage === 'memory' && !(isOurs && cause.code === 'ERR_DATA_DIR_LOCKED')) return noLock;
@@ -184,6 +188,13 @@ export const PLATFORM: GroupPlatform = {
   digestOf: (payload) => toHex(portableSha256(payload)),
   random: randomBytes,
   listenerThrew: (message, error) => console.error(message, error),
+  durableStorage: 'indexeddb',
+  async hasStorage({ storage, id }) {
+    checkStorage(storage);
+    return hasDatabase(databaseOf(id)).catch((cause: unknown) =>
+      Promise.reject(new UnusableStorageError(cause)),
+    );
+  },
   async openStorage(place, retentionBytes) {
     const held = new PageStorage(place, await lock(place));
     try {

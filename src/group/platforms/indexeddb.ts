@@ -74,6 +74,12 @@ export function deleteDatabase(name: string): Promise<undefined> {
   return resultOf(indexedDB.deleteDatabase(name));
 }
 
+export async function hasDatabase(name: string): Promise<boolean> {
+  const connection = await connectIfStored(name);
+  connection?.close();
+  return connection !== undefined;
+}
+
 export class Database {
   /** Called when another page turns out to have opened the database. */
   onStale: (error: StaleMemberError) => void = () => undefined;
@@ -167,11 +173,8 @@ export class Database {
 
   async #reconnect(): Promise<void> {
     this.#connection.close();
-    let isDeleted = false;
-    this.#connection = await connect(this.#name, VERSION, ({ transaction }) => {
-      isDeleted = true;
-      transaction.abort();
-    }).catch((cause: unknown) => Promise.reject(isDeleted ? { name: 'NotFoundError' } : cause));
+    this.#connection =
+      (await connectIfStored(this.#name)) ?? (await Promise.reject({ name: 'NotFoundError' }));
     if (this.#isClosed) this.#connection.close();
   }
 
@@ -229,6 +232,15 @@ async function connect(
   // Somebody deletes the database. The next transaction then fails, which stops the member.
   connection.onversionchange = () => connection.close();
   return connection;
+}
+
+/** Creates no database. */
+function connectIfStored(name: string): Promise<Connection | undefined> {
+  let isAbsent = false;
+  return connect(name, VERSION, ({ transaction }) => {
+    isAbsent = true;
+    transaction.abort();
+  }).catch((cause: unknown) => (isAbsent ? undefined : Promise.reject(cause)));
 }
 
 /** How browsers fail a transaction when they close its connection or suspend its page. The data is still there. */

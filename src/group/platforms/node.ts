@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises';
+import { access, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { CLOCK } from '../../host/platform/clock.ts';
@@ -9,16 +9,18 @@ import { logStorage } from './log-storage.ts';
 import { fastestCipher, nodeExchange } from './node-ciphers.ts';
 import type { GroupPlatform, StoragePlace } from './platform.ts';
 
-/** Makes and locks the member's own folder in the directory that `storage` names. */
-async function hold({
-  storage,
-  id,
-}: StoragePlace): Promise<{ readonly dir: string; readonly lock: HeldDirectory }> {
+/** The member's own folder in the directory that `storage` names. */
+function folderOf({ storage, id }: StoragePlace): string {
   if (storage === 'indexeddb')
     throw new QuorumcastError('ERR_CONFIG', "`storage: 'indexeddb'` works only in browsers", {
       hint: 'in Node, pass the path of a directory',
     });
-  const dir = resolve(storage, id);
+  return resolve(storage, id);
+}
+
+/** Makes and locks that folder. */
+async function hold(place: StoragePlace): Promise<{ readonly dir: string; readonly lock: HeldDirectory }> {
+  const dir = folderOf(place);
   await makeDirectory(dir, LOG_DISK);
   return { dir, lock: await lockDirectory(dir, LOG_DISK) };
 }
@@ -29,6 +31,15 @@ export const PLATFORM: GroupPlatform = {
   clock: CLOCK,
   cipher: fastestCipher,
   exchange: nodeExchange,
+  durableStorage: 'data',
+  async hasStorage(place) {
+    const dir = folderOf(place);
+    return access(dir).then(
+      () => true,
+      (error: NodeJS.ErrnoException) =>
+        error.code === 'ENOENT' ? false : Promise.reject(unusable(dir, error)),
+    );
+  },
   async openStorage(place, retentionBytes) {
     if (place.storage === 'memory') return { durable: undefined, release: async () => undefined };
     const { dir, lock } = await hold(place);

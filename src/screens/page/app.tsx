@@ -2,8 +2,8 @@
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LobbyError } from '../../lobby.ts';
-import { PlayerError } from '../player-error.ts';
 import { doubtsDoor, objectionTo } from '../table/objections.ts';
+import { PlayerError } from '../table/player-error.ts';
 import { isGameOn } from '../table/presence.ts';
 import { hasLeft, invite, type Seat, type Setup } from '../table/seat.ts';
 import { useRememberedStandings } from './carried.ts';

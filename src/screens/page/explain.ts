@@ -1,6 +1,6 @@
 // What a player reads of an error. The texts of browsers, of the library and of the rules are for programmers.
 import type { LobbyError } from '../../lobby.ts';
-import { PlayerError } from '../player-error.ts';
+import { PlayerError } from '../table/player-error.ts';
 import { sentence } from './words.ts';
 
 /** The errors of quorumcast have a `code` and a `hint`. */

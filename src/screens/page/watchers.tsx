@@ -1,8 +1,8 @@
 // For people without a seat: the link that a player gives them, and the page that it opens.
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { PlayerError } from '../player-error.ts';
 import { publicBoardOf } from '../table/board.ts';
+import { PlayerError } from '../table/player-error.ts';
 import { asError, relaysOf, type Seat, type Setup } from '../table/seat.ts';
 import type { Watchers } from '../table/types.ts';
 import { type Publisher, publish, watch } from '../watch/channel.ts';

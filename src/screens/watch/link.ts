@@ -3,7 +3,7 @@
 
 import { fromHex, toHex } from '../../base/bytes.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { PlayerError } from '../player-error.ts';
+import { PlayerError } from '../table/player-error.ts';
 
 /** Televisions have old browsers, whose WebCrypto has P-256 and no Ed25519. */
 const CURVE = { name: 'ECDSA', namedCurve: 'P-256' };

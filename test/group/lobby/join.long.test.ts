@@ -20,6 +20,7 @@ test('people who share a directory reload at every step, and `leave` deletes all
       profile,
       storage,
       relay: `${relay.url}/games/?v=1`,
+      confirm: () => true,
       group: { payloadBytes: 2_048 },
     });
   let people = await Promise.all(names.map((name) => enter(name, name)));
@@ -54,7 +55,9 @@ test('a stored seat is private, and is refused if it is damaged', async () => {
   expect(statSync(file).mode & 0o077).toBe(0);
   writeFileSync(file, readFileSync(file, 'utf8').replace('[]', '["x"]'));
   for (const _ of [1, 2]) {
-    await expect(joinLobby({ invitation, storage, transport: createMemoryRelay })).rejects.toMatchObject({
+    await expect(
+      joinLobby({ invitation, storage, transport: createMemoryRelay, confirm: () => true }),
+    ).rejects.toMatchObject({
       code: 'ERR_STORAGE_CORRUPT',
     });
   }
@@ -66,6 +69,8 @@ test('invalid options are refused before anything is stored', async () => {
     invitation: await createInvitation({ storage: 'memory' }),
     storage,
     relay: 'ws://127.0.0.1:1',
+    confirm: () => true,
+    group: { payloadBytes: 3_000 },
   };
   for (const [change, code] of [
     [{ nmae: 'Ben' }, 'ERR_USAGE'],
@@ -90,7 +95,14 @@ test('a relay that is down is named, and not the host', async () => {
   const relay = await startRelay();
   await relay.close();
   const invitation = await createInvitation({ storage: 'memory' });
-  const lobby = await joinLobby({ invitation, name: 'Anna', storage: 'memory', relay: relay.url });
+  const lobby = await joinLobby({
+    invitation,
+    name: 'Anna',
+    storage: 'memory',
+    relay: relay.url,
+    confirm: () => true,
+    group: { payloadBytes: 3_000 },
+  });
   onTestFinished(lobby.close);
   await expect
     .poll(lobby.status)

@@ -5,7 +5,7 @@ import { asking, common } from '../asking.ts';
 import { meet } from './meeting.ts';
 
 const GUESTS = ['Ben', 'Cleo', 'Zoë'];
-const JOIN = { confirm: undefined };
+const JOIN = { confirm: () => true };
 const allHave = (people, outcome) => () => people.every((one) => one.outcome() === outcome);
 const latest = (meeting, kind) => meeting.messages().findLast((message) => message.kind === kind);
 const refusal = (reason) => expect.objectContaining({ reason });

@@ -44,11 +44,13 @@ export async function meet(invitationOptions = {}, hostOptions = {}) {
         soon: (run) => world.after(0, run),
         after,
       },
+      hasStorage: async ({ id }) => files.has(id),
       async openStorage({ id }) {
         const write = async (_, text) => {
           await device.beforeWrite(text);
           files.set(id, text);
         };
+        if (!id.startsWith('lobby-')) files.set(id, '');
         const durable = id.startsWith('lobby-')
           ? { files: { read: async () => files.get(id), write } }
           : undefined;
@@ -80,7 +82,12 @@ export async function meet(invitationOptions = {}, hostOptions = {}) {
   /** Resolves to a lobby, with its device and short forms of its status. */
   async function enter(name, { device = newDevice(), ...options } = {}) {
     const common = { invitation, name, storage: 'disk', transport: device.transport, confirm: undecided };
-    const lobby = await world.wait(openLobby({ ...common, ...options }, device.platform));
+    const lobby = await world.wait(
+      openLobby(
+        { ...common, ...options, group: { payloadBytes: 2 ** 20, ...options.group } },
+        device.platform,
+      ),
+    );
     return {
       ...lobby,
       device,

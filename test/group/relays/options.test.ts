@@ -86,6 +86,9 @@ describe('joinGroup', () => {
       key,
       unanimous: true,
       transport: idle(),
+      storage: 'memory',
+      quotaBytes: Number.POSITIVE_INFINITY,
+      payloadBytes: 2 ** 20,
       ...more,
     });
   const down = (reason) => idle({ status: () => ({ connected: false, reason }) });

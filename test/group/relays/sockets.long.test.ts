@@ -53,7 +53,15 @@ async function table(networks, afterHost) {
     const own = { name: `player ${'abcd'[at]}`, profile: `${at}` };
     people[at] = {
       code,
-      ...(await code.joinLobby({ invitation, storage, unanimousUpTo: 3, ...own, ...network })),
+      ...(await code.joinLobby({
+        invitation,
+        storage,
+        unanimousUpTo: 3,
+        confirm: () => true,
+        group: { payloadBytes: 2 ** 20 },
+        ...own,
+        ...network,
+      })),
     };
   }
   for (const at of networks.keys()) {

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { parseInvitation } from '../../../src/group/lobby/invitation.ts';
+import { openSeatStore, seatPlace } from '../../../src/group/lobby/seat-store.ts';
 import { generateKey } from '../../../src/group.ts';
 import { meet } from '../lobby/meeting.ts';
 
@@ -44,24 +46,47 @@ test('one person is too few, and `seatsMin` still counts', async () => {
   await expect(started(2, { unanimousUpTo: 3, seatsMin: 3 })).rejects.toMatchObject({ reason: 'too-few' });
 });
 
-test('a guest without the option plays from four seats on, and is kept apart below', async () => {
+test('a guest without the option plays from four seats on, and below that only with `seatsMin`', async () => {
   const four = await started(4, { unanimousUpTo: 3 }, {});
   expect(four.groups[1].digest).toBe(four.groups[0].digest);
   await expect(started(2, { unanimousUpTo: 3 }, {})).rejects.toMatchObject({ reason: 'too-few' });
-  const { world, rosters, groups } = await started(2, { unanimousUpTo: 3 }, { seatsMin: 2 });
-  expect(rosters[1].fingerprint).not.toBe(rosters[0].fingerprint);
+  const { groups } = await started(2, { unanimousUpTo: 3 }, { seatsMin: 2 });
+  expect(groups[1].digest).toBe(groups[0].digest);
+});
+
+test.each([
+  [1, undefined],
+  [2, true],
+  [3, true],
+])('by default, `unanimous` of a lobby of %i is %s', async (n, unanimous) => {
+  const { groups } = await started(n, { seatsMin: 1 });
+  expect(groups.map((group) => group.status().unanimous)).toEqual(Array(n).fill(unanimous));
+});
+
+test('a seat that has confirmed a plain pair keeps that mode, and a guest who confirms later is kept apart', async () => {
+  const { world, host, seat, invitation } = await meet({}, { seatsMin: 2 });
+  const [guest] = await seat(['Ben'], { seatsMin: 2 });
+  await world.wait(host.start());
+  await world.pass(2_000);
+  await world.wait(host.close());
+  const store = await openSeatStore(host.device.platform, seatPlace(parseInvitation(invitation), 'disk', ''));
+  await store.save({ isConfirmed: true });
+  const both = [await host.reload(), await guest.reload({ confirm: () => true })];
+  const groups = await world.wait(Promise.all(both.map(({ group }) => group)));
+  expect(groups.map((group) => group.status().unanimous)).toEqual([undefined, true]);
+  expect(both[1].status().fingerprint).not.toBe(both[0].status().fingerprint);
   await world.pass(5_000);
   for (const group of groups)
     expect(group.status().reasons.at(-1)).toMatch(/has other settings: name, unanimous$/);
 });
 
 test.each([
-  ['adds', { seatsMin: 2 }, { unanimousUpTo: 3 }],
-  ['removes', { unanimousUpTo: 3 }, { unanimousUpTo: undefined }],
+  ['adds', {}, { unanimousUpTo: 4 }],
+  ['removes', { unanimousUpTo: 4 }, { unanimousUpTo: undefined }],
 ])(
   'an update that %s the option keeps a running group, and `leave` deletes that one',
   async (_, before, after) => {
-    const { world, people, groups } = await started(2, before);
+    const { world, people, groups } = await started(4, before);
     for (const person of people) {
       const again = await person.reload({ ...after, confirm: () => false });
       expect((await world.wait(again.group)).digest).toBe(groups[0].digest);

@@ -13,7 +13,15 @@ export async function openTable(size, relaysOf) {
   const lobbies = [];
   for (let seat = 0; seat < size; seat += 1)
     lobbies.push(
-      await joinLobby({ invitation, storage, unanimousUpTo: 3, name: `player ${seat}`, ...relaysOf(seat) }),
+      await joinLobby({
+        invitation,
+        storage,
+        unanimousUpTo: 3,
+        confirm: () => true,
+        group: { payloadBytes: 2 ** 20 },
+        name: `player ${seat}`,
+        ...relaysOf(seat),
+      }),
     );
   await new Promise((resolve) => lobbies[0].subscribe(({ seats }) => seats.length === size && resolve()));
   await lobbies[0].start();

@@ -143,7 +143,7 @@ test('a name, a seat and a tab are taken once, an equivocation stops the ceremon
   await anna.getByRole('heading', { name: 'Start a ceremony' }).waitFor();
   expect(await anna.evaluate(STATE)).toBeUndefined();
   const databases = await anna.evaluate('indexedDB.databases()');
-  expect(databases.filter(({ name }) => name.startsWith('quorumcast-group'))).toEqual([]);
+  expect(databases.filter(({ name }) => /^quorumcast-group\/(?!settings-)/.test(name))).toEqual([]);
 });
 
 /** Puts into a page's storage what the page of 0.6.0 has stored for this participant. */

@@ -39,7 +39,7 @@ async function connect(i, j) {
 const connectAll = () => Promise.all(names.flatMap((_, i) => names.slice(0, i).map((_, j) => connect(i, j))));
 
 globalThis.run = async () => {
-  const groups = await Promise.all(keys.map((key, i) => joinGroup({ name: 'lunch', members, key, transport: transports[i] })));
+  const groups = await Promise.all(keys.map((key, i) => joinGroup({ name: 'lunch', members, key, transport: transports[i], storage: 'memory', quotaBytes: 2 ** 24, payloadBytes: 2 ** 20 })));
   await connectAll();
   await Promise.all(groups.map((group) => group.broadcast(group.name.repeat(10_000), { waitFor: 'ordered' })));
   for (const connection of connections.splice(0)) connection.close();

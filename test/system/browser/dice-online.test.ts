@@ -26,7 +26,7 @@ import { read } from '../../kit/tree.ts';
 
 const GUIDE = read('docs/guides/online.md');
 const ON_LOOPBACK = { HOST: '127.0.0.1', PORT: '0' };
-const IDLE = { confirm: () => false, play: async () => null };
+const IDLE = { confirm: () => false, play: async () => null, group: { payloadBytes: 3_000 } };
 const HAS_NAMESPACES = canMakeNetwork();
 const project = join(temporaryFolder(), 'dice');
 

@@ -31,6 +31,7 @@ async function enter(invitation: string, name: string, relay: string) {
     name,
     relay,
     storage: 'memory',
+    confirm: () => true,
     group: { payloadBytes: 3_000 },
   });
   onTestFinished(lobby.close);

@@ -35,7 +35,7 @@ test('a start of version 0.6.0, which leaves the token as it is, also makes a wr
   const { site, run } = await stage();
   const code = await run(`
     const first = await ${site.join(0)};
-    const [{ name }] = await indexedDB.databases();
+    const [{ name }] = (await indexedDB.databases()).filter((one) => !one.name.includes('/settings-'));
     const opening = indexedDB.open(name, 1);
     await new Promise((resolve) => (opening.onsuccess = resolve));
     await first.broadcast('nobody has written', ${ORDERED});
@@ -100,7 +100,7 @@ test('a reload reads at most three times the stored bytes, with several readers'
     const again = await ${site.join(0)};
     await Promise.all([read(again.ordered(), 60), read(again.deliveries(), 60)]);
     await read(again.ordered(), 60);
-    const opening = indexedDB.open((await indexedDB.databases())[0].name);
+    const opening = indexedDB.open((await indexedDB.databases()).filter((one) => !one.name.includes('/settings-'))[0].name);
     await new Promise((resolve) => (opening.onsuccess = resolve));
     const rows = getAll.call(opening.result.transaction('extents').objectStore('extents'));
     await new Promise((resolve) => (rows.onsuccess = resolve));

@@ -19,7 +19,7 @@ const PAGE = `
     const relay = library.webSocketTransport(options.url ?? 'ws://' + location.host);
     const transport = { ...relay, send: (to, packet) => (packetsSent += 1, relay.send(to, packet)) };
     delete options.url;
-    return library.joinGroup({ storage: 'indexeddb', ...options, key: library.loadKey(key), transport });
+    return library.joinGroup({ storage: 'indexeddb', quotaBytes: Infinity, payloadBytes: 2 ** 20, ...options, key: library.loadKey(key), transport });
   };
   globalThis.read = async (reader, count) => {
     const texts = [];

@@ -15,7 +15,7 @@ const PAGE = `
   import * as library from 'quorumcast/group';
   globalThis.library = library;
   globalThis.start = async ({ key, ...common }) => {
-    globalThis.options = { ...common, key: library.loadKey(key), storage: 'indexeddb' };
+    globalThis.options = { quotaBytes: Infinity, payloadBytes: 2 ** 20, ...common, key: library.loadKey(key), storage: 'indexeddb' };
     try {
       globalThis.group = await library.joinGroup({ ...options, transport: library.webSocketTransport('ws://' + location.host) });
     } catch (error) {
@@ -28,7 +28,7 @@ const PAGE = `
     return texts;
   };
   globalThis.inDatabase = async (work) => {
-    const [{ name }] = await indexedDB.databases();
+    const [{ name }] = (await indexedDB.databases()).filter((one) => !one.name.includes('/settings-'));
     const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
     const database = await result(indexedDB.open(name));
     const transaction = database.transaction(['files', 'extents'], 'readwrite');
@@ -60,6 +60,8 @@ async function stage(common = {}, { n = 4, ...ofNode } = {}) {
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const inNode = async (id, storage = 'memory') => {
     const group = await joinGroup({
+      quotaBytes: Number.POSITIVE_INFINITY,
+      payloadBytes: 2 ** 20,
       ...ofNode,
       name: 'page',
       members,
@@ -107,7 +109,9 @@ test('a page survives reloads, keeps a second tab out, and stops once it has los
   await second.goto(page.url());
   expect(await start(second)).toBe('ERR_DATA_DIR_LOCKED');
   await page.evaluate('group.close().then(() => library.deleteGroup(options))');
-  expect(await page.evaluate('indexedDB.databases()')).toEqual([]);
+  expect(await page.evaluate('indexedDB.databases()')).toMatchObject([
+    { name: expect.stringContaining('/settings-') },
+  ]);
   expect(await start(second)).toBeUndefined();
   expect(await second.evaluate('group.closed.then(({ error }) => error.code)')).toBe('ERR_STATE_LOST');
   expect(others.flatMap((group) => group.evidence())).toEqual([]);

@@ -9,7 +9,7 @@ import { ROOT, read } from '../../kit/tree.ts';
 
 const [, CODE] = /```js\n(.*?)```/s.exec(read('docs/guides/lobby.md'));
 const PAGE = `<!doctype html><meta charset="utf-8">
-  <button id="nameButton">Name</button><button id="startButton">Start</button><pre id="output"></pre><pre id="log"></pre>
+  <button id="nameButton">Name</button><button id="startButton">Start</button><button id="acceptButton">Yes</button><pre id="output"></pre><pre id="log"></pre>
   <script>const answers = [null, 'Zoë']; prompt = () => answers.shift(); alert = (error) => log.append(error);
    console.log = (...words) => log.append(words.join(' ') + '\\n')</script>
   <script type="module" src="/page.js"></script>`;
@@ -51,7 +51,14 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     const names = ['Ben', 'Cleo', 'Dan'];
     const guests = await Promise.all(
       names.map((name) =>
-        joinLobby({ invitation, name, relay: relay.url, storage: 'memory', group: { payloadBytes: 3_000 } }),
+        joinLobby({
+          invitation,
+          name,
+          relay: relay.url,
+          storage: 'memory',
+          confirm: () => true,
+          group: { payloadBytes: 3_000 },
+        }),
       ),
     );
     onTestFinished(() => Promise.all(guests.map((guest) => guest.close())));
@@ -61,6 +68,8 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     await tab.goto(invitation.replace('#', 'other#'));
     await tab.see('#output', 'Dan');
     await tab.click('#startButton');
+    await tab.waitFor('!acceptButton.hidden');
+    await tab.click('#acceptButton');
     await Promise.all(guests.map((guest) => guest.group));
     await tab.see('#log', 'Zoë hello');
     // The first page is loaded anew, or resumes with its open list and ends. It must not offer a second start.
@@ -73,7 +82,14 @@ test.each(variants(ENGINES.filter((engine) => !missingEngines().includes(engine)
     expect(await tab.evaluate(storedKeys)).toEqual([{ extractable: false }]);
 
     const second = await createInvitation({ storage: 'memory' });
-    const eve = await joinLobby({ invitation: second, name: 'Eve', relay: relay.url, storage: 'memory' });
+    const eve = await joinLobby({
+      invitation: second,
+      name: 'Eve',
+      relay: relay.url,
+      storage: 'memory',
+      confirm: () => true,
+      group: { payloadBytes: 3_000 },
+    });
     onTestFinished(eve.close);
     await tab.goto(`#${second}`);
     await tab.see('#output', 'Eve');

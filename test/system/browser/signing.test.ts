@@ -15,7 +15,7 @@ const PAGE = `
   import { sign } from './examples/signing/sign.ts';
   const party = (options, room) => ({ ...options, key: loadKey(options.key), transport: webSocketTransport('ws://' + location.host + room) });
   globalThis.generateKey = async (options, save) =>
-    generate(await joinGroup({ ...party(options, '/key'), storage: 'indexeddb' }), { threshold: 2, save });
+    generate(await joinGroup({ quotaBytes: 2 ** 20, payloadBytes: 2 ** 20, ...party(options, '/key'), storage: 'indexeddb' }), { threshold: 2, save });
   globalThis.signText = async (options, text) =>
     [...await sign({ ...party(options, '/sign'), message: new TextEncoder().encode(text), signal: new AbortController().signal })];`;
 
@@ -38,7 +38,7 @@ test('a page resumes a key generation after a reload, and signs with a party in 
     transport: webSocketTransport(relay.url + room),
   });
   const others = ['ben', 'cleo'].map(async (name) => {
-    const group = await joinGroup({ ...MODE, name: 'key', ...inNode(name, '/key') });
+    const group = await joinGroup({ ...MODE, storage: 'memory', name: 'key', ...inNode(name, '/key') });
     onTestFinished(() => group.close({ timeoutMs: 0 }));
     return generate(group, { threshold: 2, async save() {} });
   });

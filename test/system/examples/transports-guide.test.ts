@@ -13,7 +13,15 @@ function joinAll(transports) {
   const members = Object.fromEntries(NAMES.map((name, i) => [name, keys[i].publicKey]));
   return Promise.all(
     keys.map(async (key, i) => {
-      const group = await joinGroup({ name: 'lunch', members, key, transport: transports[i] });
+      const group = await joinGroup({
+        name: 'lunch',
+        members,
+        key,
+        transport: transports[i],
+        storage: 'memory',
+        quotaBytes: Number.POSITIVE_INFINITY,
+        payloadBytes: 2 ** 20,
+      });
       onTestFinished(async () => void (await group.close({ timeoutMs: 0 })));
       return group;
     }),

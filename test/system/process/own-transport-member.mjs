@@ -21,6 +21,8 @@ const group = await joinGroup({
   key: loadKey(key),
   transport: webSocketTransport(url),
   storage: 'memory',
+  quotaBytes: Number.POSITIVE_INFINITY,
+  payloadBytes: 2 ** 20,
 });
 await group.broadcast(`hello from ${self}`);
 for await (const { senderName, text } of group.ordered())

@@ -247,6 +247,7 @@ export class Device {
         this.logged.push(text);
         this.errors.push(error);
       },
+      hasStorage: async ({ id }) => [...this.disk.names.keys()].some((path) => path.startsWith(`/${id}/`)),
       async openStorage({ id }, retentionBytes) {
         lock(id);
         await disk.makeDirectory(`/${id}`);

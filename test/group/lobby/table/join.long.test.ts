@@ -38,6 +38,7 @@ test('a new phone, a farewell and a reload keep the scores, and `leave` deletes 
       name,
       storage: join(root, device),
       relay: relay.url,
+      group: { payloadBytes: 3_000 },
       confirm,
       play,
     });
@@ -68,7 +69,7 @@ test('a new phone, a farewell and a reload keep the scores, and `leave` deletes 
 
 test('a seat of the other kind is refused, and stays as it was', async () => {
   const storage = temporaryFolder();
-  const common = { storage, name: 'Anna', transport: createMemoryRelay, seatsMin: 1 };
+  const common = { storage, name: 'Anna', transport: createMemoryRelay, seatsMin: 1, confirm };
   const ofLobby = { ...common, invitation: await createInvitation({ storage }) };
   const ofTable = { ...common, invitation: await createInvitation({ storage }) };
   const lobby = await joinLobby(ofLobby);

@@ -1,5 +1,6 @@
 // A tap counts for what the person has meant: it is neither lost, nor kept for something later.
 import { expect, test } from 'vitest';
+import { codeOf } from '../../../../src/group/lobby/table/hello.ts';
 import { Scene } from './scene.ts';
 
 const rules = async (_group, _last, { players, seats }) =>
@@ -87,6 +88,30 @@ test('a tap that comes after the newcomer has got its seat does not approve its 
   await scene.wait(zoe.table.setName('Zoe'));
   await scene.pass(3_000);
   expect(people[0].status.knocks).toMatchObject([{ approvedBy: [] }]);
+});
+
+test.each([
+  ['the seat of a member', 'Ben', 'Anna,Ben,Cleo,Dan'],
+  ['a freed name, and so for its score', 'Eva', 'Anna,Ben,Cleo,Dan'],
+  ['a new name', 'Zoe', 'Anna,Ben,Cleo,Dan,Zoe'],
+])('a code that is typed before its knock asks for %s', async (_, name, names) => {
+  const scene = new Scene({ isIdle: true });
+  const people = await scene.begin(5);
+  await scene.leave(people.pop());
+  await scene.until(() =>
+    people.every(({ status }) => status.seats.length === 4 && status.state === 'break'),
+  );
+  const comer = scene.device('comer');
+  scene.passes = ({ from }) => from !== comer;
+  await comer.open({ name });
+  const { publicKey } = await scene.keyOf(comer);
+  comer.code = codeOf(scene.parsed, { name, publicKey });
+  expect(await scene.approve(people, comer)).toEqual([false, false, false, false]);
+  scene.passes = () => true;
+  await scene.pass(20_000);
+  expect(people[0].names.join()).toBe(names);
+  expect(comer.status.state).toBe(name === 'Zoe' ? 'break' : 'knocking');
+  if (name !== 'Zoe') expect(await scene.approve([people[0]], comer)).toEqual([true]);
 });
 
 test('a typed code waits ten minutes for its knock', async () => {

@@ -59,7 +59,7 @@ export async function sayBundles(label, library, { startRelay }) {
   const relay = await startRelay({ port: 0, limits: { joinMs: 300_000 } });
   const keys = ['anna', 'ben', 'cleo', 'dan'].map((name) => [name, library.generateKey()]);
   const members = Object.fromEntries(keys.map(([name, key]) => [name, key.publicKey]));
-  const all = await Promise.all(keys.map(([, key]) => library.joinGroup({ name: label, members, key, storage: 'memory', transport: library.webSocketTransport(`${relay.url}/room`) })));
+  const all = await Promise.all(keys.map(([, key]) => library.joinGroup({ name: label, members, key, storage: 'memory', quotaBytes: 2 ** 24, payloadBytes: 2 ** 20, transport: library.webSocketTransport(`${relay.url}/room`) })));
   say(label, await until('the relay has more packets than messages', async () => {
     await all[0].broadcast('hello', { waitFor: 'ordered' });
     return relay.stats().receivedPackets > relay.stats().receivedMessages;

@@ -41,7 +41,7 @@ async function openTable(label, libraries, { startRelay }, group) {
       const socket = library.webSocketTransport(`${relay.url}/${room}`);
       return { send: (to, packet) => ((sent[i] += packet.length), packet[1] === SHORT && shortTo[i].add(to), socket.send(to, packet)), listen: (...args) => socket.listen(...args), status: () => socket.status() };
     }
-    return library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], transport, group, unanimousUpTo: 3, ...more });
+    return library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], transport, group: { payloadBytes: 2 ** 20, ...group }, unanimousUpTo: 3, confirm: () => true, ...more });
   }
   const lobbies = [await enter(0)];
   // A guest of the other release is refused twice.
@@ -162,7 +162,7 @@ for (const [label, libraries, relay] of [['three', [RELEASED, NODE, RELEASED], r
 for (const [label, libraries, lost] of [['two relays', [RELEASED, NODE, RELEASED, PAGE], 0], ['two relays in a duel', [NODE, RELEASED], 1]]) {
   const relays = await Promise.all([releasedRelay, laterRelay].map(({ startRelay }) => startRelay({ port: 0, limits: { joinMs: 300_000 } })));
   const invitation = await libraries[0].createInvitation({ storage: libraries[0].storage, profile: PEOPLE[0] });
-  const lobbies = await Promise.all(libraries.map((library, i) => library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], relays: relays.map(({ url }) => `${url}/relay/?token=1`), unanimousUpTo: 3 })));
+  const lobbies = await Promise.all(libraries.map((library, i) => library.joinLobby({ invitation, storage: library.storage, profile: PEOPLE[i], name: PEOPLE[i], relays: relays.map(({ url }) => `${url}/relay/?token=1`), unanimousUpTo: 3, confirm: () => true, group: { payloadBytes: 2 ** 20 } })));
   await until('all are seated', () => namesAt(lobbies[0]).length === libraries.length);
   await lobbies[0].start();
   const all = await Promise.all(lobbies.map((lobby) => lobby.group));

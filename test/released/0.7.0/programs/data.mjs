@@ -14,7 +14,7 @@ async function lobbiesIn(folder, isPage) {
   await newBrowser(textOf(`${folder}/browser.json`));
   function enter(i, more) {
     const [library, storage] = isPage(i) ? [lobbyInPage, 'indexeddb'] : [lobbyInNode, dir];
-    return library.joinLobby({ invitation: facts.invitation, storage, profile: PEOPLE[i], transport: memoryRooms(inNode), ...more });
+    return library.joinLobby({ invitation: facts.invitation, storage, profile: PEOPLE[i], transport: memoryRooms(inNode), confirm: () => true, ...more });
   }
   return { facts, enter };
 }

@@ -22,5 +22,5 @@ export function joinAll({ keys, options }, directory) {
 /** So many people enter a lobby. The first is its host. */
 export function enterAll(size, directory, options) {
   const transport = memoryRooms(NODE);
-  return Promise.all(PEOPLE.slice(0, size).map((name, i) => libraryAt(i).joinLobby({ name, profile: name, transport, storage: storageAt(i, directory), ...options })));
+  return Promise.all(PEOPLE.slice(0, size).map((name, i) => libraryAt(i).joinLobby({ name, profile: name, transport, storage: storageAt(i, directory), confirm: () => true, ...options })));
 }

@@ -64,7 +64,7 @@ test('while a full disk keeps one share unsaved nobody gets the key, and afterwa
 test('a finished generation leaves only the share, which later calls read and never replace', async () => {
   const { files, make } = holders();
   const [record] = await Promise.all(NAMES.map((name) => make(name)));
-  expect(readdirSync(`${files.anna}.group`)).toEqual([]);
+  expect(readdirSync(`${files.anna}.group`)).toEqual([expect.stringMatching(/^settings-/)]);
   expect(statSync(files.anna).mode & 0o777).toBe(0o600);
   for (const other of [{ name: 'other' }, { threshold: 3 }])
     await expect(make('anna', other)).rejects.toThrow('another generation');
@@ -89,7 +89,7 @@ test('a holder that is unsure of the others has the key, and keeps its storage t
   }
   const others = Promise.all([make('ben'), make('cleo')]);
   const record = await impatient('anna');
-  expect([record.isFinished, readdirSync(`${files.anna}.group`).length]).toEqual([false, 1]);
+  expect([record.isFinished, readdirSync(`${files.anna}.group`).length]).toEqual([false, 2]);
   expect(await make('anna')).toEqual({ ...record, isFinished: true });
   await others;
 });

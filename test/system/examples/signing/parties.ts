@@ -7,7 +7,7 @@ import { createMemoryRelay, generateKey, joinGroup } from '../../../../src/group
 import { GroupWorld } from '../../../../src/lab/virtual/group-world.ts';
 
 export const NAMES = ['anna', 'ben', 'cleo'];
-export const MODE = { unanimous: true, quotaBytes: 2 ** 20 };
+export const MODE = { unanimous: true, quotaBytes: 2 ** 20, payloadBytes: 2 ** 20 };
 export const DELAY_MS = 50;
 
 export const bytes = (text: string) => new TextEncoder().encode(text);

@@ -65,5 +65,5 @@ test('a party that is killed before every step gets the same key as the others',
     await expect(run('ben', step)).rejects.toMatchObject({ signal: 'SIGKILL' });
   const publicKeys = [...(await others), await run('ben')];
   expect(new Set(publicKeys).size).toBe(1);
-  expect(readdirSync(join(folders.ben, 'share.group'))).toEqual([]);
+  expect(readdirSync(join(folders.ben, 'share.group'))).toEqual([expect.stringMatching(/^settings-/)]);
 });
