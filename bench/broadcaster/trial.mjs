@@ -34,6 +34,9 @@ const members = committee.ids.map((self) => {
       if (payload.length !== bytes) throw new Error('another payload was delivered');
       deliveries += 1;
     },
+    onGap() {
+      throw new Error('messages were skipped');
+    },
   });
 });
 

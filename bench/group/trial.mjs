@@ -21,6 +21,7 @@ async function startBroadcasters(checkout) {
       self,
       send: (to, bytes) => setImmediate(() => all[to].receive(self, bytes)),
       onDeliver: () => delivered.add(self),
+      onGap: console.warn,
     }),
   );
   return {

@@ -40,7 +40,9 @@ async function listen(self, links) {
 function startCorrect(self, links) {
   const onDeliver = ({ sender, seq, payload }) =>
     console.log(`p${self} delivers p${sender}#${seq}: ${JSON.stringify(new TextDecoder().decode(payload))}`);
-  links.onPacket = createBroadcaster({ committee, self, send: links.send, onDeliver }).receive;
+  const onGap = ({ sender, fromSeq, nextSeq }) =>
+    console.log(`p${self} misses p${sender}#${fromSeq} to #${nextSeq - 1}`);
+  links.onPacket = createBroadcaster({ committee, self, send: links.send, onDeliver, onGap }).receive;
 }
 
 /**
@@ -50,7 +52,7 @@ function startCorrect(self, links) {
 function startLiar(self, links) {
   const start = (audience, onDeliver) => {
     const send = (to, bytes) => audience.includes(to) && links.send(to, bytes);
-    return createBroadcaster({ committee, self, send, onDeliver });
+    return createBroadcaster({ committee, self, send, onDeliver, onGap() {}, onFault() {} });
   };
   const no = start([0], () => {});
   const yes = start([1, 2], ({ sender, seq }) => {

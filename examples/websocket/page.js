@@ -17,6 +17,8 @@ const member = createBroadcaster({
   send: links.send,
   onDeliver: ({ sender, seq, payload }) =>
     show(document.querySelector('#delivered'), `p${sender}#${seq}: ${new TextDecoder().decode(payload)}`),
+  onGap: ({ sender, fromSeq, nextSeq }) =>
+    show(document.querySelector('#delivered'), `p${sender}#${fromSeq} to #${nextSeq - 1} were missed`),
   onFault: ({ accused, code }) => {
     const text = `p${accused}: ${code}`;
     if (!accusations.has(text)) show(document.querySelector('#faults'), text);

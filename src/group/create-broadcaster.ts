@@ -15,8 +15,8 @@ const OWED_TICKS_MAX = 20;
  * deliver the same messages. The exception is a member that lags by more than the others retain: its `onGap` reports what it
  * misses. The links must be authenticated, but may lose, duplicate and reorder packets.
  *
- * All state is in memory, so a member that restarts counts as faulty, and stops with the fault `restarted` once its peers show
- * that it has forgotten something. `createNode` survives restarts. A timer keeps the process alive until `close`.
+ * All state is in memory, so a member that restarts counts as faulty, and stops once its peers show that it has forgotten something:
+ * `onFault` gets `restarted`, or else `receive` throws. `createNode` survives restarts. A timer keeps the process alive until `close`.
  *
  * @example
  * ```ts
@@ -25,6 +25,7 @@ const OWED_TICKS_MAX = 20;
  *   self: 0,
  *   send: (to, bytes) => transport.send(to, bytes),
  *   onDeliver: ({ sender, seq, payload }) => console.log(sender, seq, payload),
+ *   onGap: ({ sender, fromSeq, nextSeq }) => console.warn(`missed ${nextSeq - fromSeq} messages of ${sender}`),
  * });
  * transport.onMessage((from, bytes) => member.receive(from, bytes));
  * member.broadcast('hello');

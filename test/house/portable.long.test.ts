@@ -48,6 +48,7 @@ test('createBroadcaster needs only the language, codecs and a timer, and has und
       self,
       send: (to, bytes) => members[to].receive(self, bytes),
       onDeliver: ({ payload }) => delivered.push(String.fromCharCode(...payload)),
+      onGap() {},
     }));
     members[0].broadcast('hello');`;
   runInNewContext(`${text}; ${program}`, { ...CODECS, delivered, setInterval: () => 0 });

@@ -101,7 +101,7 @@ describe('0.4.0', () => {
 
 describe('0.5.0', () => {
   test("the digest of a broadcaster's settings", () => {
-    expect(toHex(settingsOf({ committee, self: 0, send() {}, onDeliver() {} }).digest)).toBe(
+    expect(toHex(settingsOf({ committee, self: 0, send() {}, onDeliver() {}, onGap() {} }).digest)).toBe(
       '08b4bcf9c2d8efc1919804f90398550576f0c336c625f341269798f5d77f0ddd',
     );
   });

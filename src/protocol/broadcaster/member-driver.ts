@@ -100,13 +100,7 @@ export class MemberDriver implements Broadcaster {
   }
 
   broadcast(payload: Uint8Array | string): number {
-    if (this.#blame.hasRestarted) {
-      throw new QuorumcastError(
-        'ERR_STATE_LOST',
-        'this member has restarted, or runs twice: its peers know of messages or deliveries that it has not made',
-        { hint: 'a broadcaster cannot rejoin its group; start all members anew, on fresh links' },
-      );
-    }
+    if (this.#blame.hasRestarted) throw stateLost();
     if (this.#isClosed) throw new UsageError('this broadcaster is closed');
     const message = typeof payload === 'string' ? encodeUtf8(payload) : bytesIn(payload);
     if (message === undefined) throw new UsageError('the payload must be a Uint8Array or a string');
@@ -178,7 +172,10 @@ export class MemberDriver implements Broadcaster {
   #stop(): void {
     this.#isClosed = true;
     this.#callbacks.clear();
-    this.#callbacks.add(() => this.#options.onFault?.({ accused: this.#settings.self, code: 'restarted' }));
+    this.#callbacks.add(() => {
+      if (this.#options.onFault === undefined) throw stateLost();
+      this.#options.onFault({ accused: this.#settings.self, code: 'restarted' });
+    });
     this.#callbacks.run();
   }
 
@@ -367,7 +364,7 @@ export class MemberDriver implements Broadcaster {
     this.#spokeAbout(sender, instance - 1);
     this.#stream(sender).skipTo(instance);
     this.#gapTicks.set(sender, this.#tick);
-    this.#callbacks.add(() => this.#options.onGap?.(gap));
+    this.#callbacks.add(() => this.#options.onGap(gap));
   }
 
   /**
@@ -441,4 +438,12 @@ export class MemberDriver implements Broadcaster {
     for (const [peer, link] of this.#links)
       if ((link.bases[self] ?? 1) > before) this.#carryOut(this.#passStatus(peer, link, false));
   }
+}
+
+function stateLost(): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STATE_LOST',
+    'this member has restarted, or runs twice: its peers know of messages or deliveries that it has not made',
+    { hint: 'a broadcaster cannot rejoin its group; start all members anew, on fresh links' },
+  );
 }

@@ -24,14 +24,14 @@ export interface BroadcasterOptions {
   /**
    * Reports a protocol violation. No correct member is ever accused, unless the transport corrupts its packets or the settings
    * differ. If `accused` is this member, it has `restarted` and is stopped, or it cannot read the packets of f+1 peers
-   * (`malformed-message`).
+   * (`malformed-message`). Without this callback, `receive` throws in the first case.
    */
   readonly onFault?: (fault: { readonly accused: number; readonly code: FaultCode }) => void;
   /**
    * This member has fallen behind by more than the others retain. It will never deliver the messages of `sender` from `fromSeq`
-   * up to before `nextSeq`, and continues with `nextSeq`.
+   * up to before `nextSeq`, and continues with `nextSeq`. A faulty sender can cause a gap in its own messages, so do not throw here.
    */
-  readonly onGap?: (gap: {
+  readonly onGap: (gap: {
     readonly sender: number;
     readonly fromSeq: number;
     readonly nextSeq: number;
@@ -54,6 +54,7 @@ export interface Broadcaster {
    * reported as the fault `malformed-message` of that member.
    * @throws RangeError if `from` is not the number of a member
    * @throws UsageError if `bytes` is not binary for f+1 peers, and no valid packet has ever arrived
+   * @throws QuorumcastError ERR_STATE_LOST, once and only without `onFault`, if f+1 peers show that this member has restarted
    */
   receive(from: number, bytes: Uint8Array | ArrayBuffer): void;
   /**

@@ -72,8 +72,12 @@ function checkTypes(options: BroadcasterOptions): void {
     throw new UsageError(`unknown option "${unknown}"; the options are ${OPTIONS.join(', ')}`);
   if (!(options.committee instanceof Committee))
     throw new UsageError('committee must be a Committee, such as new Committee(4, 1)');
+  if (options.onGap === undefined)
+    throw new UsageError(
+      'onGap is required, since a member that lags too far misses messages. To log them, pass `onGap: console.warn`',
+    );
   for (const name of CALLBACKS) {
-    const isOmitted = options[name] === undefined && (name === 'onFault' || name === 'onGap');
+    const isOmitted = options[name] === undefined && name === 'onFault';
     if (!isOmitted && typeof options[name] !== 'function') throw new UsageError(`${name} must be a function`);
   }
 }

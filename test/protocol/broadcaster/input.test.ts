@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
-import { PacketCodec } from '../../../src/protocol/broadcaster/packet.ts';
+import { PacketCodec, RESTARTED } from '../../../src/protocol/broadcaster/packet.ts';
 import { RetainedStream } from '../../../src/protocol/broadcaster/retained-stream.ts';
 import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
 import { Committee, createBroadcaster, Prng, portableSha256, UsageError } from '../../../src/protocols.ts';
@@ -8,7 +8,7 @@ import { runs } from '../../kit/runs.ts';
 
 const committee = new Committee(4, 1);
 const nothing = () => undefined;
-const BASE = { committee, self: 0, send: nothing, onDeliver: nothing };
+const BASE = { committee, self: 0, send: nothing, onDeliver: nothing, onGap: nothing };
 
 function lonely(options = {}) {
   const [sent, faults] = [[], []];
@@ -173,10 +173,50 @@ test.each([
   [{ self: '1' }, 'not a value of type string'],
   [{ committee: { n: 4, f: 1 } }, 'committee must be a Committee'],
   [{ onDeliver: undefined }, 'onDeliver must be a function'],
+  [{ onGap: undefined }, 'onGap is required'],
   [{ onDelivery: nothing }, 'unknown option "onDelivery"'],
   [{ payloadBytes: 0 }, 'payloadBytes must be an integer from 1 to 1048576'],
 ])('the option %o is refused', (options, message) => {
   expect(() => createBroadcaster({ ...BASE, ...options })).toThrow(message);
+});
+
+test.each([
+  ['has broadcast', (members) => members[3].broadcast('before')],
+  ['has only listened', (members) => members[0].broadcast('before')],
+])('without onFault, `receive` throws once at a restarted member that %s', (_, before) => {
+  const [inTransit, thrown] = [[], []];
+  const start = (self) =>
+    new MemberDriver({ ...BASE, self, send: (to, bytes) => inTransit.push({ from: self, to, bytes }) });
+  const members = committee.ids.map(start);
+  function pass() {
+    for (let tick = 0; tick < 100; tick += 1) {
+      for (const member of members) member.tick();
+      for (const { from, to, bytes } of inTransit.splice(0)) {
+        try {
+          members[to].receive(from, bytes);
+        } catch ({ code }) {
+          thrown.push({ to, code });
+        }
+      }
+    }
+  }
+  before(members);
+  pass();
+  members[3] = start(3);
+  pass();
+  expect(thrown).toEqual([{ to: 3, code: 'ERR_STATE_LOST' }]);
+});
+
+test.each([1, 2, 3])('without onFault, %i liars cannot make `receive` throw by reporting a restart', (f) => {
+  const options = { ...BASE, committee: new Committee(3 * f + 1, f) };
+  const { limits, digest } = settingsOf(options);
+  const codec = new PacketCodec({ committee: options.committee, limits, epoch: 1 }, digest);
+  const messages = [{ kind: 'status', bases: options.committee.ids.map(() => 99), resync: false }];
+  const [packet] = codec.encode({ tick: RESTARTED, echoedTick: RESTARTED, messages });
+  const member = new MemberDriver(options);
+  for (let count = 0; count < 3 * f; count += 1) member.receive(1 + (count % f), packet);
+  expect(member.broadcast('still here')).toBe(1);
+  expect(() => member.receive(f + 1, packet)).toThrow(expect.objectContaining({ code: 'ERR_STATE_LOST' }));
 });
 
 test('invalid arguments are refused', () => {

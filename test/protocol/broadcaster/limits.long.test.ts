@@ -8,7 +8,13 @@ const committee = new Committee(4, 1);
 const nothing = () => undefined;
 
 function defaultCodec() {
-  const { limits, digest } = settingsOf({ committee, self: 0, send: nothing, onDeliver: nothing });
+  const { limits, digest } = settingsOf({
+    committee,
+    self: 0,
+    send: nothing,
+    onDeliver: nothing,
+    onGap: nothing,
+  });
   return new PacketCodec({ committee, limits, epoch: 1 }, digest);
 }
 

@@ -5,7 +5,7 @@ import { Committee, createBroadcaster, UsageError } from '../../../src/protocols
 import { Network } from './network.ts';
 
 const nothing = () => undefined;
-const BASE = { committee: new Committee(4, 1), self: 0, send: nothing, onDeliver: nothing };
+const BASE = { committee: new Committee(4, 1), self: 0, send: nothing, onDeliver: nothing, onGap: nothing };
 
 function lonely(options = {}) {
   const faults = [];

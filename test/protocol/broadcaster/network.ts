@@ -52,13 +52,21 @@ export class Network {
           },
         };
         const start = () => {
-          const callbacks = face === undefined ? this.#recording(self, n) : { onDeliver: () => undefined };
+          const callbacks =
+            face === undefined ? this.#recording(self, n) : { onDeliver() {}, onGap() {}, onFault() {} };
           return new MemberDriver({ ...options, ...callbacks }, retention);
         };
         return { self, face, start, driver: start() };
       }),
     );
-    const { limits, digest } = settingsOf({ committee, self: 0, payloadBytes, send() {}, onDeliver() {} });
+    const { limits, digest } = settingsOf({
+      committee,
+      self: 0,
+      payloadBytes,
+      send() {},
+      onDeliver() {},
+      onGap() {},
+    });
     this.codec = new PacketCodec({ committee, limits, epoch: 1 }, digest);
   }
 

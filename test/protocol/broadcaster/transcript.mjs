@@ -23,6 +23,9 @@ export function transcriptOf(committee, makeMember, seed) {
         for (let copies = [0, 2][below(8)] ?? 1; copies > 0; copies -= 1)
           queue.push([self, to, packet.slice()]);
       },
+      onGap() {
+        throw new Error('messages were skipped');
+      },
       onDeliver({ sender, seq, payload }) {
         hash.update(`deliver ${self} ${sender} ${seq}`).update(payload);
         deliveries += 1;

@@ -11,6 +11,7 @@ const broadcaster = createBroadcaster({
   self,
   send: (to, bytes) => process.send({ to, bytes }),
   onDeliver: ({ sender, payload }) => process.send({ delivered: `p${sender}: ${Buffer.from(payload)}` }),
+  onGap: console.warn,
 });
 process.on('message', ({ from, bytes }) => broadcaster.receive(from, bytes));
 broadcaster.broadcast(`hello from ${self}`);
