@@ -50,7 +50,7 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// group/ask/ask
+// group/ask/types
 interface AnswerSchema<Input, Output> {
     readonly '~standard': {
         readonly validate: (value: unknown) => unknown;

@@ -5,7 +5,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { ANSWER_BYTES_MAX } from '../../protocol/ask/codec.ts';
 import type { Mistake } from '../member/warnings.ts';
-import type { AskOptions } from './ask.ts';
+import type { AskOptions } from './types.ts';
 
 /** A recursive schema could overflow the stack on a deeper value, and at some members only. */
 const DEPTH_MAX = 32;

@@ -1,7 +1,7 @@
 /** Copies of a group in which what it offers to the other layers is changed. */
 
-import type { AskOptions } from '../../group/ask/ask.ts';
 import { type EarlyResult, INNER, type Inner, innerOf, type WithInner } from '../../group/ask/inner.ts';
+import type { AskOptions } from '../../group/ask/types.ts';
 import type { JoinedGroup } from '../../group/member/types.ts';
 
 /** Stands before both kinds of question. `ask` puts one of the caller's kind. */

@@ -6,7 +6,8 @@
 import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
 import { codeOf } from '../../../base/realm.ts';
-import { type AskOptions, ask } from '../../../group/ask/ask.ts';
+import { ask } from '../../../group/ask/ask.ts';
+import type { AskOptions } from '../../../group/ask/types.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
 import { roundBytes } from '../../../group/policy/quota.ts';
 import type { AskBook } from '../../../protocol/ask/ask-book.ts';

@@ -7,7 +7,8 @@
 
 import { at } from '../../../base/assert.ts';
 import { toHex } from '../../../base/bytes.ts';
-import { type AskOptions, ask } from '../../../group/ask/ask.ts';
+import { ask } from '../../../group/ask/ask.ts';
+import type { AskOptions } from '../../../group/ask/types.ts';
 import { planOf } from '../../../group/member/definition.ts';
 import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import { SlowLiars } from './slow-liars.ts';
