@@ -12,7 +12,7 @@ export async function sit(library, options) {
     return [...last, { number, data, guesses: guesses.sort(), draw: hex(random) }];
   }
   const confirm = (roster) => person.confirmed.push(roster) > 0;
-  return Object.assign(person, await library.joinTable({ profile: options.name, ...options, play, confirm }));
+  return Object.assign(person, await library.joinTable({ profile: options.name, group: { payloadBytes: 2 ** 20 }, ...options, play, confirm }));
 }
 
 export const seatOf = (person, name) => person.status().seats.find((seat) => seat.name === name);
