@@ -23,8 +23,11 @@ const openTab = useBrowser();
 const addressOf = (page) => page.evaluate('location.href');
 const untilAt = (page, address: string) => expect.poll(() => addressOf(page)).toBe(address);
 
-/** Playwright dismisses each dialog, so the person always chooses to stay. */
-const open = async (address: string) => (await openTab(address)).page;
+/** Whenever the page asks, this person chooses to stay. */
+async function open(address: string) {
+  const { page } = await openTab(address);
+  return page.on('dialog', (dialog) => dialog.dismiss());
+}
 
 async function openWithClock(address: string) {
   const page = await open(new URL('/library.js', address).href);
