@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ask } from '../../src/group.ts';
-import { askAll, asking, common, isolate, openEntry, say } from './asking.ts';
+import { askAll, asking, common, isolate, openEntry, replaying, say } from './asking.ts';
 import { AT_ONCE, sameResult, seated, watch } from './dice/table.ts';
 
 const buzz = ({ group }, name) =>
@@ -28,7 +28,7 @@ test('a question that is refused for its number does not overtake one that has c
     members.map((member) => race(member, ['p00'])),
   );
   for (let count = 0; count < 32; count += 1) watch(ask(members[0].group, `${count}`, { timeoutMs: 1 }));
-  expect(await sameResult(world, [race(members[0], ['p01', 'p00'])])).toBe('p00');
+  expect(await sameResult(world, [race(replaying(members[0]), ['p01', 'p00'])])).toBe('p00');
 });
 
 test("a member whose links return before its peers' progress is shown no question that has closed", async () => {

@@ -10,7 +10,19 @@ import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
 import { markingBy } from '../../src/lab/virtual/false-marks.ts';
 import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
-import { askAll, asking, common, cut, isolate, KINDS, MIB, openEntry, say, sentBy } from './asking.ts';
+import {
+  askAll,
+  asking,
+  common,
+  cut,
+  isolate,
+  KINDS,
+  MIB,
+  openEntry,
+  replaying,
+  say,
+  sentBy,
+} from './asking.ts';
 
 const MEMORY = { disk: 'memory' };
 const SMALL_LOG = { retentionBytes: 8 * MIB };
@@ -362,7 +374,7 @@ test.each([
   ['with a quota succeeds', { quotaBytes: 16 * MIB }, { index: 1 }],
 ])('after more than 4,096 rounds that ask nobody, a replay %s', async (_, quota, first) => {
   const { world, members } = await started(24, { ...MEMORY, f: 0, ...quota }, 1);
-  const round = (count) => asking(members[0], `${count}`, { from: [] }).result;
+  const round = (count) => asking(replaying(members[0]), `${count}`, { from: [] }).result;
   for (let count = 0; count <= 4_096; count += 32)
     await world.wait(Promise.all(Array.from({ length: 32 }, (_, more) => round(count + more))));
   expect(await world.wait(round(0))).toMatchObject(first);

@@ -4,6 +4,7 @@ import { expect } from 'vitest';
 import { concatBytes } from '../../src/base/bytes.ts';
 import { ASK_MARKER } from '../../src/group/ask/ask-runner.ts';
 import { ask } from '../../src/group.ts';
+import { withInner } from '../../src/lab/rehearse/copies.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { encodeAsk } from '../../src/protocol/ask/codec.ts';
 
@@ -47,6 +48,13 @@ export async function common(world, calls, withinMs = undefined) {
   const results = await world.wait(Promise.all(calls.map(({ result }) => result)), withinMs);
   expect(results).toEqual(results.map(() => results[0]));
   return results[0];
+}
+
+/** The member with an `ask` and a `random` that return what it keeps of a topic, as after a reload, and refuse no repeat. */
+export function replaying(member) {
+  const { asks, rounds } = member.parts;
+  const group = { ...member.group, random: rounds.random.bind(rounds) };
+  return { ...member, group: withInner(group, { ask: asks.ask.bind(asks) }) };
 }
 
 export const sentBy = ({ parts }) => parts.node.current.publisher.lastSeq;

@@ -118,8 +118,10 @@ test('only the members of `from` are asked, and nobody waits for the others', as
 test('the length of a commitment does not depend on the value', async () => {
   const values = { anna: '', ben: 'scissors ', cleo: '"ß🂡\n', dan: 'x'.repeat(675) };
   async function rules(group) {
-    const { open } = await commit(group, 'fleet', 5_000, (choose) => choose?.(values[group.name]));
-    const { answers } = await ask(group, LABEL, { timeoutMs: 5_000 });
+    const [{ open }, { answers }] = await Promise.all([
+      commit(group, 'fleet', 5_000, (choose) => choose?.(values[group.name])),
+      ask(group, LABEL, { timeoutMs: 5_000 }),
+    ]);
     expect(new Set(Array.from(answers.values(), (box) => box.length)).size).toBe(1);
     return open();
   }

@@ -1,7 +1,7 @@
 // The warnings about mistakes in an application.
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
-import { ask, createMemoryRelay, generateKey, joinGroup } from '../../src/group.ts';
+import { createMemoryRelay, generateKey, joinGroup } from '../../src/group.ts';
 import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { askAll, asking, common } from './asking.ts';
 
@@ -56,15 +56,20 @@ test('a pattern with the flag g causes a warning, and drops no move at its autho
 });
 
 test.each([
-  [{ keep: new Set([2, 5]) }, { keep: {} }, ['Set, which JSON turns into {}']],
-  [new Map([['lamp', 12]]), {}, ['Map, which JSON turns into {}']],
-  [Promise.resolve(3), {}, ['Promise, which JSON turns into {}']],
-  [Uint8Array.of(7), { 0: 7 }, ['Uint8Array, which JSON turns into a plain object']],
-  [[{}, null, new Date(0)], [{}, null, '1970-01-01T00:00:00.000Z'], []],
-])('the answer %o counts as %j, and without a listener the console says %j', async (value, sent, words) => {
-  const { world, members, printed } = await started(1);
-  const { answers } = await common(world, askAll(members, 'a', { value, schema: undefined }));
-  expect([answers, printed]).toEqual([{ p00: sent }, words.map((text) => expect.stringContaining(text))]);
+  ['Set', { keep: new Set([2, 5]) }],
+  ['Map', new Map([['lamp', 12]])],
+  ['Promise', [Promise.resolve(3)]],
+  ['Uint8Array', Uint8Array.of(7)],
+])('an answer with a %s is refused, and the member can answer again', async (kind, value) => {
+  const { world, members } = await started(1);
+  const call = asking(members[0], 'a', { schema: undefined });
+  await world.until(() => call.question?.answer !== undefined);
+  await expect(world.wait(call.question.answer(value))).rejects.toMatchObject({
+    code: 'ERR_USAGE',
+    message: expect.stringContaining(kind),
+  });
+  await world.wait(call.question.answer([{}, null, new Date(0)]));
+  expect((await common(world, [call])).answers).toEqual({ p00: [{}, null, '1970-01-01T00:00:00.000Z'] });
 });
 
 test('the rejection of an async onChange is reported, and the round goes on', async () => {
@@ -75,8 +80,6 @@ test('the rejection of an async onChange is reported, and the round goes on', as
 });
 
 test.each([
-  ['ask', (group) => ask(group, 'move', { timeoutMs: 0 })],
-  ['random', (group) => group.random('move')],
   ['gather', (group) => group.gather('move', 'x')],
   ['agree', (group) => group.agree('move', 'x')],
 ])('a loop that repeats a topic of %s lets other tasks run, and causes one warning', async (kind, call) => {

@@ -7,6 +7,7 @@ import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { encodeRound } from '../../src/protocol/rounds/codec.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
+import { replaying } from './asking.ts';
 
 const MIB = 1_048_576;
 const SMALL_LOG = { retentionBytes: 8 * MIB };
@@ -212,7 +213,7 @@ test('a member that has skipped a part of the order gets an error, and keeps its
     world.after(500 * count, () => void others[0].group.broadcast('on'));
   expect(await missed).toBe('ERR_GAP');
   expect(await codeOf(world, draw(away, 'missed'))).toBe('ERR_GAP');
-  expect(await world.wait(both(away, 'past'))).toEqual(past);
+  expect(await world.wait(both(replaying(away), 'past'))).toEqual(past);
 });
 
 test('invalid messages of a liar change nothing', async () => {
@@ -374,7 +375,7 @@ test('results are the same behind a hostile relay, with crashes', async () => {
     const seen = [new Set(), new Set(), new Set()];
     async function play(member) {
       for (const [round, results] of seen.entries())
-        results.add(String(await both(member, `round ${round}`)));
+        results.add(String(await both(replaying(member), `round ${round}`)));
     }
     for (const member of members) void play(member);
     for (let crashes = 0; crashes < 3; crashes += 1) {

@@ -54,7 +54,23 @@ test('a second game with the same number is refused, since it would deal the sam
     return run().catch(({ code, message }) => `${code}: ${message}`);
   }
   const { result } = await rehearse(member, { ...table(2), allow: ['topic-repeated'] });
-  expect(result).toMatch(/^ERR_USAGE: .*number 1.*same cards/);
+  expect(result).toMatch(/^ERR_USAGE: .*has already returned its result/);
+});
+
+test('private messages lack only the own seed, which a reload still finds', async () => {
+  const forged = 'secrets/1 seed of ben';
+  async function member(group) {
+    let cards: unknown;
+    const play = withSecrets(async (_group, _game, secrets) => {
+      cards = await secrets.reveal(await secrets.shuffle([1, 2, 3, 4]));
+      return {};
+    });
+    await runGame(group, { number: 1, players: group.members }, play, () => {});
+    const other = group.members.find((name) => name !== group.name);
+    await group.sendPrivate(other, forged, { idempotencyKey: 'whisper' });
+    for await (const { text } of group.privateMessages()) return [text(), cards];
+  }
+  expect((await rehearse(member, table(2))).result[0]).toBe(forged);
 });
 
 test('a group whose messages are too short for a shuffle is refused before the rules run', async () => {

@@ -70,13 +70,10 @@ export function writeAnswer(value: unknown, schema: Schema, onMistake?: OnMistak
   try {
     json = JSON.stringify(value, (key, inner: unknown) => {
       const kind = Object.prototype.toString.call(inner).slice('[object '.length, -1);
-      if (typeof inner === 'object' && inner !== null && !JSON_KINDS.includes(kind)) {
-        const sent = Object.keys(inner).length === 0 ? '{}' : 'a plain object';
-        onMistake?.(
-          'answer-not-json',
-          `the answer has a value of the type ${kind}, which JSON turns into ${sent}`,
+      if (typeof inner === 'object' && inner !== null && !JSON_KINDS.includes(kind))
+        throw new TypeError(
+          `JSON cannot hold its ${kind}. Use arrays and plain objects, such as \`[...set]\``,
         );
-      }
       // Without the check, NaN would be sent as null.
       return onlyWritable(key, inner);
     });

@@ -1,26 +1,48 @@
-/** Notices a loop that uses one topic again and again. Each such call gets the old result, so the loop never ends. */
+/**
+ * Guards against a program that uses a topic again, and takes the old result for a new one.
+ *
+ * `ask` and `random` refuse that. `agree` and `gather` only warn: their topics may come from requests, which a liar can repeat, and a
+ * refusal would then stop only the members that have not reloaded.
+ */
 
-import type { NodeClock } from '../../node/clock.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { visible } from '../../base/visible.ts';
 import type { GroupReporter } from '../member/warnings.ts';
 
-/** A repeated call is allowed, so only this many cause a warning. */
 const REPEATS_TO_WARN = 100;
 /** The counts begin anew after this many different topics. */
 const TOPICS_MAX = 4_096;
 
 export class RepeatedTopics {
   readonly #reporter: GroupReporter;
-  readonly #soon: NodeClock['soon'];
+  readonly #nextTask: () => Promise<void>;
+  /** The topics whose result a call has returned since this start. */
+  readonly #returned = { ask: new Set<string>(), random: new Set<string>() };
   /** How many results each pair of a function and a topic has had. */
   readonly #counts = new Map<string, number>();
 
-  constructor(reporter: GroupReporter, soon: NodeClock['soon']) {
+  /** A repeated call settles after `nextTask`, since a loop of promises alone would freeze the page. */
+  constructor(reporter: GroupReporter, nextTask: () => Promise<void>) {
     this.#reporter = reporter;
-    this.#soon = soon;
+    this.#nextTask = nextTask;
   }
 
-  /** Counts a result of the function `kind`. Returns whether the caller may be in a loop. */
-  count(kind: string, topic: string): boolean {
+  /** Runs `call`. Calls that wait together share the result. @throws QuorumcastError ERR_USAGE if one has returned it already */
+  async once<Result>(kind: 'ask' | 'random', topic: string, call: () => Promise<Result>): Promise<Result> {
+    if (this.#returned[kind].has(topic)) {
+      await this.#nextTask();
+      throw new QuorumcastError('ERR_USAGE', `${kind} "${visible(topic)}" has already returned its result`, {
+        hint: 'number the topics, and the games of `runGame`. Start the rules once for each `joinGroup`, and keep a result that you need again',
+      });
+    }
+    const result = await call();
+    this.#returned[kind].add(topic);
+    return result;
+  }
+
+  /** Counts the result of `work`. */
+  async pass<Result>(kind: 'agree' | 'gather', topic: string, work: Promise<Result>): Promise<Result> {
+    const result = await work;
     const call = `${kind} "${topic}"`;
     const repeats = this.#counts.get(call) ?? 0;
     const isFull = repeats === 0 && this.#counts.size >= TOPICS_MAX;
@@ -28,13 +50,7 @@ export class RepeatedTopics {
     this.#counts.set(call, repeats + 1);
     if (repeats === REPEATS_TO_WARN)
       this.#reporter.mistake('topic-repeated', `${call} has repeated its result ${repeats} times`);
-    return repeats > 0 || isFull;
-  }
-
-  /** Counts the result of `work`. A repeated one comes in a later task, since a loop of promises alone would freeze the page. */
-  async pass<Result>(kind: string, topic: string, work: Promise<Result>): Promise<Result> {
-    const result = await work;
-    if (this.count(kind, topic)) await new Promise<void>((resolve) => this.#soon(resolve));
+    if (repeats > 0 || isFull) await this.#nextTask();
     return result;
   }
 }

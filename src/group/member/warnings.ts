@@ -27,8 +27,6 @@ const MISTAKES = {
     'a correct member checks its answer before it sends it. So that member lies, or the schema differs between pages, browsers or runs. In the second case members now have different results',
   'schema-unstable':
     'a schema must give the same result each time, or members get different answers. A regular expression with the flag g or y does not',
-  'answer-not-json':
-    'use arrays and plain objects, such as `[...set]` or `Object.fromEntries(map)`, and await a promise first',
   'topic-repeated':
     'a topic has one result for good, so a loop that waits for another never ends. Put a counter into the topic',
   'value-changed':

@@ -228,7 +228,7 @@ export class Run implements StageContext {
     if (long === undefined) return;
     this.#hasToldOfWait = true;
     process.emitWarning(
-      `the rehearsal with the seed ${this.#seed} waits up to ${long.ms} virtual ms for ${visible(long.what)}, which can take many real minutes. Pass a shorter \`timeoutMs\` in tests, or \`spread: true\``,
+      `the rehearsal with the seed ${this.#seed} waits up to ${long.ms} virtual ms for ${visible(long.what)}, which can take many real minutes. Pass a shorter \`timeoutMs\` in tests`,
     );
   }
 
@@ -254,7 +254,7 @@ export class Run implements StageContext {
       liars.length === 0 ? '' : `Liars: ${liars.join(', ')}`,
       section('What happened', events),
       section('Warnings', warnings),
-      `Repeat this run with { seed: ${seed}${seeds === undefined ? '' : ', seeds: 1'}${spread ? ', spread: true' : ''} }.`,
+      `Repeat this run with { seed: ${seed}${seeds === undefined ? '' : ', seeds: 1'}${seeds === undefined || spread ? '' : ', spread: false'} }.`,
     ];
     const origin = cause ?? parting?.cause;
     const error = new Error(

@@ -49,7 +49,7 @@ export interface RehearseOptions {
   /**
    * Spreads the faults of `seeds` over the whole game, whose length is measured first, by an undisturbed run with the seed 1.
    * Liars also wait for the answers of slow players, to change them, and no question with a timeout of over a day is missed.
-   * Default false: most faults strike in the opening.
+   * Default: true with `seeds`. With false, most faults strike in the opening.
    */
   readonly spread?: boolean | undefined;
   /** The virtual time within which the rules must end. Default: an hour. With `seeds`, up to 100 time-outs are added. */
@@ -58,7 +58,7 @@ export interface RehearseOptions {
   readonly withinSteps?: number | undefined;
   /** The codes of mistakes that are intended, such as `topic-repeated`. They become warnings. */
   readonly allow?: readonly string[] | undefined;
-  /** Options of `joinGroup`. `f`, `quotaBytes` and `shards` have the defaults of a lobby. */
+  /** Options of `joinGroup`. `unanimous`, `f`, `quotaBytes` and `shards` have the defaults of a lobby, so two or three members are unanimous. */
   readonly group?:
     | Partial<Omit<GroupOptions, 'members' | 'key' | 'transport' | 'moreTransports' | 'storage'>>
     | undefined;
@@ -81,7 +81,7 @@ export interface Rehearsal<Result> {
   readonly elapsedMs: number;
   /** The group's warnings at correct members, the allowed mistakes, games that were called off, and the errors of `liars`. */
   readonly warnings: readonly RehearsalWarning[];
-  /** With `spread`: how far the runs came. Steps are counted as for `withinSteps`. */
+  /** With `seeds`, unless `spread` is false: how far the runs came. Steps are counted as for `withinSteps`. */
   readonly reach?: {
     readonly undisturbedSteps: number;
     /** One for each seed. */

@@ -312,15 +312,16 @@ export class Publisher {
     this.#excluded = { after: last === before ? after : before, last: this.#lastSeq };
   }
 
-  get #drainSeq(): number {
+  /** The last message for which `drained` waits. */
+  get drainSeq(): number {
     return this.#excluded.last === this.#lastSeq ? this.#excluded.after : this.#lastSeq;
   }
 
   /** Resolves when every own message is delivered here, except those of `excludeFromDrain`. */
   async drained(signal: Signal | undefined): Promise<void> {
-    while (this.#own.size > 0 && !this.#closed && this.#drainSeq === this.#lastSeq)
+    while (this.#own.size > 0 && !this.#closed && this.drainSeq === this.#lastSeq)
       await withSignal(this.#wake.wait(), signal, 'draining');
-    const seq = this.#drainSeq;
+    const seq = this.drainSeq;
     if (seq === 0) return;
     const { consumers, name } = this.#options;
     this.#refuseFailed(seq);

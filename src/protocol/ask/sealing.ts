@@ -26,7 +26,7 @@ const TAGS = {
   text: encodeUtf8('quorumcast/group-ask-text/1\0'),
 };
 
-/** A text is padded with spaces to a multiple of this, which hides the length of short answers. */
+/** A text is padded with spaces to a multiple of this. */
 export const BLOCK_BYTES = 256;
 const SPACE = 0x20;
 /** The exchange of a secret key with this point is its public key. [RFC 7748, section 6.1] */
@@ -74,6 +74,13 @@ export function paddedBytes(textBytes: number): number {
   return BLOCK_BYTES * Math.ceil(textBytes / BLOCK_BYTES);
 }
 
+/** Appends spaces, which JSON ignores. */
+export function padded(text: Uint8Array, bytes: number): Uint8Array {
+  const longer = new Uint8Array(bytes).fill(SPACE);
+  longer.set(text);
+  return longer;
+}
+
 /** Whether a public key is below 2^255 - 19. Implementations of X25519 disagree on some of the others. */
 export function isCanonicalKey(key: Uint8Array): boolean {
   const top = key[FIELD_BYTES - 1] ?? 0xff;
@@ -102,12 +109,10 @@ export function* seal(
   const polynomial = polynomialOf(scope, stored, salt);
   const keys = [BASE_POINT, ...holders.map(([, key]) => key)];
   const [key, ...shared] = at(yield [{ secret: boxSecretOf(scope, dealer, polynomial), keys }], 0);
-  const padded = new Uint8Array(paddedBytes(text.length)).fill(SPACE);
-  padded.set(text);
   return {
     salt,
     box: boxOf(scope, dealer, polynomial, key as Uint8Array, shared),
-    text: maskText(scope, dealer, polynomial, padded),
+    text: maskText(scope, dealer, polynomial, padded(text, paddedBytes(text.length))),
   };
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ask } from '../../../src/group.ts';
 import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
 import { fillLogs, withHardship } from '../../../src/lab/campaigns/groups/hardships.ts';
-import { isolate, openEntry, say } from '../asking.ts';
+import { isolate, openEntry, replaying, say } from '../asking.ts';
 import { AT_ONCE, cheat, isSettled, roll, sameResult, sayInDraw, seated, topics, watch } from './table.ts';
 
 test.each(['an abort', 'a reload'])(
@@ -49,7 +49,7 @@ test('the callers wait while too few pass the option, name the others, and finis
   const calls = members.map((member, id) => roll(member, 'move', { ...AT_ONCE, random: id >= 2 })).slice(2);
   await world.pass(20_000);
   expect(members[2].group.status().reasons).toEqual(['`random` of ask "move" waits for some of p00, p01']);
-  await sameResult(world, [...calls, roll(members[0], 'move')]);
+  await sameResult(world, [...calls, roll(replaying(members[0]), 'move')]);
 });
 
 test('a late caller with other terms gets the conflict, and joins no draw', async () => {
@@ -58,7 +58,7 @@ test('a late caller with other terms gets the conflict, and joins no draw', asyn
     world,
     members.map((member) => roll(member, 'move', { ...AT_ONCE, random: false })),
   );
-  const call = roll(members[0], 'move', { from: [] });
+  const call = roll(replaying(members[0]), 'move', { from: [] });
   await world.pass(1_000);
   expect([call.error?.code, members[0].parts.rounds.book.heldDraws]).toEqual(['ERR_IDEMPOTENCY_CONFLICT', 0]);
 });

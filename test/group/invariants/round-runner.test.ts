@@ -94,10 +94,10 @@ test('a result cannot be changed through what a call was given, or has returned'
   value[0] = 0;
   (await world.wait(call)).contributions[0].payload[0] += 1;
   expect((await world.wait(group.gather('bids', ''))).contributions[0].payload).toEqual(Uint8Array.of(7));
-  const drawn = await world.wait(group.random('roll'));
+  const [drawn, other] = await world.wait(Promise.all([group.random('roll'), group.random('roll')]));
   const hex = toHex(drawn);
   drawn.fill(0);
-  expect(toHex(await world.wait(group.random('roll')))).toBe(hex);
+  expect(toHex(other)).toBe(hex);
 });
 
 test('the messages of rounds are charged to the quota, and a refusal ends the call', async () => {

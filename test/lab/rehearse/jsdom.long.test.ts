@@ -16,5 +16,5 @@ test('rules and their warnings work under jsdom', async () => {
     return [answers.size, die, player.now() - beforeMs];
   }
   expect(await resultOf(rules, { absent: ['dan'], random: () => 6 })).toEqual([3, 6, 0]);
-  expect((await failureOf((group) => bid(group, 'a', new Set([1])), ALONE)).code).toBe('answer-not-json');
+  expect((await failureOf((group) => bid(group, 'a', new Set([1])), ALONE)).code).toBe('answer-invalid');
 });

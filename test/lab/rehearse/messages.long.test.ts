@@ -81,13 +81,13 @@ test('rules pass that abort the loser of a race, as the failure advises', async 
   expect(await resultOf(rules, { ...DUEL, seeds: 12, spread: true, liars: {} })).toBe('the end');
 });
 
-test('a wait of weeks is announced, and with `spread` it fails', async () => {
+test('a wait of weeks fails, and without `spread` it is announced', async () => {
   const told = new AbortController();
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => told.abort());
   onTestFinished(() => warn.mockRestore());
   const rules = (group) => standingQuestion(group);
   const options = { ...ALONE, seeds: 1, withinMs: 10_000 };
-  expect((await failureOf(rules, { ...options, spread: true })).code).toBe('endless');
-  await failureOf(rules, { ...options, signal: told.signal });
+  expect((await failureOf(rules, options)).code).toBe('endless');
+  await failureOf(rules, { ...options, spread: false, signal: told.signal });
   expect(warn.mock.calls).toEqual([[expect.stringContaining('for ask "resign"')]]);
 });

@@ -123,7 +123,7 @@ const MISTAKES = {
     'answer-invalid',
     `ask "a" with '1'`,
   ],
-  'a Set as an answer': [(group) => bid(group, 'a', new Set([1])), 'answer-not-json', 'Set'],
+  'a Set as an answer': [(group) => bid(group, 'a', new Set([1])), 'answer-invalid', 'Set'],
   'a pattern with the flag g': [
     (group) => bid(group, 'a', 'e4', { schema: v.pipe(v.string(), v.regex(/^e4$/g)) }),
     'schema-unstable',
@@ -137,7 +137,8 @@ test.each(Object.entries(MISTAKES))('finds %s', async (_, [rules, code, text]) =
 });
 
 test('a repeated topic can be allowed, and is then a warning', async () => {
-  const { warnings } = await rehearse(MISTAKES['a topic of random twice'][0], {
+  const twice = async ({ gather }) => [(await gather('a', '')).index, (await gather('a', '')).index];
+  const { warnings } = await rehearse(twice, {
     ...ALONE,
     allow: ['topic-repeated'],
   });

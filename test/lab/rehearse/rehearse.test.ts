@@ -9,6 +9,21 @@ test('a question to an absent member ends after its time-out, in virtual time', 
   expect([result, Math.floor(elapsedMs / 5_000), warnings]).toEqual(['anna,ben,cleo', 12, []]);
 });
 
+test.each([
+  [['anna', 'ben'], {}, 1],
+  [['anna', 'ben', 'cleo'], {}, 2],
+  [['anna', 'ben'], { f: 0 }, 0],
+])('a rehearsal of %j with %j withstands %i liars', async (members, group, liars) => {
+  expect(await resultOf(async ({ status }) => status().tolerates.liars, { members, group })).toBe(liars);
+});
+
+test('`seeds` spreads the faults, unless `spread` is false', async () => {
+  const reachOf = async (more) =>
+    (await rehearse((group) => bid(group, 'a', 1), { ...ALONE, ...more })).reach;
+  expect((await reachOf({ seeds: 2 })).runs).toHaveLength(2);
+  expect(await reachOf({ seeds: 2, spread: false })).toBeUndefined();
+});
+
 test('a test chooses dice and cards, once for all members and reloads', async () => {
   const choices = [6, [1, 5], 2, new Uint8Array(32).fill(9)];
   async function rules(group) {

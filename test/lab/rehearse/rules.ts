@@ -2,7 +2,7 @@
 import { ask } from '../../../src/group.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 
-export const DUEL = { members: ['anna', 'ben'], group: { unanimous: true } };
+export const DUEL = { members: ['anna', 'ben'] };
 export const ALONE = { members: ['anna'] };
 export const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
 

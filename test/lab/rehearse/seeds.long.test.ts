@@ -70,7 +70,7 @@ test.each([false, true].flatMap((spread) => Object.entries(HIDDEN).map((entry) =
     await rehearse(rules, options);
     const { message, seed } = await failureOf(rules, { ...options, seeds: 200, spread });
     expect(message).toMatch(text);
-    expect(message).toContain(`{ seed: ${seed}, seeds: 1${spread ? ', spread: true' : ''} }`);
+    expect(message).toContain(`{ seed: ${seed}, seeds: 1${spread ? '' : ', spread: false'} }`);
     expect((await failureOf(rules, { ...options, seed, seeds: 1, spread })).message).toBe(message);
   },
 );
@@ -85,7 +85,7 @@ test.each(['does not answer', 'at the deadline', 'leaves', 'also broadcasts'])(
     }
     let message = '';
     for (let seed = 1; seed <= 100 && !message.includes(deed); seed += 1)
-      ({ message } = await failureOf(rules, { seed, seeds: 1 }));
+      ({ message } = await failureOf(rules, { seed, seeds: 1, spread: false }));
     expect(message).toContain(deed);
   },
 );

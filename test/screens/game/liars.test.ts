@@ -176,9 +176,10 @@ describe('giving up', () => {
       // The pause lets cleo's question close before anna reloads.
       async function steps(game, group) {
         game.show(undefined);
+        const closed = ask(group, 'give-up/1 1 cleo', { from: ['cleo'], timeoutMs: UNTIMED_MS });
         if (waitMs > 0) await anna.player.after(waitMs);
         const outcome = await ofBen(game);
-        await ask(group, 'give-up/1 1 cleo', { from: ['cleo'], timeoutMs: UNTIMED_MS });
+        await closed;
         return outcome;
       }
       const options = { ...THREE, liars: { ben, cleo }, allow: ['topic-repeated'] };

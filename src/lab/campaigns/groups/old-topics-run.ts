@@ -6,9 +6,7 @@
 import { at } from '../../../base/assert.ts';
 import { concatBytes, toHex } from '../../../base/bytes.ts';
 import { codeOf } from '../../../base/realm.ts';
-import { ask } from '../../../group/ask/ask.ts';
 import { ASK_MARKER } from '../../../group/ask/ask-runner.ts';
-import type { JoinedGroup } from '../../../group/member/types.ts';
 import { ROUND_MARKER } from '../../../group/rounds/round-runner.ts';
 import { allowReserved } from '../../../node/calls/reserved.ts';
 import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
@@ -29,21 +27,21 @@ const LIAR = 3;
 const ABSENT = 2;
 const RETURN_TURN = 7;
 
-/** Each kind of call, with its result as text. A repeated call has another `value`. */
+/** Each kind of call, with its result as text. A repeated call has another `value`, and goes past the group's refusal of repeats. */
 const CALLS = {
-  gather: async (group, topic, value) => {
+  gather: async ({ group }, topic, value) => {
     const { index, contributions } = await group.gather(topic, value);
     return JSON.stringify([index, ...contributions.map(({ sender, text }) => [sender, text()])]);
   },
-  random: async (group, topic) => toHex(await group.random(topic)),
-  ask: async (group, topic, value) => {
-    const { index, answers } = await ask(group, topic, {
+  random: async ({ parts }, topic) => toHex(await parts.rounds.random(topic)),
+  ask: async ({ parts }, topic, value) => {
+    const { index, answers } = await parts.asks.ask(topic, {
       timeoutMs: 1_000,
       onChange: ({ answer }) => void answer?.(value).catch(() => undefined),
     });
     return JSON.stringify([index, ...answers]);
   },
-} satisfies Record<string, (group: JoinedGroup, topic: string, value: string) => Promise<string>>;
+} satisfies Record<string, (page: GroupProcess, topic: string, value: string) => Promise<string>>;
 
 interface Round {
   readonly kind: keyof typeof CALLS;
@@ -106,8 +104,7 @@ class OldTopics {
     }
     for (const kind of [prng.pick(['gather', 'random'] as const), 'ask'] as const) {
       const round = { kind, topic: `turn ${turn}` };
-      if (turn < FLOOD_TURN)
-        CALLS[kind](at(this.#pages, LIAR).group, round.topic, 'lie').catch(() => undefined);
+      if (turn < FLOOD_TURN) CALLS[kind](at(this.#pages, LIAR), round.topic, 'lie').catch(() => undefined);
       await this.#callAll(present, round);
       this.#rounds.push(round);
     }
@@ -151,7 +148,7 @@ class OldTopics {
     for (const page of pages) {
       page.calls += 1;
       this.#values += 1;
-      CALLS[round.kind](page.group, round.topic, `value ${this.#values}`)
+      CALLS[round.kind](page, round.topic, `value ${this.#values}`)
         .then(
           (result) => {
             round.result ??= result;

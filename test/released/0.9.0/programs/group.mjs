@@ -53,7 +53,10 @@ const askOne = (topic, name, answer, schema) => both((member) => ask(member, top
 let checks = 0;
 await askOne('refused', 'ben', 1, schemaOf(() => false));
 await askOne('unstable', 'ben', 1, schemaOf(() => checks++ === 0));
-await askOne('a Set', 'anna', new Set([1]));
+// 0.9.0 warns of a Set, and later releases refuse it.
+const refused = ({ code, hint, message }) => warnings.push({ code: code === 'ERR_USAGE' ? 'answer-not-json' : code, hint, message });
+const onChange = ({ answer }) => answer?.(new Set([1])).catch((error) => refused(error) && answer([1]));
+await both((member) => ask(member, 'a Set', { from: ['anna'], timeoutMs: 60_000, onChange, ...bounded() }));
 for (let i = 0; i < 110; i++) await anna.gather('again?', 'yes', bounded());
 for (const code of ['answer-refused', 'schema-unstable', 'answer-not-json', 'topic-repeated']) has(code, await until(code, () => warnings.find((each) => each.code === code)));
 await closeAll(duel);
