@@ -148,11 +148,6 @@ export class EventReporter {
     else this.#logger?.info(`machine.${to}`, fields);
   }
 
-  /** Logs that this member supports a migration which may have run before. */
-  migrationMayRepeat(caution: { machine: string; text: string; hint: string }): void {
-    this.#logger?.warn('migration.may-repeat', caution);
-  }
-
   /** Logs that a state machine has switched to rules that the members voted for. */
   rulesInForce(rules: { machine: string; version: number; digest: string; index: number }): void {
     this.#logger?.info('machine.rules', rules);

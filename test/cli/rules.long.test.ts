@@ -123,8 +123,8 @@ describe('at a node', () => {
       'first.rules': bankRules(),
       'broken.rules': bankRules(100, toCents('throw new Error("odd \\u001b[2J")')),
       'mended.rules': bankRules(100, toCents()),
-      'third.rules': bankRules(7),
-      'leftover.rules': bankRules(7, toCents()),
+      'third.rules': bankRules(7, 'stateVersion: 2,'),
+      'leftover.rules': bankRules(7, `${toCents()} stateVersion: 3,`),
       'misnamed.rules': fileOf('{ name: "stat", transact() {} }'),
     };
     const stage = await EpochCluster.make(['p0', 'p1'], true);
@@ -185,73 +185,27 @@ describe('at a node', () => {
     expect(misnamed.stderr).toContain('a NEW machine "stat" with an empty state, beside state');
   });
 
-  test('a `migrate` without `stateVersion` warns all who take part, and asks nobody', async () => {
-    const stage = await EpochCluster.make(['p0', 'p1'], true);
-    const files = {
-      'cents.rules': bankRules(100, toCents()),
-      'numbered.rules': bankRules(100, `stateVersion: 2, ${toCents()}`),
+  test('a `migrate` without `stateVersion` is neither proposed nor put into a file nor signed', async () => {
+    const stage = await EpochCluster.make(['p0'], true);
+    const unnumbered = bankRules(100, toCents().replace('stateVersion: 2,', ''));
+    const { node, typed } = await member(stage, 'p0', {
+      'cents.rules': unnumbered,
       'cluster.json': serializeClusterDefinition(stage.before),
-    };
-    const [p0, p1] = await Promise.all(['p0', 'p1'].map((name) => member(stage, name, files)));
-    await Promise.all([p0, p1].map(async ({ node }) => (await replicate(node, bank())).sync()));
-    const warning = 'a `migrate` and no `stateVersion`';
-    const seen = ({ code, stderr }) =>
-      [code, stderr.includes(warning) && 'warned', stderr.includes('[y/N]') && 'asked']
-        .filter((one) => one !== false)
-        .join(' ');
-
+      'next.json': serializeClusterDefinition(
+        nextCluster(stage.before, { rules: { state: { file: unnumbered, version: 2 } } }),
+      ),
+    });
+    await (await replicate(node, bank())).sync();
     const local = folderWith({}, stage.folder);
-    const next = 'cluster next --rules cents.rules --rules-version 2 --out next.json';
-    expect(seen(await local(next, ''))).toBe('0 warned');
-    await writeIdentity(stage.key('p0'), join(stage.folder, 'signer.key'));
-    expect(seen(await local('cluster sign next.json --key signer.key'))).toBe('0 warned');
-
-    const propose = 'rules propose cents.rules --key p0.key';
-    expect(seen(await p0.typed('rules propose numbered.rules --key p0.key', ''))).toBe('0');
-    expect(seen(await p0.typed(propose, ''))).toBe('0 warned');
-    expect(seen(await p0.typed(`${propose} --yes`, ''))).toBe('0 warned');
-    expect(seen(await p0.typed(propose))).toBe('0 warned');
-    const { digest, warnings } = (await p0.typed(`${propose} --json`, '')).json;
-    expect(warnings).toMatchObject([
-      { message: expect.stringContaining(warning) },
-      { message: expect.stringContaining('the rules in force are functions') },
-    ]);
-
-    const vote = `cluster vote ${digest} --key p1.key --wait`;
-    await until('the proposal has arrived', () =>
-      p1.node.proposals().proposals.some((one) => one.digest === digest),
-    );
-    expect((await p1.typed('cluster proposals')).stdout).toContain(warning);
-    expect(seen(await p1.typed(`rules show ${digest}`))).toBe('0 warned');
-    expect(seen(await p0.typed(`cluster vote ${digest} --key p0.key --quiet`))).toBe('0 warned');
-    expect(seen(await p1.typed(vote, ''))).toBe('0 warned');
-
-    const repeat = (await p1.typed('rules propose numbered.rules --key p1.key --json')).json;
-    expect(repeat).toMatchObject({
-      effects: [{ kind: 'migrate' }],
-      warnings: [
-        {
-          message: expect.stringContaining('the same text'),
-          hint: expect.stringContaining('`stateVersion: 1`'),
-        },
-      ],
-    });
-  });
-
-  test('a number that functions may have had warns proposer and voter, and asks neither', async () => {
-    const stage = await EpochCluster.make(['p0', 'p1'], true);
-    const files = { 'cents.rules': bankRules(100, `stateVersion: 2, ${toCents()}`) };
-    const [p0, p1] = await Promise.all(['p0', 'p1'].map((name) => member(stage, name, files)));
-    const versions = { 1: bank(), 2: bank() };
-    for (const machine of await Promise.all([p0, p1].map(({ node }) => replicate(node, { versions }))))
-      while (machine.status().version < 2) await machine.sync();
-    const warning = expect.stringContaining('earlier rules were functions');
-    const { digest, warnings } = (await p0.typed('rules propose cents.rules --key p0.key --json')).json;
-    expect(warnings).toMatchObject([{ message: warning }]);
-    expect(await p1.typed(`cluster vote ${digest} --key p1.key --wait`, '')).toMatchObject({
-      code: 0,
-      stderr: warning,
-    });
+    for (const { code, stderr } of [
+      await typed('rules propose cents.rules --key p0.key --yes'),
+      await local('cluster next --rules cents.rules --rules-version 2 --out other.json'),
+      await local('cluster sign next.json --key p0.key'),
+    ]) {
+      expect(code).not.toBe(0);
+      expect(stderr).toMatch(/a `migrate` and no `stateVersion`.*delete `migrate` if it has run/s);
+    }
+    expect(node.proposals().proposals).toEqual([]);
   });
 
   test('a machine of functions moves over with its state', async () => {

@@ -26,8 +26,9 @@ export function bankRules(factor = 1, more = '', padding = 0): Uint8Array {
   return rulesFile(literal, padding);
 }
 
-/** A migration that multiplies one balance in each step by 100. `before` runs first in each step. */
+/** The migration to `stateVersion` 2, which multiplies one balance in each step by 100. `before` runs first in each step. */
 export const toCents = (before = ''): string => `
+  stateVersion: 2,
   migrate(tx, after) {
     const [entry] = tx.range({ prefix: ['balance'], after, limit: 1 });
     ${before};

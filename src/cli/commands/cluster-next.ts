@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
 import { readRecordKeys } from '../../cluster/sync/record-keys.ts';
@@ -14,15 +12,12 @@ import {
   type NextClusterOptions,
   nextCluster,
 } from '../../host/membership/definition/next.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { rulesDigest } from '../../machine/sandbox/rules-file.ts';
 import { remarkOnMembers } from '../input/addresses.ts';
 import { type ChangeOptions, readChange } from '../input/definition-options.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { memberHere } from '../member/member-here.ts';
 import { readAllRules, rulesOption } from '../rules/input.ts';
-import { withOriginals } from '../rules/originals.ts';
-import { warnOfUnnumbered } from '../rules/unnumbered.ts';
+import { refuseUnnumberedIn } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
@@ -44,17 +39,14 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
   const node = await memberHere(cli, current, options.dataDir);
   refuseStale(current, node?.present, options);
-  const rules = await withOriginals(terminal, await readAllRules(cli, options.rules), {
-    deployed: (machine) => current.agreedRules.flatMap((one) => (one.machine === machine ? one.digest : [])),
-    find: (digest) => rulesAtHand(cli, current, node?.dataDir, digest),
-  });
+  const rules = await readAllRules(cli, options.rules);
   const wanted: NextClusterOptions = {
     ...(await readChange(cwd, args, options)),
     rules: rulesOption(rules, () => options.rulesVersion),
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
   };
   const next = nextCluster(current, wanted);
-  warnOfUnnumbered(terminal, rules);
+  await refuseUnnumberedIn(next);
   const keyless = next.ordered && options.record !== false ? missingRecordKeys(current, wanted) : [];
   const changes = describeChanges(current, next);
   if (options.out === undefined) {
@@ -111,23 +103,6 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     );
   }
   return EXIT.ok;
-}
-
-/** Returns the file of the present rules from the cluster file or the data directory. Warns if neither has it. */
-async function rulesAtHand(
-  { terminal }: Cli,
-  current: ClusterDefinition,
-  dataDir: string | undefined,
-  digest: string,
-): Promise<Uint8Array | undefined> {
-  const stored = dataDir && (await readFile(join(dataDir, `${digest}.rules`)).catch(() => undefined));
-  const file = current.rulesFiles.get(digest) ?? stored;
-  if (file && rulesDigest(file, nativeSha256) === digest) return file;
-  terminal.warn(
-    `\`migrate\` may run a second time: the rules have no \`stateVersion\`, and the present rules ${digest} are not here to compare with. Upgraded members compare them after the change, and then keep the present rules if it would`,
-    "give the rules `stateVersion: 1` if it has run, or name a member's --data-dir",
-  );
-  return undefined;
 }
 
 /**

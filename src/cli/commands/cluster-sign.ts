@@ -17,7 +17,7 @@ import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { requireConsentToBeginAnew } from '../member/begin-anew.ts';
 import { remarkIfSuperseded } from '../member/member-here.ts';
 import { warnOfVoidedMessages } from '../member/voided-messages.ts';
-import { warnOfUnnumberedIn } from '../rules/unnumbered.ts';
+import { refuseUnnumberedIn } from '../rules/unnumbered.ts';
 import { ownKeys } from '../service/own-keys.ts';
 import { keyIn } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
@@ -63,7 +63,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
     terminal.talk(
       `You also sign for its rules: \`quorumcast rules show ${shellWord(args[0] ?? 'cluster.json')}\` prints them.\n`,
     );
-  await warnOfUnnumberedIn(terminal, definition);
+  await refuseUnnumberedIn(definition);
   tellReaders(terminal, name, definition, before);
   const ownIndex = await warnOfVoidedMessages(cli, definition);
   if (signs && before === undefined)

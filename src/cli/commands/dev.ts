@@ -150,8 +150,7 @@ async function live(cli: Cli, options: DevOptions, life: Life): Promise<ExitCode
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     isReady = true;
     const areInForce =
-      !signal.aborted &&
-      (await unlessAborted(reloader.deployFirst(folder.dir, honest, rules, signal), signal));
+      !signal.aborted && (await unlessAborted(reloader.deployFirst(honest, rules, signal), signal));
     let running = 0;
     if (!signal.aborted) {
       // Do not run `--exec` with stale rules: the command may be a test, which must only pass on the rules in the

@@ -2,12 +2,10 @@ import { codeOf } from '../../base/realm.ts';
 import type { MemberProcess } from '../local/cluster-processes.ts';
 import { awaitRules } from '../rules/await-rules.ts';
 import { type RulesInput, readAllRules } from '../rules/input.ts';
-import { warnOfUnnumbered } from '../rules/unnumbered.ts';
 import type { Cli } from '../shell/cli.ts';
 import { describeError } from '../shell/command-error.ts';
 import { EXIT } from '../shell/exit.ts';
 import { listMachines } from '../state/client.ts';
-import { SourceHistory } from './source-history.ts';
 import { SourceWatch } from './source-watch.ts';
 import { awaitEarlierVotes, voteFor } from './vote.ts';
 import { askEach, VoteWait } from './vote-wait.ts';
@@ -38,7 +36,6 @@ type Deployment = 'unchanged' | 'reloaded' | 'failed';
 export class RulesReloader {
   readonly #cli: Cli;
   readonly #files: readonly string[];
-  readonly #history = new SourceHistory();
   #watch = new SourceWatch();
   /** The message of the last build if it has failed, and when to repeat that build. */
   #failure: { readonly message: string; readonly retryMs: number } | undefined;
@@ -62,17 +59,14 @@ export class RulesReloader {
 
   /**
    * Deploys the rules that were built at startup, and returns whether they are in force. A failure is printed, and the
-   * next save of a source file tries again. `dir` is the cluster's folder, and `members` must be the members that
-   * are not faulty.
+   * next save of a source file tries again. `members` must be the members that are not faulty.
    */
   async deployFirst(
-    dir: string,
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
     signal: AbortSignal,
   ): Promise<boolean> {
     try {
-      await this.#history.open(dir);
       return (await this.#deploy(members, rules, signal)) !== 'failed';
     } catch (error) {
       if (!signal.aborted) this.#tellFailure(error, voteFailed(members));
@@ -107,7 +101,6 @@ export class RulesReloader {
     const changed = await this.#changedAmong(members, rules);
     if (changed.length === 0) return 'unchanged';
     let deployment: Deployment = 'reloaded';
-    warnOfUnnumbered(terminal, changed);
     terminal.talk(`the members vote on new rules for ${changed.map(({ machine }) => machine).join(', ')}`);
     for (const agreed of await voteFor(this.#cli, members, changed, newWait())) {
       const untilMs = performance.now() + DEPLOY_MS;
@@ -123,7 +116,6 @@ export class RulesReloader {
         deployment = 'failed';
         continue;
       }
-      for (const one of changed) if (one.machine === machine) await this.#history.record(one, digest);
       const [statuses = []] = await askEach(members, listMachines);
       const { migrated = changed.some((one) => one.machine === machine && one.hasMigrate) } =
         statuses.find(({ name }) => name === machine)?.rules ?? {};
@@ -136,25 +128,15 @@ export class RulesReloader {
     return deployment;
   }
 
-  /** Returns the rules that need a vote, and records the sources of the others. */
+  /** Returns the rules that need a vote. */
   async #changedAmong(
     members: readonly MemberProcess[],
     rules: readonly RulesInput[],
   ): Promise<RulesInput[]> {
     const [machines = []] = await askEach(members, listMachines);
-    const { terminal } = this.#cli;
-    const changed: RulesInput[] = [];
-    for (const built of rules) {
-      const inForce = machines.find(({ name }) => name === built.machine)?.rules?.digest;
-      if (inForce === built.digest) await this.#history.record(built, inForce);
-      else if (inForce !== undefined && (await this.#history.wouldRepeatMigration(members, built, inForce))) {
-        await this.#history.record(built, inForce);
-        if (terminal.json)
-          terminal.emit({ event: 'rules-kept', machine: built.machine, digest: inForce }, '');
-        terminal.warn(keptText(built.machine));
-      } else changed.push(built);
-    }
-    return changed;
+    return rules.filter(
+      ({ machine, digest }) => machines.find(({ name }) => name === machine)?.rules?.digest !== digest,
+    );
   }
 
   /** Reloads after every save, until the signal fires. */
@@ -207,13 +189,6 @@ export class RulesReloader {
 
 function voteFailed(members: readonly MemberProcess[]): string {
   return members.some(({ running }) => running) ? VOTE_FAILED : 'rules not reloaded: the members have ended';
-}
-
-function keptText(machine: string): string {
-  return (
-    `${machine} keeps the rules in force: the sources now build to another file, as they do after an upgrade, and a vote would run their \`migrate\` again\n` +
-    '  -> the next edit is voted on: give the rules `stateVersion: 1` if `migrate` has run, or `stateVersion: 2` if it is new'
-  );
 }
 
 const STATE_TEXT = {

@@ -92,7 +92,7 @@ export async function voteFor(
   const { present, recordKeys } = proposer;
   const needed = present.committee.quorums.approve;
   if (voters.length < needed) throw tooFew(needed, voters.length);
-  const next = nextCluster(present, { recordKeys, rules: await proposer.nextVersions(cli, rules) });
+  const next = nextCluster(present, { recordKeys, rules: await proposer.nextVersions(rules) });
   const ballot = { action: 'propose', digest: toHex(next.digest), definition: JSON.stringify(next) } as const;
   let votes = 0;
   for (const voter of voters) {

@@ -12,14 +12,13 @@ interface NextParts {
   readonly recordKeys: readonly SignedRecordKey[];
   readonly machines: KnownMachines | undefined;
   readonly formerMembers: readonly FormerMember[];
-  readonly deployedRules: readonly { readonly machine: string; readonly digest: string }[];
 }
 
 /** Asks a node for the definition in force. */
 export async function presentAt(
   client: NodeClient,
 ): Promise<{ readonly present: ClusterDefinition } & NextParts> {
-  const { definition, recordKeys, machines, formerMembers, deployedRules } = await client.json<
+  const { definition, recordKeys, machines, formerMembers } = await client.json<
     { definition: string } & NextParts
   >('/v1/epochs/present');
   return {
@@ -27,6 +26,5 @@ export async function presentAt(
     recordKeys,
     machines,
     formerMembers,
-    deployedRules,
   };
 }

@@ -17,12 +17,9 @@ export async function effectsAt(node: NodeClient, proposal: string): Promise<rea
   return body === undefined ? [] : JSON.parse(body.toString()).effects;
 }
 
-/** Prints effects as remarks. Where remarks are hidden, it still prints the warnings among them. */
+/** Prints effects as remarks. */
 export function printEffects(terminal: Terminal, effects: readonly RulesEffect[], indent = ''): void {
   for (const line of effectLines(effects)) terminal.talk(`${indent}${line}`);
-  if (!terminal.quiet && !terminal.json) return;
-  for (const { machine, kind, text, hint } of effects)
-    if (kind !== 'refuse' && hint !== undefined) terminal.warn(visible(`${machine}: ${text}`), visible(hint));
 }
 
 export function effectLines(effects: readonly RulesEffect[]): string[] {

@@ -20,8 +20,6 @@ export interface RulesInput {
   readonly file: Uint8Array;
   readonly hasMigrate: boolean;
   readonly stateVersion: number | undefined;
-  /** A digest of the author's source files; undefined if the rules were given as a built file. */
-  readonly sourcesDigest: string | undefined;
 }
 
 /** Called with each path that the rules depend on, before the path is read. */
@@ -61,10 +59,10 @@ export async function loadRulesFile(origin: string, file: Uint8Array): Promise<R
   return describe(await load(origin, file));
 }
 
-function describe({ file, rules, sourcesDigest }: Loaded): RulesInput {
+function describe({ file, rules }: Loaded): RulesInput {
   const { digest, stateVersion } = factsOf(rules, MACHINE_PLATFORM);
   const { name: machine = 'state', hasMigrate } = rules;
-  return { machine, digest, file, hasMigrate, stateVersion, sourcesDigest };
+  return { machine, digest, file, hasMigrate, stateVersion };
 }
 
 /**
@@ -100,7 +98,6 @@ export function inFile(path: string, cause: unknown): unknown {
 interface Loaded {
   readonly file: Uint8Array;
   readonly rules: LoadedRules;
-  readonly sourcesDigest?: string;
 }
 
 // Bundler and engine are large, so only commands that were given rules import them.

@@ -1,25 +1,17 @@
-// Tells operators of rules that have a `migrate` and no `stateVersion`: src/machine/deployment/README.md#migrations.
+// A change with files has no vote, at which members could refuse a `migrate` without a `stateVersion`.
 import { visible } from '../../base/visible.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { SAY_WHETHER_HINT, UNNUMBERED_TEXT } from '../../machine/deployment/repeated-migration.ts';
-import type { Terminal } from '../shell/terminal.ts';
-import { loadRulesFile, type RulesInput } from './input.ts';
+import { UNNUMBERED } from '../../machine/deployment/objections.ts';
+import { usage } from '../shell/command-error.ts';
+import { loadRulesFile } from './input.ts';
 
-/** Prints a warning for each such file. */
-export function warnOfUnnumbered(terminal: Terminal, all: readonly RulesInput[]): void {
-  for (const { machine, hasMigrate, stateVersion } of all)
-    if (hasMigrate && stateVersion === undefined)
-      terminal.warn(`${visible(machine)}: ${UNNUMBERED_TEXT}`, SAY_WHETHER_HINT);
-}
-
-/** The same for the new rules that a change with files carries. A file that does not load migrates nothing. */
-export async function warnOfUnnumberedIn(terminal: Terminal, definition: ClusterDefinition): Promise<void> {
-  const all: RulesInput[] = [];
+/** Checks the new rules that a definition carries. A file that does not load migrates nothing. @throws CommandError ERR_USAGE */
+export async function refuseUnnumberedIn(definition: ClusterDefinition): Promise<void> {
   for (const { machine, digest, version } of newRulesIn(definition)) {
     const file = version > 1 ? definition.rulesFiles.get(digest) : undefined;
     const rules = file && (await loadRulesFile(machine, file).catch(() => undefined));
-    if (rules !== undefined) all.push({ ...rules, machine });
+    if (rules?.hasMigrate && rules.stateVersion === undefined)
+      throw usage(`${visible(machine)}: ${UNNUMBERED.text}`, UNNUMBERED.hint);
   }
-  warnOfUnnumbered(terminal, all);
 }

@@ -151,7 +151,7 @@ function dev(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"ready","dir","digest","fullDigest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, {"event":"log","machine","index","text"}, {"event":"refused","machine","index","from","command","code","message"}, {"event":"query","machine","query","client","text"|"exception"}, {"event":"seeded","commands","earlier"}, {"event":"reloaded","machine","version","digest","state"}, {"event":"rules-kept","machine","digest"}, {"event":"not-reloaded","reason"}, {"event":"unchanged"}, and what members report, as {"event":"evidence","member","detail"}',
+        '{"event":"ready","dir","digest","fullDigest","n","f","quorum","members":[{"name","http","address","pid"}],"page"}, then {"event":"exited","member","code"}, {"event":"delivered",…} as `tail`, {"event":"omitted","messages"}, {"event":"log","machine","index","text"}, {"event":"refused","machine","index","from","command","code","message"}, {"event":"query","machine","query","client","text"|"exception"}, {"event":"seeded","commands","earlier"}, {"event":"reloaded","machine","version","digest","state"}, {"event":"not-reloaded","reason"}, {"event":"unchanged"}, and what members report, as {"event":"evidence","member","detail"}',
       ),
     )
     .action(lazily(() => import('../commands/dev.ts')));

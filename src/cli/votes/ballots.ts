@@ -18,8 +18,6 @@ import { exists } from '../input/files.ts';
 import { awaitRules, type RulesProgress } from '../rules/await-rules.ts';
 import { effectsAt, printEffects } from '../rules/effects.ts';
 import { type RulesInput, rulesOption } from '../rules/input.ts';
-import { download } from '../rules/lookup.ts';
-import { withOriginals } from '../rules/originals.ts';
 import { ownKeys } from '../service/own-keys.ts';
 import { keyIn } from '../service/settings.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
@@ -53,7 +51,6 @@ export class Voter {
   readonly signal = interruptSignal();
   readonly #client: NodeClient;
   readonly #identity: Identity;
-  readonly #deployedRules: readonly { readonly machine: string; readonly digest: string }[];
 
   private constructor(
     client: NodeClient,
@@ -63,7 +60,6 @@ export class Voter {
   ) {
     this.#client = client;
     this.#identity = identity;
-    this.#deployedRules = at.deployedRules;
     this.keyPath = keyPath;
     this.present = at.present;
     this.recordKeys = at.recordKeys;
@@ -105,15 +101,10 @@ export class Voter {
     return this.#client.json<ProposalsView>('/v1/proposals', { signal: this.signal });
   }
 
-  /** Numbers each rules file with the version that follows the one in force at this node. A rebuilt file gives way to its original. */
-  async nextVersions({ terminal }: Cli, given: readonly RulesInput[]): Promise<RulesFiles> {
+  /** Numbers each rules file with the version that follows the one in force at this node. */
+  async nextVersions(given: readonly RulesInput[]): Promise<RulesFiles> {
     const machines = given.length === 0 ? [] : await listMachines(this.#client);
-    const rules = await withOriginals(terminal, given, {
-      deployed: (machine) =>
-        this.#deployedRules.flatMap((one) => (one.machine === machine ? one.digest : [])),
-      find: (digest) => download(this.#client, digest),
-    });
-    return rulesOption(rules, (machine) => nextVersionOf(machines.find(({ name }) => name === machine)));
+    return rulesOption(given, (machine) => nextVersionOf(machines.find(({ name }) => name === machine)));
   }
 
   async cast(ballot: Omit<Ballot, 'serial' | 'signature'>): Promise<ProposalsView> {

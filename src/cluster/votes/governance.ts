@@ -18,7 +18,6 @@ import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
 import { formerMembers, lastSeqsOf } from './former-members.ts';
-import { withOriginals } from './former-rules.ts';
 import { JoinRequests } from './join-requests.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
 import { withVersions } from './proposed-rules.ts';
@@ -155,8 +154,8 @@ export class Governance implements Votes, EpochListener {
   async propose(changes: ProposeOptions): Promise<ProposalView> {
     const voting = await this.#present();
     const { cluster } = voting;
-    const { node, logger } = this.#options;
-    const rules = changes?.rules === undefined ? undefined : await withOriginals(node, changes.rules, logger);
+    const { node } = this.#options;
+    const rules = changes?.rules;
     const machines = machinesToName(knownMachines(node), changes);
     const made = nextCluster(cluster, {
       recordKeys: node.recordKeys(),

@@ -1,19 +1,13 @@
 // What proposed rules would do to the state of their machine: src/machine/deployment/README.md#migrations.
 
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import {
-  EARLIER_REVISION,
-  SAY_WHETHER_HINT,
-  UNNUMBERED_TEXT,
-} from '../../machine/deployment/repeated-migration.ts';
-import { repeated } from '../../machine/executor/agreed/migration-plan.ts';
+import { EARLIER_REVISION, objectionTo } from '../../machine/deployment/objections.ts';
 import { revisionFor } from '../../machine/executor/model/revision.ts';
 import { type Access, newlyPublic } from '../../machine/executor/rules/public-access.ts';
-import { hasUnnumberedMigration } from '../../machine/rebuilds/original.ts';
 import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
 import type { Node } from '../../node/node.ts';
-import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
-import { cautionAt } from './former-rules.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import { currentMachine } from './former-rules.ts';
 
 /** The effect of proposed rules, as one member judges it from its own state. */
 export interface RulesEffect {
@@ -21,15 +15,13 @@ export interface RulesEffect {
   /** `new`: the machine has no state yet. `unknown`: this member cannot tell. */
   readonly kind: MigrationPlan['kind'] | 'new' | 'unknown';
   readonly text: string;
-  /** Present if the rules are refused, or if `text` has a warning. */
+  /** Present if the rules are refused. */
   readonly hint?: string | undefined;
   /**
    * The revision that the machine would adopt with the rules;
    * absent if it keeps its own.
    */
   readonly revision?: number | undefined;
-  /** Set if the rules have a `migrate` and no `stateVersion`, and are not refused. `text` then warns of that. */
-  readonly unnumbered?: boolean | undefined;
   /** The keys and topics that the rules declare as public, and the rules in force do not; absent if there are none. */
   readonly makesPublic?: Pick<Access, 'values' | 'topics'> | undefined;
 }
@@ -48,21 +40,21 @@ export function effectOf(
   node: Node,
   next: ClusterDefinition,
   agreed: AgreedRules,
+  file: Uint8Array,
   rules: LoadedRules,
 ): RulesEffect {
   const present = agreed.version === 1 ? undefined : node.machines.get(agreed.machine)?.publicAccess;
   const makesPublic = newlyPublic(present, rules.publicAccess);
   const effect = { ...effectOnState(node, next, agreed, rules), ...(makesPublic && { makesPublic }) };
-  if (effect.kind === 'refuse') return effect;
-  const warned = (text: string, hint: string): RulesEffect => ({
-    ...effect,
-    text: `${effect.text}. WARNING: ${text}`,
-    hint,
-  });
-  if (hasUnnumberedMigration(rules))
-    return { ...warned(UNNUMBERED_TEXT, SAY_WHETHER_HINT), unnumbered: true };
-  const caution = effect.kind === 'migrate' ? cautionAt(node, agreed.machine, rules) : undefined;
-  return caution === undefined ? effect : warned(caution.text, caution.hint);
+  const { machine, kind } = effect;
+  if (kind === 'refuse' || kind === 'new') return effect;
+  const objection = objectionTo(
+    node,
+    machine,
+    kind === 'unknown' ? undefined : currentMachine(node, machine),
+    { file, rules },
+  );
+  return objection === undefined ? effect : { machine, kind: 'refuse', ...objection };
 }
 
 function effectOnState(
@@ -81,24 +73,7 @@ function effectOnState(
     return { machine, kind: 'unknown', text };
   }
   const revision = plan.revision ?? newRevisionOf(node, next, machine);
-  // Check in the past definitions whether these rules were in force before, since their migration would then run twice.
-  // The machine itself remembers its earlier rules only from revision 3 on.
-  if (plan.kind === 'migrate' && wasInForce(node, agreed)) return { machine, ...repeated() };
   if (plan.kind === 'keep' && rules.hasMigrate && revisionFor(next) === undefined)
     return { machine, kind: 'refuse', ...EARLIER_REVISION };
   return { machine, ...plan, ...(revision !== undefined && { revision }) };
-}
-
-/**
- * Whether these rules were in force earlier. If several definitions name rules for the same version, all but the last
- * have failed to deploy.
- */
-function wasInForce(node: Node, { machine, since, version, digest }: AgreedRules): boolean {
-  const digests = new Map<number, string>();
-  for (const { definition } of node.chain()) {
-    const former = agreedRulesOf(definition, machine);
-    if (former !== undefined && former.since === since && former.version < version)
-      digests.set(former.version, former.digest);
-  }
-  return [...digests.values()].includes(digest);
 }

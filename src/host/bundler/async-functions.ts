@@ -3,7 +3,7 @@
 
 import { type AnyNode, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
-import { namesIn } from '../../machine/rebuilds/patterns.ts';
+import { namesIn } from '../../machine/syntax/patterns.ts';
 import { startOfFunction, type Use } from './uses.ts';
 
 /**

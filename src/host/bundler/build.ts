@@ -1,7 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Metafile } from 'esbuild-wasm';
-import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { factsOf } from '../../machine/executor/agreed/migration-plan.ts';
@@ -29,11 +28,6 @@ import { BUNDLE_END, usesIn } from './uses.ts';
 export interface Build {
   readonly file: Uint8Array;
   readonly rules: LoadedRules;
-  /**
-   * A digest of the author's own files. `dev` stores it to recognise unedited sources after an upgrade, so it must not
-   * depend on the release, unlike the digest of the rules.
-   */
-  readonly sourcesDigest: string;
   readonly warnings: readonly { readonly message: string; readonly hint: string }[];
 }
 
@@ -114,7 +108,6 @@ export async function buildRulesFile(
   );
   return {
     ...loaded,
-    sourcesDigest: toHex(nativeSha256(Buffer.from(JSON.stringify(graph.sourceTexts)))),
     warnings: remarks.map((one) => ({ message: remarkText(one, cwd), hint: one.hint })),
   };
 }

@@ -54,7 +54,6 @@ export class ModuleGraph {
   readonly #onPath: (path: string) => void;
   readonly #found = new Map<string, Found>();
   readonly #resolver: Resolver;
-  readonly #sourceTexts: string[] = [];
   /** Whether packages are taken in their variants for browsers. */
   readonly isForBrowsers: boolean;
 
@@ -96,11 +95,6 @@ export class ModuleGraph {
   get sources(): readonly Module[] {
     const own = [...this.#found.values()].filter(({ kind }) => kind === 'source');
     return [...own.slice(0, 1), ...own.slice(1).sort((a, b) => (a.name < b.name ? -1 : 1))];
-  }
-
-  /** The contents of the author's own files as they were read, sorted. */
-  get sourceTexts(): readonly string[] {
-    return this.#sourceTexts.toSorted();
   }
 
   /** Returns the module that the bundler calls `KIND:NAME`. */
@@ -181,7 +175,6 @@ export class ModuleGraph {
     this.#onPath(path);
     try {
       const text = readModule(path);
-      if (module.kind === 'source') this.#sourceTexts.push(text);
       return { contents: text, loader: loaderOf(path) ?? 'js', resolveDir: dirname(path) };
     } catch (cause) {
       return refuse(`${path} cannot be read: ${reasonOf(cause)}`, 'check the file');

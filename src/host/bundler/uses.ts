@@ -4,7 +4,7 @@
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { type AnyNode, getLineInfo, type Program, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
-import { namesIn } from '../../machine/rebuilds/patterns.ts';
+import { namesIn } from '../../machine/syntax/patterns.ts';
 import type { Place } from './mistakes.ts';
 import type { ModuleGraph } from './module-graph.ts';
 import type { Module } from './modules.ts';

@@ -2,12 +2,6 @@
 
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
-import {
-  deployedDigests,
-  hasUnnumberedMigration,
-  type NamedFile,
-  originalOf,
-} from '../../machine/rebuilds/original.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { EPOCH } from './options.ts';
@@ -23,8 +17,7 @@ export async function agree(world: VirtualWorld, rules: RulesFiles): Promise<rea
   const { platform } = world.node(committee.member(0)).ports;
   const given = givenRules(rules, platform.sha256);
   if (!members.ordered) throw usage('rules need a total order of messages', 'add `ordered: true`');
-  const originals = new Map<string, NamedFile | undefined>();
-  for (const { machine, bytes, digest } of given) {
+  for (const { machine, bytes } of given) {
     const { rules: loaded, failure } = await platform.loadRules(bytes);
     if (failure !== undefined) throw failure;
     // Real members refuse to vote for a rules file that names another machine, so the test cluster refuses it too.
@@ -33,12 +26,9 @@ export async function agree(world: VirtualWorld, rules: RulesFiles): Promise<rea
         `the rules file is for the machine "${loaded.name}", and is given for "${machine}"`,
         'give it under the `name` that the rules have',
       );
-    if (hasUnnumberedMigration(loaded))
-      originals.set(machine, await originalIn(world, machine, { digest, file: bytes }));
   }
   const count = agreed.agreedRules.length;
-  for (const { machine, engine, version: wanted, ...built } of given) {
-    const { digest, file: bytes } = originals.get(machine) ?? { digest: built.digest, file: built.bytes };
+  for (const { machine, engine, version: wanted, digest, bytes } of given) {
     const statuses = statusesOf(world, machine);
     if (statuses.some(({ form }) => form === 'object'))
       throw usage(
@@ -82,17 +72,6 @@ export async function awaitAgreed(world: VirtualWorld, all: readonly AgreedRules
         );
       await world.pass(1);
     }
-}
-
-/** Returns the earlier file of a machine that `built` is only another build of. */
-function originalIn(world: VirtualWorld, machine: string, built: NamedFile): Promise<NamedFile | undefined> {
-  const { agreedRules, rulesFiles } = world.plan.agreed;
-  const versions = statusesOf(world, machine).map(({ version }) => version);
-  const deployed = deployedDigests(
-    agreedRules.filter((one) => one.machine === machine),
-    versions.length === 0 ? undefined : Math.max(...versions),
-  );
-  return originalOf(built, deployed, async (digest) => rulesFiles.get(digest));
 }
 
 function statusesOf(world: VirtualWorld, machine: string): MachineStatus[] {

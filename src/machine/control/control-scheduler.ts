@@ -2,7 +2,7 @@ import type { Cancel } from '../../node/clock.ts';
 import type { Node } from '../../node/node.ts';
 import type { Applier } from '../apply/applier.ts';
 import { BeginningVoter } from '../beginning/beginning.ts';
-import type { Objection } from '../deployment/repeated-migration.ts';
+import type { Objection } from '../deployment/objections.ts';
 import { Uploader } from '../deployment/uploader.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';

@@ -45,6 +45,7 @@ import { type CheckedRules, ON_DEMAND } from './rules/check-rules.ts';
 import { transactSource } from './rules/handlers.ts';
 import type { Warn } from './rules/plain-values.ts';
 import type { Access } from './rules/public-access.ts';
+import { repeatedMigration } from './rules/repeated-migration.ts';
 import type { StateView } from './rules/rules.ts';
 import { EventLog, withCommitment } from './state/event-log.ts';
 import { eventsText } from './state/events-text.ts';
@@ -299,14 +300,26 @@ export class Machine {
   get migratedFunctions(): {
     readonly version: number;
     readonly source: string;
-    readonly stateVersion: number | undefined;
   }[] {
     const last = this.version - this.formerRules.length;
     return [...this.#options.rules.versions].flatMap(([version, { form, rules }]) =>
       version > 1 && version <= last && form === 'transact' && rules.migrate
-        ? { version, source: String(rules.migrate), stateVersion: rules.stateVersion }
+        ? { version, source: String(rules.migrate) }
         : [],
     );
+  }
+
+  /** The `stateVersion` that the functions in force declare; undefined with agreed rules. */
+  get functionsStateVersion(): number | undefined {
+    const version = this.#hasAgreedRules ? undefined : this.#options.rules.versions.get(this.version);
+    return version?.form === 'transact' ? version.rules.stateVersion : undefined;
+  }
+
+  /** Why this member does not announce the next version of its functions; undefined if it does, or has none. */
+  get withheldVersion(): ReturnType<typeof repeatedMigration> {
+    return this.#hasAgreedRules
+      ? undefined
+      : repeatedMigration(this.#options.rules.versions, this.version + 1);
   }
 
   /**
@@ -1117,7 +1130,7 @@ export class Machine {
     if (this.#hasAgreedRules) return NOT_READY;
     if (this.hasClients && this.#clients === undefined) return { version, fingerprint: OPENING, force: true };
     const next = rules.versions.get(version);
-    if (next?.form !== 'transact') return NOT_READY;
+    if (next?.form !== 'transact' || this.withheldVersion !== undefined) return NOT_READY;
     const { migrate, onTick, onWake, fractions = false } = next.rules;
     const wake = typeof onWake === 'function' ? [onWake] : [];
     const source = [transactSource(next.rules), migrate, onTick, next.tickMs, fractions, ...wake]

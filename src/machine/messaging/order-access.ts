@@ -77,6 +77,20 @@ export class OrderAccess {
     return 0;
   }
 
+  /** Whether a message for which `fits` returns true is ordered after `index`, as far as the log has those. */
+  async hasAfter(index: number, fits: (payload: Uint8Array) => boolean): Promise<boolean> {
+    const [from, last] = [Math.max(index, (this.first ?? 1) - 1), this.length];
+    if (from >= last) return false;
+    for await (const batch of this.#node.orderedBatches({
+      from: this.#node.readers.ordered.cursorAt(from),
+    })) {
+      const { firstIndex, payloads } = this.runOf(batch);
+      if (payloads.some(fits)) return true;
+      if (firstIndex + payloads.length > last) break;
+    }
+    return false;
+  }
+
   /** Whether this member's message with this sequence number has been ordered. */
   hasOrderedOwn(seq: number): boolean {
     const { orderer, id } = this.#node.current;

@@ -2,7 +2,7 @@ import type { Signal } from '../../base/signal.ts';
 import type { Node } from '../../node/node.ts';
 import { Applier, type Ending } from '../apply/applier.ts';
 import type { PendingCalls } from '../apply/calls.ts';
-import { editedWarning, rulesDigests } from '../apply/edited-rules.ts';
+import { editedError, editedWarning, isEdited, rulesDigests } from '../apply/edited-rules.ts';
 import { RulesLog } from '../apply/rules-log.ts';
 import type { SignatureChecks } from '../apply/signature-checks.ts';
 import { ControlScheduler } from '../control/control-scheduler.ts';
@@ -91,7 +91,7 @@ export class ApplyingPhase {
 
   /**
    * Brings the outcome log to the position of the state, offers the state to peers if it is a seal, and loads it.
-   * @throws the errors of the disk, and whatever `initial` or `load` of the rules throws
+   * @throws the errors of the disk, and whatever `initial` or `load` of the rules throws, and ERR_CONFIG for edited rules
    */
   static async open(options: ApplyingPhaseOptions): Promise<ApplyingPhase> {
     const { node, name, order, messages, disk, sealStore, log } = options;
@@ -106,7 +106,13 @@ export class ApplyingPhase {
       recovered?.isInReach === true && saved.index <= recovered.ordered ? recovered : undefined;
     if (offer === undefined && saved.index === resumption?.index) sealStore.transfer.offer(store.view());
     const keeper = await SealKeeper.open({ node, order, machine: name, messages, sealStore, log });
-    return new ApplyingPhase(options, keeper, resumption);
+    const phase = new ApplyingPhase(options, keeper, resumption);
+    const { version } = phase.applier.machine;
+    if (!isEdited(options.rules.versions.get(version), saved.rules, options.platform)) return phase;
+    if (await order.hasAfter(saved.index, (payload) => messages.isCall(payload)))
+      throw editedError(name, version, saved.rules as string);
+    options.onWarning(editedWarning(name, version));
+    return phase;
   }
 
   /**
@@ -168,9 +174,6 @@ export class ApplyingPhase {
       onLog: (logged, index) => rulesLog.write(logged, index),
       onRefused: (...refusal) => rulesLog.refused(...refusal),
     });
-    const { version } = applier.machine;
-    if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
-      onWarning(editedWarning(name, version));
     this.applier = applier;
     this.scheduler = new ControlScheduler({ node, name, order, applier, sender, pacer, peers, messages });
   }

@@ -4,7 +4,7 @@ import type { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { MachineState, MachineWait } from '../../node/calls/machines.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { ClockWatch } from '../control/clock-watch.ts';
-import type { Objection } from '../deployment/repeated-migration.ts';
+import type { Objection } from '../deployment/objections.ts';
 import { divergenceText } from '../divergence/divergence.ts';
 import { type DivergenceWatch, majorityOf } from '../divergence/watch.ts';
 import { failureText } from '../executor/agreed/deployment.ts';
@@ -222,6 +222,15 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
         'beginning',
         absent,
         `states are not compared until ${epoch.names.length - epoch.f} members run this release`,
+      ),
+    );
+  const { withheldVersion: withheld } = machine;
+  if (withheld !== undefined)
+    waits.push(
+      wait(
+        'version',
+        [],
+        `version ${machine.version + 1} of the rules does not take effect: ${withheld.text}; ${withheld.hint}`,
       ),
     );
   const upgrade = machine.upgrade(epoch);

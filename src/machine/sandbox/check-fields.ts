@@ -51,8 +51,8 @@ export function checkLoadedFields(rules: LoadedRules): readonly RulesWarning[] {
       ];
   // Check rules that have `migrate` as version 2: the file does not record its version, and `migrate` would be a
   // mistake only in version 1.
-  if (migrate === undefined) return [...invalid, ...checkRules(standIn, { refusesSlips: true }).warnings];
-  const { warnings } = checkRules({ versions: { 2: { ...standIn, migrate } } }, { refusesSlips: true });
+  if (migrate === undefined) return [...invalid, ...checkRules(standIn).warnings];
+  const { warnings } = checkRules({ versions: { 2: { ...standIn, migrate } } });
   return [...invalid, ...warnings].map((warning) => ({
     ...warning,
     message: warning.message.replace('version 2', 'the rules'),

@@ -559,9 +559,6 @@ export const SCHEMAS = {
         revision: v.optional(
           v.pipe(count, v.description('present if the machine adopts this revision with the rules')),
         ),
-        unnumbered: v.optional(
-          v.pipe(v.boolean(), v.description('present if the rules have a `migrate` and no `stateVersion`')),
-        ),
         makesPublic: v.optional(
           v.pipe(
             v.object({ values: v.array(v.string()), topics: v.array(v.string()) }),

@@ -7,7 +7,7 @@ import { serializeClusterDefinition } from '../../../src/host/membership/definit
 import { Replica } from '../../../src/machine/replica/replica.ts';
 import { recovered, served } from '../../kit/bridges.ts';
 import { jsonLines, quorumcast } from '../../kit/cli.ts';
-import { bankRules, digestOf, toCents } from '../../kit/deployment.ts';
+import { bankRules, digestOf } from '../../kit/deployment.ts';
 import { EpochCluster, freePorts } from '../../kit/epochs.ts';
 import { until } from '../../kit/until.ts';
 import { auditor, patchEngine } from './kit.ts';
@@ -60,7 +60,7 @@ test('new rules, going back, and a machine that is added, dropped and begun agai
   await site.change({ rules: { state: PLAIN } });
   const first = await site.pay();
   await site.run(...EXPORT);
-  const files = [PLAIN, bankRules(100, toCents()), PLAIN];
+  const files = [PLAIN, bankRules(100), PLAIN];
   for (const version of [2, 3]) {
     await site.change({ rules: { state: files[version - 1] } });
     await site.pay('state', version);

@@ -1,15 +1,17 @@
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { buildRules, openMachine } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
+import { buildRules } from '../../../src/index.ts';
+import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
 import { folderWith } from '../../kit/bundler.ts';
+import { AgreedBank } from '../../kit/deployment.ts';
 
+const messages = new BinaryMessages('state', MACHINE_PLATFORM);
 const TO_CENTS = "migrate(tx) { tx.put(['price'], tx.get(['price']) * 100); }";
 const ADD_FEE = "migrate(tx) { tx.put(['price'], tx.get(['price']) + 1); }";
 
 async function build(edition: number, migrate = '') {
   const source = `export default {
-    name: 'shop',
     initial: (tx) => tx.put(['price'], 5),
     transact: (tx) => [${edition}, tx.get(['price'])],
     ${migrate}
@@ -17,21 +19,23 @@ async function build(edition: number, migrate = '') {
   return (await buildRules(join(folderWith({ 'rules.mjs': source }), 'rules.mjs'))).file;
 }
 
-test('a `migrate` that stays in the source runs once, and only that takes the machine to revision 4', async () => {
-  const cluster = await createTestCluster({ n: 1, rules: { shop: await build(1) } });
-  onTestFinished(() => cluster.close());
-  const shop = await openMachine(cluster.node(0), 'shop');
+test('a member follows an unnumbered `migrate` that others have sent, and skips it where it stays in the source', async () => {
+  const bank = await AgreedBank.open(4, { rules: { state: await build(1) } });
+  await bank.inVersion(1);
   const deploy = async (edition: number, migrate: string) => {
-    await cluster.agreeOnRules({ shop: await build(edition, migrate) });
-    const { revision, rules } = shop.status();
-    return [...(await shop.submit(null)), revision, rules.migrated];
+    const file = await build(edition, migrate);
+    await bank.propose({ rules: { state: file } });
+    expect(await bank.failure()).toContain('no `stateVersion`');
+    await bank.order('p3', messages.encodeRules(edition, file, 60_000));
+    await bank.inVersion(edition);
+    const { revision, rules } = bank.status('p0');
+    return [bank.machine('p0').get(['price']), revision, rules.migrated];
   };
-  await shop.submit(null);
-  expect(await deploy(2, TO_CENTS)).toEqual([2, 500, 3, true]);
-  expect(await deploy(3, TO_CENTS)).toEqual([3, 500, 4, false]);
-  expect(await deploy(4, ADD_FEE)).toEqual([4, 501, 4, true]);
-  // After another migration, nobody can tell whether this one is left over or meant.
-  await expect(deploy(5, TO_CENTS)).rejects.toThrow('a second time');
+  expect(await deploy(2, TO_CENTS)).toEqual([500, 3, true]);
+  expect(await deploy(3, TO_CENTS)).toEqual([500, 4, false]);
+  expect(await deploy(4, ADD_FEE)).toEqual([501, 4, true]);
+  const back = bank.node('p0').propose({ rules: { state: await build(1) } });
+  expect((await bank.settle(back.catch((error) => error))).message).toContain('migrated after these rules');
 });
 
 test('a `migrate` that cannot be skipped gets no mark, which would give unedited rules another digest', async () => {

@@ -67,7 +67,7 @@ test.each(SCENES)(
 test('a member that loses power after a save in a long migration goes on from there, and undoes all of it', async () => {
   const bank = await AgreedBank.open(1, { rules: { state: FIRST } });
   await bank.inVersion(1);
-  const migrate = `migrate(tx, step = 0, { log }) {
+  const migrate = `stateVersion: 2, migrate(tx, step = 0, { log }) {
     log('step ' + step);
     if (step === 14) throw new Error('too late');
     const text = 'x'.repeat(60000);
@@ -120,7 +120,7 @@ test.each(['a signed state', 'the messages alone'])(
     expect(await next.balances('ann')).toEqual([500, 500, 500, 500]);
     expect(next.status('p3')).toMatchObject({ rules: { digest: digestOf(CENTS) }, outcomes: { base } });
 
-    await next.agree(bankRules(3));
+    await next.agree(bankRules(3, 'stateVersion: 2,'));
     await next.inVersion(3);
     await elect(next, { cards: [next.card('p4')] });
     await next.inVersion(3);

@@ -90,11 +90,9 @@ class Operator {
     return { ...old, ...this.prng.pick(changes) };
   }
 
-  /** Returns `refused`, `warned` or `silent`. */
+  /** Returns `refused` or `taken`. */
   async propose(rules) {
     this.story.push(JSON.stringify(rules));
-    const warnings = () => this.bank.events('migration.may-repeat', 'p0').length;
-    const before = warnings();
     try {
       await this.bank.agree(fileOf(rules));
     } catch (error) {
@@ -102,7 +100,7 @@ class Operator {
       return 'refused';
     }
     await this.bank.inVersion(this.deployed.push(rules));
-    return warnings() > before ? 'warned' : 'silent';
+    return 'taken';
   }
 
   async recover(dropsFunctions = this.prng.chance(1, 2)) {
@@ -131,16 +129,12 @@ async function play(isNumbered) {
       if (operator.prng.chance(1, 8)) await operator.recover();
       expect(operator.runs).toEqual(before);
       const rules = operator.nextRules();
-      const ranAs = (old, at) =>
-        sourceOf(old) === sourceOf(rules) &&
-        (at >= operator.functions || operator.bank.withFunctions.has('p0'));
       const isDropped = rules.layout <= operator.functions && !operator.bank.withFunctions.has('p0');
-      const unknown = isDropped ? 'repeat of a dropped function' : 'repeat';
-      const repeat = operator.deployed.some(ranAs) ? 'known repeat' : unknown;
+      const repeat = isDropped ? 'repeat of a dropped function' : 'repeat';
+      const kept = rules.hasMigrate && !before.includes(rules.layout) ? 'not migrated' : 'kept';
       const answer = await operator.propose(rules);
-      if (rules.hasMigrate && !isNumbered) expect(answer, operator.story.join('\n')).not.toBe('silent');
       const effect =
-        operator.runs.length === before.length ? 'kept' : before.includes(rules.layout) ? repeat : 'migrated';
+        operator.runs.length === before.length ? kept : before.includes(rules.layout) ? repeat : 'migrated';
       const outcome = `${answer}, ${effect}`;
       if (!outcomes.has(outcome)) outcomes.set(outcome, [`seed ${seed}`, ...operator.story]);
     }
@@ -151,61 +145,22 @@ async function play(isNumbered) {
 
 test.each([
   [
-    'with `stateVersion` no migration repeats, unless it was a function that the program has dropped',
+    'with `stateVersion` none is skipped, and none repeats unless it was a function that the program has dropped',
     true,
-    ['silent, migrated'],
+    ['taken, migrated'],
   ],
-  [
-    'without it every migration warns, and none repeats from a source that the member has',
-    false,
-    ['warned, kept', 'warned, migrated', 'warned, repeat'],
-  ],
+  ['without it no migration of agreed rules runs', false, ['refused, not migrated']],
 ])(
   '%s',
   async (_, isNumbered, more) => {
-    const allowed = ['refused, kept', 'silent, kept', 'warned, repeat of a dropped function', ...more];
+    const common = ['refused, kept', 'taken, kept', ...more];
+    const allowed = [
+      ...common,
+      ...(isNumbered ? ['refused, not migrated', 'taken, repeat of a dropped function'] : []),
+    ];
     const outcomes = await play(isNumbered);
     expect([...outcomes].filter(([outcome]) => !allowed.includes(outcome))).toEqual([]);
-    // Few seeds reach a repeat, or a return to rules that still fit the state, so the next tests script them.
-    const common = allowed.filter((outcome) => !outcome.includes('repeat') && outcome !== 'warned, kept');
     if (FULL_SIZE) expect([...outcomes.keys()]).toEqual(expect.arrayContaining(common));
   },
   600_000,
 );
-
-test('an edit can hide a repeat from every comparison, and the warning remains', async () => {
-  const operator = new Operator(1, false);
-  await operator.begin();
-  const rules = { ...operator.newMigration(), isInline: false };
-  await operator.propose(rules);
-  expect(await operator.propose({ ...rules, edit: 1 })).toBe('warned');
-  expect(operator.runs.slice(-2)).toEqual([rules.layout, rules.layout]);
-});
-
-test('a return to rules that still fit the state warns, and migrates nothing', async () => {
-  const operator = new Operator(1, false);
-  await operator.begin(false);
-  const rules = operator.newMigration();
-  await operator.propose(rules);
-  expect(await operator.propose({ ...rules, hasMigrate: false })).toBe('silent');
-  expect(await operator.propose(rules)).toBe('warned');
-  expect(operator.runs).toEqual([rules.layout]);
-});
-
-test('a number that dropped functions may have had warns, and a later one does not', async () => {
-  const operator = new Operator(1, true);
-  await operator.begin(true);
-  const [first, ...migrations] = operator.deployed;
-  expect(await operator.propose(first)).toBe('silent');
-  await operator.recover(true);
-  for (const rules of migrations) expect(await operator.propose(rules)).toBe('warned');
-  expect(await operator.propose(operator.newMigration())).toBe('silent');
-});
-
-test('a change with files warns too, although nobody votes', async () => {
-  const operator = new Operator(1, false);
-  await operator.begin(false);
-  await operator.bank.propose({ rules: { state: fileOf(operator.newMigration()) } });
-  await operator.bank.inVersion(2);
-  expect(operator.bank.events('migration.may-repeat', 'p0')).toHaveLength(1);
-});

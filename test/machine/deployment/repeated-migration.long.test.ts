@@ -1,29 +1,26 @@
-// A migration does not run unasked where it has run before, or may have. In virtual time.
-import { expect, onTestFinished, test } from 'vitest';
+// A migration runs once, and none is skipped. In virtual time.
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { replicate } from '../../../src/cluster/replicate.ts';
 import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
+import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { rulesStoreOf } from '../../../src/machine/deployment/rules-store.ts';
-import { searchOriginal } from '../../../src/machine/rebuilds/original.ts';
+import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
 import { encodeRulesFile } from '../../../src/machine/sandbox/rules-file.ts';
 import { createTestCluster } from '../../../src/testing.ts';
-import { AgreedBank, bankRules, digestOf } from '../../kit/deployment.ts';
+import { AgreedBank, bankRules } from '../../kit/deployment.ts';
 import { withOrderVersion } from '../../kit/node.ts';
 import { bank as functions } from '../../kit/scene.ts';
 
 const EUROS = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 100),`);
-const UNKNOWN = /unknown whether their `migrate` has run/;
 
-/** Rules with a `migrate` that is not written in place, as the build of some release makes them. */
-function built(release: number, { factor = 100, more = '', limits = undefined } = {}): Uint8Array {
+/** Rules with a `migrate` that is not written in place. `edit` changes the file and nothing else. */
+function built(number: number | undefined, { factor = 100, edit = 0, limits = undefined } = {}): Uint8Array {
   const code = `"use strict"; var quorumcastRules = (() => {
-  // engine:helpers
-  var release = ${release};
   // source:rules.ts
   function convert(tx) { tx.put(['balance', 'ann'], tx.get(['balance', 'ann']) * ${factor}); }
   return { default: {
-    migrate: convert, ${more}
-    transact() {},
+    migrate: convert, ${number === undefined ? '' : `stateVersion: ${number},`}
+    transact: () => ${edit},
     queries: { balance: (view, name) => view.get(['balance', name]) },
   } };
 })();`;
@@ -46,18 +43,6 @@ async function deployed(files: Uint8Array[], { orderVersion = undefined } = {}) 
   return bank;
 }
 
-/** A cluster in the last version of these rules, after a recovery that has lost the files of the others. */
-async function recovered(...files: Uint8Array[]) {
-  const old = await deployed(files);
-  await old.pay('p0', 'ann', 0);
-  const backup = await old.backUp('p0', await old.snapshot('p0'));
-  const { next } = await old.recover(1, 2, { backups: [backup] });
-  next.killAtEnd();
-  next.resume();
-  await next.inVersion(files.length + 1);
-  return next;
-}
-
 const balance = async (bank) => (await bank.balances('ann', ['p0']))[0];
 const refusal = (bank, file) =>
   bank.settle(
@@ -67,127 +52,128 @@ const refusal = (bank, file) =>
       .catch((error) => error),
   );
 
-test('after a recovery, rules that may be a lost earlier file get no vote, until they say what they mean', async () => {
-  const bank = await recovered(built(6), bankRules(2));
-  expect(await refusal(bank, built(7))).toMatchObject({
+const FAULTS = [
+  ['has no number', [], built(undefined), 'no `stateVersion`', built(2), 10_000],
+  ['has run, under a raised number', [built(2)], built(3), 'a second time', built(2, { edit: 1 }), 10_000],
+  [
+    'is new, under the old number',
+    [built(2)],
+    built(2, { factor: 2 }),
+    'skipped',
+    built(3, { factor: 2 }),
+    20_000,
+  ],
+];
+
+test.each(FAULTS)('a `migrate` that %s gets no vote', async (_, before, file, why, mended, sum) => {
+  const bank = await deployed(before);
+  expect(await refusal(bank, file)).toMatchObject({
     code: 'ERR_CLUSTER_MISMATCH',
-    message: expect.stringMatching(new RegExp(`${UNKNOWN.source}.*${digestOf(built(6))}`)),
-    hint: expect.stringMatching(/stateVersion: 1.*stateVersion: 2/),
+    message: expect.stringContaining(why),
+    hint: expect.stringContaining('delete `migrate` if it has run'),
   });
-  // Another text shows nothing, since a build may rename variables.
-  expect((await refusal(bank, built(7, { factor: 2 }))).message).toMatch(UNKNOWN);
-
-  await bank.agree(built(7, { more: 'stateVersion: 1,' }));
-  await bank.inVersion(4);
-  expect(await balance(bank)).toBe(10_000);
-  await bank.agree(built(7, { factor: 2, more: 'stateVersion: 2,' }));
-  await bank.inVersion(5);
-  expect(await balance(bank)).toBe(20_000);
+  await bank.agree(mended);
+  await bank.inVersion(before.length + 2);
+  expect(await balance(bank)).toBe(sum);
 });
 
-test('after a recovery, members withhold such rules if a change with files brings them, and take the earlier file', async () => {
-  const bank = await recovered(built(6), bankRules(2));
-  await bank.propose({ rules: { state: built(7) } });
-  await bank.until(() => bank.status('p0').version === 4 || UNKNOWN.test(bank.status('p0').reasons.join()));
-  await bank.pass(40_000);
-  expect(await balance(bank)).toBe(10_000);
-  expect(await bank.failure()).toMatch(/unknown whether.*as version 4.*stateVersion: 1/);
-  expect(bank.events('node.warning', 'p0').filter(({ code }) => code === 'machine-rules')).toHaveLength(1);
+test.each(FAULTS)(
+  'a change with files brings a `migrate` that %s: members withhold it, and say why',
+  async (_, before, file, why, mended, sum) => {
+    const bank = await deployed(before);
+    const untouched = await balance(bank);
+    await bank.propose({ rules: { state: file } });
+    expect(await bank.failure()).toContain(why);
+    await bank.pass(40_000);
+    expect(await balance(bank)).toBe(untouched);
+    expect(bank.events('node.warning', 'p0').filter(({ code }) => code === 'machine-rules')).toHaveLength(1);
+    await bank.agree(mended);
+    await bank.inVersion(before.length + 2);
+    expect(await balance(bank)).toBe(sum);
+  },
+);
 
-  await bank.agree(built(6));
-  await bank.inVersion(4);
+test('no hint names a number with which a new migration would be skipped', async () => {
+  const bank = await deployed([built(2)]);
+  expect((await refusal(bank, built(3))).hint).not.toMatch(/stateVersion: [12]/);
+  expect((await refusal(bank, built(2, { factor: 2 }))).hint).toMatch(/rebuild.*Only if it is new.*: 3/);
+});
+
+test('a `migrate` may stay in the file under its number, also with other limits', async () => {
+  const bank = await deployed([built(2), built(2, { edit: 1 }), built(2, { limits: { memoryMiB: 128 } })]);
   expect(await balance(bank)).toBe(10_000);
 });
 
-test('lost files that had no `migrate`, or a `stateVersion`, do not hinder a new migration', async () => {
-  const bank = await recovered(built(6, { more: 'stateVersion: 1,' }), bankRules(2));
-  await bank.agree(built(7));
-  await bank.inVersion(4);
-  expect(await balance(bank)).toBe(10_000);
-});
-
-test('a new migration is withheld while the earlier file is missing, and runs once that has turned up', async () => {
-  const bank = await recovered(built(6), bankRules(2));
-  await bank.propose({ rules: { state: built(7, { factor: 2 }) } });
-  expect(await bank.failure()).toMatch(UNKNOWN);
-  await bank.settle(rulesStoreOf(bank.node('p0')).keep(new Map([[digestOf(built(6)), built(6)]])));
-  await bank.inVersion(4);
-  expect([await balance(bank), bank.status('p0').waitsFor]).toEqual([20_000, []]);
+test('a recovery, which keeps only the file in force, forgets no migration', async () => {
+  const old = await deployed([built(2), bankRules(2, 'stateVersion: 2,')]);
+  await old.pay('p0', 'ann', 0);
+  const { next } = await old.recover(1, 2, { backups: [await old.backUp('p0', await old.snapshot('p0'))] });
+  next.killAtEnd();
+  next.resume();
+  await next.inVersion(3);
+  expect((await refusal(next, built(3))).message).toContain('a second time');
 });
 
 test('a cluster whose machines follow no plan does not send a `migrate` that it would not vote for', async () => {
-  const numbered = (release: number) => built(release, { more: 'stateVersion: 2,' });
-  const bank = await deployed([numbered(6)], { orderVersion: 5 });
-  await bank.propose({ rules: { state: numbered(7) } });
-  await bank.until(
-    () => bank.status('p0').version === 3 || /earlier revision/.test(bank.status('p0').reasons.join()),
-  );
+  const bank = await deployed([built(2)], { orderVersion: 5 });
+  await bank.propose({ rules: { state: built(2, { edit: 1 }) } });
+  expect(await bank.failure()).toContain('earlier revision');
   expect(await balance(bank)).toBe(10_000);
 });
 
 test('a file that was in force before the machine began to remember is not sent again', async () => {
-  const bank = await deployed([built(6), bankRules(2)], { orderVersion: 5 });
-  await bank.propose({ rules: { state: built(6) } });
-  await bank.until(
-    () => bank.status('p0').version === 4 || /a second time/.test(bank.status('p0').reasons.join()),
-  );
-  expect(await balance(bank)).toBe(10_000);
-});
-
-test('members recognise a rebuilt file however many files have followed it', async () => {
-  const edits = Array.from({ length: 40 }, (_, at) => built(6, { factor: at }));
-  const files = new Map([...edits, built(6)].map((file) => [digestOf(file), file]));
-  const { original } = await searchOriginal(built(7), [...files.keys()], async (digest) => files.get(digest));
-  expect(original.digest).toBe(digestOf(built(6)));
-});
-
-test('another limit does not run a migration again, by a vote or by a change with files', async () => {
-  const bank = await deployed([built(6)]);
-  const limits = { commandFuel: 123_000_000 };
-  expect(await refusal(bank, built(6, { limits }))).toMatchObject({
-    message: expect.stringContaining('a second time'),
-    hint: expect.stringContaining('stateVersion: 1'),
-  });
-  await bank.propose({ rules: { state: built(6, { limits }) } });
-  expect(await bank.failure()).toContain('a second time');
-  await bank.agree(built(6, { limits, more: 'stateVersion: 1,' }));
+  const bank = await deployed([], { orderVersion: 5 });
+  const file = built(undefined);
+  await bank.propose({ rules: { state: file } });
+  // As an earlier release sent it.
+  await bank.order('p0', new BinaryMessages('state', MACHINE_PLATFORM).encodeRules(2, file, 60_000));
+  await bank.inVersion(2);
+  await bank.agree(bankRules(2));
   await bank.inVersion(3);
+  await bank.propose({ rules: { state: file } });
+  expect(await bank.failure()).toContain('a second time');
   expect(await balance(bank)).toBe(10_000);
 });
+
+const FIRST = { ...functions(), initial: (tx) => void tx.put(['balance', 'ann'], 100) };
+const migrate = (state) => {
+  state.put(['balance', 'ann'], state.get(['balance', 'ann']) * 100);
+};
 
 /** A machine whose version 2 has turned 100 euros into cents as a function. `deploy` returns the balance under the given file. */
-async function afterFunctions(more = {}) {
+async function afterFunctions(more = {}, later = {}) {
   const cluster = await createTestCluster({ n: 1, ordered: true });
   onTestFinished(() => cluster.close());
-  const first = { ...functions(), initial: (tx) => void tx.put(['balance', 'ann'], 100) };
-  const migrate = (state) => {
-    state.put(['balance', 'ann'], state.get(['balance', 'ann']) * 100);
-  };
   const ledger = await replicate(cluster.node(0), {
-    versions: { 1: first, 2: { ...functions(), migrate, ...more } },
+    versions: { 1: FIRST, 2: { ...functions(), migrate, ...more }, ...later },
   });
   while (ledger.status().version < 2) await ledger.sync();
-  return { deploy: (state) => cluster.agreeOnRules({ state }).then(() => ledger.query('balance', 'ann')) };
+  const deploy = (state) => cluster.agreeOnRules({ state }).then(() => ledger.query('balance', 'ann'));
+  return { cluster, ledger, deploy };
 }
 
 test('a `migrate` that has run as a function is refused, also after other agreed rules', async () => {
   const { deploy } = await afterFunctions();
-  await expect(deploy(built(7))).rejects.toThrow('a second time');
+  await expect(deploy(built(2))).rejects.toThrow('a second time');
   await deploy(bankRules());
-  await expect(deploy(built(7))).rejects.toThrow('a second time');
-  expect(await deploy(built(7, { more: 'stateVersion: 1,' }))).toBe(10_000);
-  expect(await deploy(built(7, { more: 'stateVersion: 2,' }))).toBe(1_000_000);
+  await expect(deploy(built(2))).rejects.toThrow('a second time');
+  expect(await deploy(built(1))).toBe(10_000);
+  expect(await deploy(built(2, { factor: 2 }))).toBe(20_000);
 });
 
-test('a new `migrate` runs after functions', async () => {
-  const { deploy } = await afterFunctions();
-  expect(await deploy(built(7, { factor: 2 }))).toBe(20_000);
-});
-
-test('a source with a `stateVersion` does not migrate as functions and again as a file', async () => {
+test('a source with a `stateVersion` does not migrate as functions and again as a file, even if it is edited', async () => {
   const { deploy } = await afterFunctions({ stateVersion: 2 });
-  const file = built(7, { more: 'stateVersion: 2,' });
-  await expect(deploy(file)).rejects.toThrow('a second time');
+  await expect(deploy(built(2))).rejects.toThrow('a second time');
+  await expect(deploy(built(2, { factor: '10 * 10' }))).rejects.toThrow('`stateVersion` 2 already');
   await deploy(bankRules(1, 'stateVersion: 2,'));
-  expect(await deploy(file)).toBe(10_000);
+  expect(await deploy(built(2))).toBe(10_000);
+});
+
+test('functions do not change to a version that inherits a `migrate`, and the status says why', async () => {
+  const emit = vi.spyOn(process, 'emit').mockReturnValue(true);
+  onTestFinished(() => emit.mockRestore());
+  const { cluster, ledger } = await afterFunctions({}, { 3: { ...functions(), migrate } });
+  await cluster.run(60_000);
+  expect([ledger.status().version, ledger.query('balance', 'ann')]).toEqual([2, 10_000]);
+  expect(ledger.status().reasons.join()).toMatch(/version 3.*that of version 2.*delete `migrate`/);
 });

@@ -1,29 +1,24 @@
+// The machine's decisions are frozen, also for files that no member of today would put into the order.
 import { expect, test } from 'vitest';
 import { planMigration } from '../../../src/machine/executor/agreed/migration-plan.ts';
 
 const EUROS = { digest: 'euros', migrated: false };
 const CENTS = { digest: 'cents', migration: 'times 100', migrated: true };
+const FEES = { digest: 'fees', migration: 'plus 1', migrated: true };
+const LEFTOVER = { migration: 'times 100', isInline: true };
 
 test.each([
-  ['is the first', [EUROS], { migration: 'times 100' }, undefined],
-  ['is new and numbered', [EUROS, CENTS], { migration: 'other', stateVersion: 2 }, undefined],
-  ['has run, and is now numbered', [EUROS, CENTS], { migration: 'times 100', stateVersion: 2 }, 'same text'],
-  ['follows rules that are functions', [], { migration: 'times 100' }, 'are functions'],
-])('voters are warned as needed of a migration that %s', (_, history, facts, warning) => {
-  const { kind, text, hint } = planMigration(history, { digest: 'next', ...facts });
-  expect([kind, text.split('WARNING')[1]]).toEqual(['migrate', warning && expect.stringContaining(warning)]);
-  expect(hint).toEqual(warning && expect.stringContaining('`stateVersion: 1`'));
+  ['the next number', [EUROS, CENTS], { migration: 'times 100', stateVersion: 2 }, 'migrate', 'migrate'],
+  ['the same number', [EUROS], { migration: 'plus 1', stateVersion: 1 }, 'keep', 'keep'],
+  ['a number too far', [EUROS], { migration: 'plus 1', stateVersion: 3 }, 'refuse', 'refuse'],
+  ['an earlier number', [{ ...CENTS, stateVersion: 2 }], {}, 'refuse', 'refuse'],
+  ['no number, after functions', [], { migration: 'times 100' }, 'migrate', 'migrate'],
+  ['no number, and not written in place', [EUROS, CENTS], { migration: 'times 100' }, 'migrate', 'migrate'],
+  ['no number, and left in place', [EUROS, CENTS], LEFTOVER, 'refuse', 'keep'],
+  ['no number, and left in place past another', [EUROS, CENTS, FEES], LEFTOVER, 'refuse', 'refuse'],
+  ['no number, in force before', [CENTS, EUROS], CENTS, 'keep', 'keep'],
+  ['no number, in force before another', [CENTS, FEES], CENTS, 'refuse', 'refuse'],
+])('revisions 3 and 4 decide on rules with %s', (_, history, facts, ...kinds) => {
+  const kindOf = (isFourth) => planMigration(history, { digest: 'next', ...facts }, isFourth).kind;
+  expect([false, true].map(kindOf)).toEqual(kinds);
 });
-
-test.each([
-  ['is new', 'plus 1', 'runs only with `stateVersion: 3`'],
-  ['has run', 'times 100', undefined],
-])(
-  'with an unchanged `stateVersion`, voters are warned as needed of a migration that %s',
-  (_, migration, warning) => {
-    const history = [EUROS, { ...CENTS, stateVersion: 2 }];
-    const { kind, text, hint } = planMigration(history, { digest: 'next', migration, stateVersion: 2 });
-    expect([kind, text.split('WARNING')[1]]).toEqual(['keep', warning && expect.stringContaining(warning)]);
-    expect(hint).toEqual(warning && expect.any(String));
-  },
-);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { MachineMessages } from '../../../src/machine/executor/outgoing.ts';
 import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
+import { repeatedMigration } from '../../../src/machine/executor/rules/repeated-migration.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from '../../kit/executor.ts';
 
 const FIRST = { transact: (tx, name) => tx.put(['euros', name], 1) };
@@ -172,22 +173,19 @@ test('a plain object hears the notes of a program that has a later version too',
   expect(new Order(new Member(plain)).send('p1', note)).toEqual([{ kind: 'note', from: 'p1', text: 'text' }]);
 });
 
-test('a version that inherits the migration of the one before it gets a warning', () => {
-  const second = { transact() {}, migrate() {} };
-  const warningsOf = (third) => checkRules({ versions: { 2: second, 3: third } }).warnings;
-  expect(warningsOf({ ...second })).toMatchObject([{ message: expect.stringContaining('a second time') }]);
-  expect(warningsOf({ ...second, migrate: undefined })).toEqual([]);
-});
+const MIGRATING = { transact() {}, migrate() {}, stateVersion: 2 };
 
-test('so does going back to a version that has migrated, and a migration that relies on `stateVersion`', () => {
-  const second = { transact() {}, migrate() {}, stateVersion: 2 };
-  const warningsOf = (later) =>
-    checkRules({ versions: { 2: second, ...later } }).warnings.map(({ message }) => message);
-  expect(warningsOf({ 3: { transact() {} }, 4: second })).toEqual([
-    expect.stringContaining('of version 4 is that of version 2'),
-  ]);
-  expect(warningsOf({ 3: { ...second, migrate() {} } })).toEqual([
-    expect.stringContaining('only agreed rules'),
-  ]);
-  expect(warningsOf({ 3: { ...second, migrate() {}, stateVersion: 3 } })).toEqual([]);
-});
+test.each([
+  ['inherits the migration', { 3: { ...MIGRATING } }, 'that of version 2'],
+  ['is a copy of it', { 3: { transact() {}, migrate() {} } }, 'that of version 2'],
+  ['goes back to it', { 3: { transact() {} }, 4: MIGRATING }, 'that of version 2'],
+  ['relies on its `stateVersion`', { 3: { ...MIGRATING, migrate: () => {} } }, 'is unchanged'],
+  ['has no migration', { 3: { ...MIGRATING, migrate: undefined } }, undefined],
+  ['has a new one', { 3: { ...MIGRATING, migrate: () => {}, stateVersion: 3 } }, undefined],
+])(
+  'after a version with `migrate`, a member announces one that %s only if nothing repeats',
+  (_, later, why) => {
+    const { versions } = checkRules({ versions: { 2: MIGRATING, ...later } });
+    expect(repeatedMigration(versions, versions.size + 1)?.text).toEqual(why && expect.stringContaining(why));
+  },
+);

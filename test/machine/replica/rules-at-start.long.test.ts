@@ -1,9 +1,8 @@
 import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { replicate, runnableRules } from '../../../src/cluster/replicate.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
 import { createTestCluster } from '../../../src/testing.ts';
-import { alone, thrownBy } from '../../kit/executor.ts';
+import { thrownBy } from '../../kit/executor.ts';
 
 const transact = () => 0;
 const convert = () => undefined;
@@ -22,14 +21,8 @@ test.each([
   [{ transact, init: convert }, 'did you mean `initial`'],
   [{ transact, resetTime: convert }, 'boolean'],
   [{ transact, onWake: 'alarm' }, 'function'],
-])('a probable slip gives a warning, and only a build refuses it: %#', (rules, hint) => {
-  const expected = { hint: expect.stringContaining(hint) };
-  expect(runnableRules(rules).warnings).toMatchObject([expected]);
-  expect(thrownBy(() => checkRules(rules, { refusesSlips: true }))).toMatchObject(expected);
-});
-
-test('a field `onWake` that is not a function does not make commands wait for the time', () => {
-  expect(alone({ transact, onWake: 'alarm' }).order.submit(1).accepted).toBe(true);
+])('functions with a probable slip do not start: %#', (rules, hint) => {
+  expect(thrownBy(() => runnableRules(rules))).toMatchObject({ hint: expect.stringContaining(hint) });
 });
 
 test.each([
@@ -115,4 +108,44 @@ test('a new version or query is no edit, and `replicate` passes on the warnings 
   expect(
     await run({ versions: { 1: { transact, queries: { convert } }, 2: { transact: convert } } }),
   ).toEqual([]);
+});
+
+/** Applies a command under `before`, which the member has not saved when it crashes. Returns a function that restarts with other rules. */
+async function crashedUnder(before) {
+  const cluster = await createTestCluster({ ordered: true });
+  onTestFinished(() => cluster.close());
+  const machines = await Promise.all(cluster.nodes.map((node) => replicate(node, before)));
+  await machines[0].submit(1);
+  await machines[0].close();
+  await (await replicate(cluster.node(0), before)).submit(2);
+  cluster.crash(0);
+  await cluster.restart(0);
+  return (rules) => replicate(cluster.node(0), rules);
+}
+
+const adding = (tx, n) => void tx.put(['sum'], (tx.get(['sum']) ?? 0) + n);
+const doubling = (tx, n) => void tx.put(['sum'], (tx.get(['sum']) ?? 0) + 2 * n);
+const sumAt = (machine) => machine.sync().then(() => machine.get(['sum']));
+
+test('edited rules do not apply a confirmed command again, and the old ones still start', async () => {
+  const start = await crashedUnder({ transact: adding });
+  await expect(start({ transact: doubling })).rejects.toMatchObject({ code: 'ERR_CONFIG' });
+  await expect(start({ transact: doubling, fingerprint: 'any' })).rejects.toThrow('was edited');
+  expect(await sumAt(await start({ transact: adding }))).toBe(3);
+});
+
+test('what another compiler has made starts with the `fingerprint` that the error names', async () => {
+  const start = await crashedUnder({ transact: adding });
+  const transact = (t, e) => void t.put(['sum'], (t.get(['sum']) ?? 0) + e);
+  const { hint } = await start({ transact }).catch((error) => error);
+  const [, fingerprint] = /fingerprint: '(\w+)'/.exec(hint);
+  expect(await sumAt(await start({ transact, fingerprint }))).toBe(3);
+});
+
+test.each([
+  ['a first `fingerprint`', { transact: adding, fingerprint: '1.0.0' }],
+  ['a further version', { versions: { 1: { transact: adding }, 2: { transact: doubling } } }],
+])('%s is no edit, also after a crash', async (_, rules) => {
+  const start = await crashedUnder({ transact: adding });
+  expect(await sumAt(await start(rules))).toBe(3);
 });

@@ -81,13 +81,18 @@ test('dev follows every save, and says what becomes of rules, state and commands
   await says('version 4');
   expect(await submit()).toBe('121');
 
-  save('rules.ts', counter({ more: "migrate(tx) { tx.put(['sum'], 0); throw new Error('halfway'); }" }));
+  save(
+    'rules.ts',
+    counter({ more: "stateVersion: 2, migrate(tx) { tx.put(['sum'], 0); throw new Error('halfway'); }" }),
+  );
   await says('counter: version 5');
   expect(await submit()).toBe('221');
-  save('rules.ts', counter({ more: "migrate(tx) { tx.put(['sum'], -tx.get(['sum'])); }" }));
+  const negate = "migrate(tx) { tx.put(['sum'], -tx.get(['sum'])); }";
+  save('rules.ts', counter({ more: negate }));
+  await says('a `migrate` and no `stateVersion`');
+  save('rules.ts', counter({ more: `stateVersion: 2, ${negate}` }));
   await says('counter runs version 5 of its rules; `migrate` has converted the state');
   expect(await submit()).toBe('-211');
-  expect(output.stderr).toContain('a `migrate` and no `stateVersion`');
 
   child.kill('SIGINT');
   expect((await result).code).toBe(0);
@@ -225,7 +230,7 @@ test('dev does not start --exec if the `migrate` of its start fails', async () =
   };
   writeFileSync(join(cwd, 'step.ts'), 'export const STEP = 1;');
   expect((await dev('')).code).toBe(0);
-  expect(await dev("migrate() { throw new Error('no way'); }")).toMatchObject({
+  expect(await dev("stateVersion: 2, migrate() { throw new Error('no way'); }")).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('no way'),
     stderr: expect.stringContaining('--exec was not started'),

@@ -89,29 +89,16 @@ export function planMigration(
       `first propose the rules with \`stateVersion: ${present + 1}\`, or rename a field of your own`,
     );
   if (wanted > present && migration !== undefined)
-    return planned(
-      'migrate',
-      `\`migrate\` converts the state from \`stateVersion\` ${present} to ${wanted}`,
-      cautionFor(history, next, present),
-    );
+    return {
+      kind: 'migrate',
+      text: `\`migrate\` converts the state from \`stateVersion\` ${present} to ${wanted}`,
+    };
   const last = history.findLastIndex(({ digest }) => digest === next.digest);
   const isOutdated = last >= 0 && history.slice(last + 1).some(({ migrated }) => migrated);
   if (migration === undefined || next.stateVersion !== undefined) {
-    const isNew = migration !== undefined && history.every((former) => former.migration !== migration);
-    const caution = isOutdated
-      ? {
-          text: 'the state was migrated after these rules were last in force',
-          hint: 'check that they fit the present state',
-        }
-      : isNew
-        ? {
-            text: `\`migrate\` is new or edited, and runs only with \`stateVersion: ${present + 1}\``,
-            hint: 'raise the number only if it has not run',
-          }
-        : undefined;
     const why =
       migration === undefined ? 'the rules have no `migrate`' : `it has \`stateVersion\` ${present} already`;
-    return planned('keep', `the state is not migrated: ${why}`, caution);
+    return { kind: 'keep', text: `the state is not migrated: ${why}` };
   }
   if (last >= 0 && !isOutdated)
     return {
@@ -122,24 +109,12 @@ export function planMigration(
   if (last >= 0) return repeated();
   if (isKnown && next.isInline === true)
     return skipsLeftovers && isLeftover(history, next) ? SKIPPED : repeated();
-  return planned('migrate', '`migrate` converts the state', cautionFor(history, next, present));
-}
-
-/** A warning about a plan, and what the operator can do. */
-interface Caution {
-  readonly text: string;
-  readonly hint: string;
-}
-
-function planned(kind: 'migrate' | 'keep', text: string, caution: Caution | undefined): MigrationPlan {
-  return caution === undefined
-    ? { kind, text }
-    : { kind, text: `${text}. WARNING: ${caution.text}`, hint: caution.hint };
+  return { kind: 'migrate', text: '`migrate` converts the state' };
 }
 
 const SKIPPED: MigrationPlan = {
   kind: 'keep',
-  text: 'the state is not migrated. WARNING: earlier rules had the same `migrate`, so it is skipped; to run it again, give the rules `stateVersion: 2`',
+  text: 'the state is not migrated: earlier rules had the same `migrate`',
 };
 
 /** Whether no other migration has run since earlier rules had this one, so that the state is still what it produces. */
@@ -148,28 +123,11 @@ function isLeftover(history: readonly FormerRules[], { migration }: RulesFacts):
   return !history.slice(last + 1).some(({ migrated }) => migrated);
 }
 
-/** Warns voters of a migration that may have run already, although the machine cannot be sure of that. */
-function cautionFor(
-  history: readonly FormerRules[],
-  { migration, stateVersion }: RulesFacts,
-  present: number,
-): Caution | undefined {
-  const hint = `if \`migrate\` has run, give the rules \`stateVersion: ${present}\``;
-  if (history.length === 0 && stateVersion === undefined)
-    return {
-      text: 'the rules in force are functions, so check that they have not run this `migrate` already',
-      hint,
-    };
-  if (history.some((former) => former.migration === migration))
-    return { text: 'earlier rules had a `migrate` with the same text', hint };
-  return undefined;
-}
-
 /** The refusal of rules without a `stateVersion` whose migration would run a second time. */
-export function repeated(): MigrationPlan {
+function repeated(): MigrationPlan {
   return refused(
     'earlier rules had the same `migrate`, which would now convert the state a second time',
-    'give the rules `stateVersion: 1` to keep the state, or `stateVersion: 2` only if `migrate` is meant for the present state',
+    'delete `migrate` if it has run; if it is new, change its text, and give the rules `stateVersion: 2`',
   );
 }
 

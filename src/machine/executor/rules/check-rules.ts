@@ -4,7 +4,7 @@ import type { LoadedRules } from '../../../node/loaded-rules.ts';
 import type { RulesWarning } from '../model/steps.ts';
 import type { FunctionRules } from './handlers.ts';
 import type { StateMachine } from './rules.ts';
-import { repeatedMigration, type StrayField, straysBesideVersions, straysInVersion } from './stray-fields.ts';
+import { type StrayField, straysBesideVersions, straysInVersion } from './stray-fields.ts';
 
 export type PlainRules = StateMachine<unknown, unknown, unknown>;
 
@@ -47,11 +47,11 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Validates rules that have `apply` or `transact`, with or without versions, since callers may not use TypeScript. A
- * field without effect causes only a warning, because programs may have their own use for it. With `refusesSlips`, an
+ * field without effect causes only a warning, because programs may have their own use for it. An
  * obvious mistake such as a misspelt field throws.
  * @throws QuorumcastError ERR_USAGE
  */
-export function checkRules(given: unknown, { refusesSlips = false } = {}): CheckedRules {
+export function checkRules(given: unknown): CheckedRules {
   const fields = fieldsOf(given);
   // Rules with `apply` may use a field named `versions` for their own purposes.
   const hasVersions = fields['versions'] !== undefined && fields['apply'] === undefined;
@@ -65,7 +65,7 @@ export function checkRules(given: unknown, { refusesSlips = false } = {}): Check
   const force = hasVersions && fields['force'] === true;
   const strays = straysIn(hasVersions ? fields : {}, versions);
   const slip = strays.find(({ isSlip }) => isSlip);
-  if (refusesSlips && slip !== undefined) throw usage(slip.message, slip.hint);
+  if (slip !== undefined) throw usage(slip.message, slip.hint);
   const warnings = strays.map(
     ({ message, hint }): RulesWarning => ({
       code: 'QUORUMCAST_RULES',
@@ -95,10 +95,7 @@ function straysIn(outer: Fields, versions: ReadonlyMap<number, Version>): StrayF
   const all = new Map([...versions].map(([number, { rules }]) => [number, fieldsOf(rules)]));
   return [
     ...straysBesideVersions(outer),
-    ...[...all].flatMap(([number, fields]) => [
-      ...straysInVersion(fields, number, all.get(number - 1)),
-      ...repeatedMigration(fields, number, all),
-    ]),
+    ...[...all].flatMap(([number, fields]) => straysInVersion(fields, number, all.get(number - 1))),
   ];
 }
 

@@ -24,6 +24,8 @@ export interface StateMachine<State, Command, Result> {
   /** Converts the state to JSON, and back. Default: unchanged. */
   save?(state: State): unknown;
   load?(saved: unknown): State;
+  /** Stands for the source text of `apply` when a member looks for edits at its start. */
+  readonly fingerprint?: string;
 }
 
 /** Which entries `range` returns. */
@@ -200,7 +202,7 @@ export interface TransactRules<
   readonly fractions?: boolean;
   /**
    * Converts the state of the previous version, a part at each call. `cursor` is undefined at first, and then what the last
-   * call returned. Undefined or null ends the migration. In agreed rules, raise `stateVersion` with each new one.
+   * call returned. Undefined or null ends the migration. Agreed rules need the next `stateVersion` with each new one.
    */
   migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
   /**

@@ -1,5 +1,5 @@
-// Finds fields of an application's rules object that have no effect, such as misspelt ones. They usually cause only a
-// warning, because rules may carry their own helpers and data. Only the build of a rules file rejects a clear mistake.
+// Finds fields of an application's rules object that have no effect, such as misspelt ones. A clear mistake is refused. Others
+// cause only a warning, because rules may carry their own helpers and data.
 import { nearName } from '../../../node/calls/events.ts';
 import { publicAccessProblem } from './public-access.ts';
 
@@ -42,7 +42,14 @@ const TRANSACT: Form = {
   resetTime: isBoolean,
   fingerprint: never,
 };
-const PLAIN: Form = { name: never, initial: never, apply: never, save: never, load: never };
+const PLAIN: Form = {
+  name: never,
+  initial: never,
+  apply: never,
+  save: never,
+  load: never,
+  fingerprint: never,
+};
 const VERSIONED: Form = { name: never, versions: never, force: isBoolean };
 
 /** Names that other libraries use for our fields. */
@@ -132,38 +139,6 @@ function invalidAccess(fields: Fields, where: string): StrayField[] {
   const hint =
     "write for example `publicAccess: { values: ['balance'], topics: ['paid'], commandBytes: 8192 }`";
   return isOwn ? [] : [{ message, hint, isSlip: true }];
-}
-
-/**
- * Reports a `migrate` that a version has probably inherited by accident. Rules given as functions (not as an agreed
- * file) run the `migrate` of every version, even if it is the same as an earlier one.
- */
-export function repeatedMigration(
-  { migrate, stateVersion }: Fields,
-  number: number,
-  versions: ReadonlyMap<number, Fields>,
-): StrayField[] {
-  if (migrate === undefined) return [];
-  const hint =
-    'unless that is intended, write `migrate: undefined` in this version before the members change to it';
-  const [same] =
-    [...versions].findLast(
-      ([other, fields]) => other > 1 && other < number && fields['migrate'] === migrate,
-    ) ?? [];
-  if (same !== undefined)
-    return [
-      doubtful(
-        `\`migrate\` of version ${number} is that of version ${same}, and converts the state a second time`,
-        hint,
-      ),
-    ];
-  if (stateVersion === undefined || stateVersion !== versions.get(number - 1)?.['stateVersion']) return [];
-  return [
-    doubtful(
-      `\`migrate\` of version ${number} runs although \`stateVersion\` is unchanged, because only agreed rules use that field`,
-      hint,
-    ),
-  ];
 }
 
 /** Returns the own fields that the form does not define, except those that a function of the rules mentions. */

@@ -8,7 +8,7 @@ export const optionsFor = (name, keys, more) => ({ name, members: Object.fromEnt
 /** A new group in memory, with a member for each library. */
 export function joinAll(name, libraries, more) {
   const keys = libraries.map((library) => library.generateKey());
-  const options = optionsFor(name, keys, { storage: 'memory', transport: libraries[0].createMemoryRelay(), ...more });
+  const options = optionsFor(name, keys, { storage: 'memory', quotaBytes: 2 ** 24, payloadBytes: 2 ** 20, transport: libraries[0].createMemoryRelay(), ...more });
   return Promise.all(libraries.map((library, i) => library.joinGroup({ ...options, key: keys[i] })));
 }
 export const about = ({ members }, number = 1) => ({ number, players: members });

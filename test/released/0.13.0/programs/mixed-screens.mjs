@@ -8,7 +8,7 @@ import { openTab } from './tabs.mjs';
 export async function sayMoves(label, libraries, unanimous) {
   const keys = libraries.map((library) => library.generateKey());
   const players = NAMES.slice(0, keys.length);
-  const options = { name: label, members: Object.fromEntries(players.map((name, i) => [name, keys[i].publicKey])), unanimous, storage: 'memory', transport: libraries[0].createMemoryRelay() };
+  const options = { name: label, members: Object.fromEntries(players.map((name, i) => [name, keys[i].publicKey])), unanimous, storage: 'memory', quotaBytes: 2 ** 24, payloadBytes: 2 ** 20, transport: libraries[0].createMemoryRelay() };
   const all = await Promise.all(libraries.map((library, i) => library.joinGroup({ ...options, key: keys[i] })));
   let number = 0;
 

@@ -1,7 +1,7 @@
 // Compares a function of the running program with one in a rules file: src/machine/deployment/README.md#migrations-after-functions.
 import { type AnyNode, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
-import { type FunctionForm, functionForm } from './authored-code.ts';
+import { type FunctionForm, functionForm } from './function-form.ts';
 
 /** `alike`: the code is equal, but may work with other values, as that of `scale(2)` and `scale(100)` does. */
 export type Likeness = 'same' | 'alike' | 'different';

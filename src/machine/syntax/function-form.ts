@@ -1,17 +1,7 @@
-// Describes the code of a rules file in a form that does not depend on the release that built it.
-//
-// The form leaves out what the build supplies (its helpers, the globals, and the modules of quorumcast such as `withUsers`),
-// undoes what the build does to the rest, and numbers variables, which the bundler renames when names collide.
-//
-// Whoever makes a file can label any code as supplied. So equal forms never show that a file is harmless.
-import { type AnyNode, parse } from 'acorn';
-import { full, fullAncestor } from 'acorn-walk';
-import { RULES_GLOBAL } from '../sandbox/rules-file.ts';
+// Describes a function in a form that does not depend on the names of its variables, or on what the build does to it.
+import type { AnyNode } from 'acorn';
+import { fullAncestor } from 'acorn-walk';
 import { namesIn } from './patterns.ts';
-
-/** The comment with which the bundler begins each module. */
-const MARKER = /^ (?:source|package|engine):/;
-const OF_QUORUMCAST = /^ package:quorumcast[@/]/;
 
 /** The fields of a node that only say where and how it was printed. */
 const LAYOUT = new Set(['start', 'end', 'raw', 'shorthand']);
@@ -20,59 +10,8 @@ const NAME_FIELDS = new Set(['key', 'property', 'label', 'meta']);
 const FUNCTIONS = /Function|^StaticBlock$|^Program$/;
 const SCOPES = /Function|^(?:StaticBlock|Program|CatchClause|(?:Block|Switch|For|ForIn|ForOf)Statement)$/;
 
-/** A statement at the top of the bundle, with the marker of its module. The bundler's helpers have none. */
-interface Placed {
-  readonly statement: AnyNode;
-  readonly marker: string;
-}
-
 /** The variables of one scope by name, each with its label in the form once it has one. */
 type Scope = Map<string, string | undefined>;
-
-/** The author's code and that of the packages that it imports. Each field is a text that is only good for comparing. */
-export interface AuthoredCode {
-  readonly form: string;
-  /** The `name` of each function and class, which rules can read. Undefined for builds before 0.5.0, which do not keep it. */
-  readonly names: string | undefined;
-  /** The exact text of each property `migrate`, and of all that the build has supplied. */
-  readonly migrateAndSupplied: string;
-}
-
-/** Whether the code has the bundler's comment before a module of the author. */
-export function isBuilt(code: string): boolean {
-  return /^ *\/\/ source:/m.test(code);
-}
-
-/** Returns undefined if the build did not make this code, or if it cannot be parsed. */
-export function authoredCode(code: string): AuthoredCode | undefined {
-  const markers: { readonly text: string; readonly start: number }[] = [];
-  try {
-    const program = parse(code, {
-      ecmaVersion: 'latest',
-      onComment: (isBlock, text, start) => {
-        if (!isBlock && MARKER.test(text)) markers.push({ text, start });
-      },
-    });
-    const bundle = program.body.flatMap(bundleIn)[0];
-    if (bundle === undefined) return undefined;
-    const pending = markers.filter(({ start }) => start > bundle.start).reverse();
-    let marker = '';
-    const placed = bundle.body.map((statement): Placed => {
-      while ((pending.at(-1)?.start ?? code.length) < statement.end) {
-        const comment = pending.pop();
-        // A comment within a statement is the author's, whatever it says.
-        if (comment !== undefined && comment.start < statement.start) marker = comment.text;
-      }
-      return { statement, marker };
-    });
-    if (!placed.some(isAuthored)) return undefined;
-    return { ...textsOf(code, bundle, placed), form: formOf(bundle, placed) };
-  } catch (error) {
-    // The code is not JavaScript that this parser knows, or is nested too deeply for the stack.
-    if (error instanceof SyntaxError || error instanceof RangeError) return undefined;
-    throw error;
-  }
-}
 
 /** One function, without the names of its variables. */
 export interface FunctionForm {
@@ -91,7 +30,7 @@ export function functionForm({
   const block = { type: 'BlockStatement', body: [statement] } as Block;
   const outerNames: string[] = [];
   try {
-    const form = formOf(block, [{ statement, marker: ' source:' }], (name) => `^${outerNames.push(name)}`);
+    const form = formOf(block, (name) => `^${outerNames.push(name)}`);
     return { form, outerNames };
   } catch (error) {
     if (error instanceof RangeError) return undefined;
@@ -101,49 +40,10 @@ export function functionForm({
 
 type Block = Extract<AnyNode, { type: 'BlockStatement' }>;
 
-/** Returns the body of the function in `var quorumcastRules = (() => {…})()`. */
-function bundleIn(statement: AnyNode): Block[] {
-  const [{ id, init } = {}] = statement.type === 'VariableDeclaration' ? statement.declarations : [];
-  if (id?.type !== 'Identifier' || id.name !== RULES_GLOBAL || init?.type !== 'CallExpression') return [];
-  return 'params' in init.callee && init.callee.body.type === 'BlockStatement' ? [init.callee.body] : [];
-}
-
-function isAuthored({ marker }: Placed): boolean {
-  return /^ (?:source|package):/.test(marker) && !OF_QUORUMCAST.test(marker);
-}
-
-function textsOf(code: string, bundle: Block, placed: readonly Placed[]): Omit<AuthoredCode, 'form'> {
-  const names: string[] = [];
-  const texts = [code.slice(0, bundle.start), code.slice(bundle.end)];
-  for (const one of placed) {
-    if (!isAuthored(one)) texts.push(code.slice(one.statement.start, one.statement.end));
-    else
-      full(one.statement, (visited) => {
-        const node = visited as AnyNode;
-        const name = isCallOf(node, '__name') ? node.arguments[1] : undefined;
-        if (name?.type === 'Literal') names.push(String(name.value));
-        if (node.type === 'Property' && node.key.type === 'Identifier' && node.key.name === 'migrate')
-          texts.push(code.slice(node.start, node.end));
-      });
-  }
-  return {
-    names: names.length === 0 ? undefined : JSON.stringify(names),
-    migrateAndSupplied: JSON.stringify(texts),
-  };
-}
-
-function formOf(
-  bundle: Block,
-  placed: readonly Placed[],
-  labelOuter = (name: string): string => name,
-): string {
+function formOf(bundle: Block, labelOuter: (name: string) => string): string {
   fullAncestor(bundle, (node) => restoreAsync(node as AnyNode));
   const scopes = scopesIn(bundle);
   const top = scopes.get(bundle);
-  // Supplied variables keep their names, so that it is an edit to use another one. `withUsers` may be an alias of any name.
-  for (const one of placed.filter((one) => !isAuthored(one)))
-    for (const name of declaredBy(one.statement))
-      top?.set(name, OF_QUORUMCAST.test(one.marker) ? 'quorumcast/users' : name.replace(/\d+$/, ''));
   const open: Scope[] = top === undefined ? [] : [top];
   let count = 0;
 
@@ -182,7 +82,7 @@ function formOf(
     if (scope !== undefined) open.pop();
     return fields;
   };
-  return JSON.stringify(describe(placed.filter(isAuthored).map(({ statement }) => statement)));
+  return JSON.stringify(describe(bundle.body));
 }
 
 /** Finds the variables that each function, block or class within the bundle declares. */
