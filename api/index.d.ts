@@ -654,6 +654,7 @@ interface StateMachine<State, Command, Result> {
     apply(state: State, command: Command, context: CommandContext): Result;
     save?(state: State): unknown;
     load?(saved: unknown): State;
+    readonly fingerprint?: string;
 }
 interface RangeOptions {
     readonly prefix?: Key | undefined;
