@@ -183,11 +183,6 @@ export class EventReporter {
     this.#logger?.warn('consumer.position-lost', { consumer, hint });
   }
 
-  positionForgotten(consumer: string, index: number): void {
-    const hint = `a recovery keeps no positions, so this consumer begins after index ${index}. If it had read less or more than that before, see "Cursors after a recovery" in docs/guides/backup.md`;
-    this.#logger?.warn('consumer.position-lost', { consumer, hint });
-  }
-
   warn(warning: NodeEvents['warning'], cause?: unknown): void {
     this.events.emit('warning', warning);
     this.#logger?.warn('node.warning', { ...warning, cause });

@@ -55,9 +55,11 @@ export class Readers {
         member,
         platform,
         recoveries: options.recoveries,
+        // The order goes on across a recovery, so its first index shows what is gone.
+        beganAtRecovery: () =>
+          log === store && options.recoveries().some(({ epoch }) => epoch >= (store.firstEpoch ?? 0)),
         backlogMessages: backlog,
         onSlow: (slow) => reporter.slow(slow),
-        onForgotten: (consumer, index) => reporter.positionForgotten(consumer, index),
         wait: clock.driven?.read,
       });
     this.store = store;

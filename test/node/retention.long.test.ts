@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import type { NodeEvents } from '../../src/host/options/api.ts';
 import { serveHttp } from '../../src/server/serve.ts';
+import { ask, expectProblem, serve } from '../kit/http.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from '../kit/node.ts';
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');
@@ -37,6 +38,32 @@ test('the log of a node stays within its bound, and the node reports the first m
     'p0#1 was delivered here; it is older than what is kept.',
   );
 });
+
+test.each(['deliveries', 'ordered'])(
+  'a consumer of %s without a position fails once messages are dropped, and the command in the hint skips no kept one',
+  async (read) => {
+    const storage = { dataDir: join(temporaryFolder(), 'data'), retention: { bytes: 8_388_608 } };
+    const node = await new TestCluster({ members: 1, ordered: true }).start(0, storage);
+    const { port } = await serve(node);
+    await node.broadcast('first', { waitFor: 'ordered' });
+    for await (const _ of node[read]({ consumer: 'books' })) break;
+    expect(node.consumers()).toEqual([]);
+    await deliver(node, 30);
+    // Only then does the oldest kept message stay the same.
+    await until(() => node.status().storage.bytes <= 8_388_608 + 2 * 1_048_576);
+
+    const { code, hint } = await errorOf(() => node[read]({ consumer: 'books' }).next());
+    expect(code).toBe('ERR_RETENTION');
+    expectProblem(await ask(port, `/v1/${read}?consumer=books`), 410, 'ERR_RETENTION');
+    const ack = (cursor) => ask(port, `/v1/consumers/books/ack?cursor=${cursor}`, { method: 'POST' });
+    const [, letter, number] = /consumers ack books ([do])(\d+)`/.exec(hint);
+    expectProblem(await ack(`${letter}0`), 410, 'ERR_RETENTION');
+    expect((await ack(letter + number)).status).toBe(200);
+    const oldest = (await node[read]({ from: 'start' }).next()).value;
+    await deliver(node, 20);
+    expect((await node[read]({ consumer: 'books' }).next()).value.seq).toBe(oldest.seq);
+  },
+);
 
 test('a slow consumer gets a warning, then loses messages with their number reported, and fails with a clear error', async () => {
   const node = await frugal(undefined, 12_000_000);

@@ -84,6 +84,10 @@ export class MultiEpochStore implements Store {
     }
   }
 
+  get firstEpoch(): number {
+    return (this.#rows[0] ?? this.#cluster).epoch;
+  }
+
   get logId(): Uint8Array {
     return this.#store.logId;
   }

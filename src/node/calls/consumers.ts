@@ -6,7 +6,7 @@
  * - Readers see only durable deliveries, in log order.
  * - A named consumer has at most one reader at a time.
  * - A reader never misses messages silently: skipped ones cause `onGap` or an error, and trimmed ones an
- *   error.
+ *   error. A consumer without a position begins with the very first message, unless `from` says otherwise.
  *
  * Limits: a reader holds one page of messages in memory, and fails if it falls behind what the log retains.
  */
@@ -42,12 +42,6 @@ import type {
 } from './node.ts';
 import { Condition } from './wait.ts';
 
-/**
- * The maximum number of consumers that `onForgotten` reports. Callers choose consumer names, so the set must
- * be bounded.
- */
-const FORGOTTEN_MAX = 1_000;
-
 /** Options of `Consumers`. */
 export interface ConsumersOptions {
   readonly log: DeliveryLog;
@@ -57,16 +51,12 @@ export interface ConsumersOptions {
   readonly platform: Platform;
   /** The recoveries of the cluster, the oldest first. Default: none. */
   readonly recoveries?: (() => readonly RecoveryMark[]) | undefined;
+  /** See `DeliverySource`. Default: false. */
+  readonly beganAtRecovery?: (() => boolean) | undefined;
   /** Number of deliveries kept for readers; undefined if the disk keeps them. */
   readonly backlogMessages: number | undefined;
   /** Called when a reader falls so far behind that it may soon be cut off. */
   readonly onSlow: (slow: NodeEvents['consumer:slow']) => void;
-  /**
-   * Called once for each consumer that has no stored position and starts reading at the point where a
-   * disaster recovery resumed, which is after `index` in the order. The recovery may have erased its
-   * position.
-   */
-  readonly onForgotten?: ((consumer: string, index: number) => void) | undefined;
   /** Waits until there may be more. Default: awaits the promise. In virtual time it must advance the clock. */
   readonly wait?: ((more: Promise<void>) => Promise<void>) | undefined;
 }
@@ -90,8 +80,6 @@ export class Consumers {
   readonly #readers = new OpenReaders();
   #endedEarly = 0;
   readonly #slow = new WeakSet<AnyReader>();
-  /** The consumers that `onForgotten` was called for. */
-  readonly #forgotten = new Set<string>();
   readonly #source: DeliverySource & { log: DeliveryLog };
   #ended = false;
   #lost = 0;
@@ -106,6 +94,7 @@ export class Consumers {
       platform,
       member: options.member,
       recoveries: options.recoveries ?? (() => []),
+      beganAtRecovery: options.beganAtRecovery ?? (() => false),
       senderName: (id: NodeId) => this.#cluster.member(id).name,
       senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
       more: (signal) => {
@@ -175,36 +164,20 @@ export class Consumers {
     return cursorOf(number, this.#log.cursorLetter, this.#source.recoveries());
   }
 
-  /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
+  /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_RETENTION, ERR_USAGE */
   open(options: DeliveriesOptions): DeliveryReader {
     this.#check(options);
     const reader = new DeliveryReader(this.#source, options, this.#release);
     this.#readers.add(reader);
-    this.#reportForgotten(reader, options);
     return reader;
   }
 
-  /** As `open`, for reading by the batch. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
+  /** As `open`, for reading by the batch. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_RETENTION, ERR_USAGE */
   openBatches(options: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable {
     this.#check(options);
     const reader = new BatchReader(this.#source, options, this.#release);
     this.#readers.add(reader);
-    this.#reportForgotten(reader, options);
     return reader;
-  }
-
-  /**
-   * A new consumer is indistinguishable from one whose position a recovery erased, so this is a warning and
-   * not an error.
-   */
-  #reportForgotten({ consumer, position }: AnyReader, { from }: DeliveriesOptions): void {
-    const recovery = this.#source.recoveries().at(-1);
-    if (recovery === undefined || consumer === undefined || from !== undefined) return;
-    const isAtRecovery = position === (this.#log.cursorLetter === 'o' ? recovery.index : 0);
-    if (!isAtRecovery || this.#log.consumers().has(consumer) || this.#forgotten.has(consumer)) return;
-    if (this.#forgotten.size >= FORGOTTEN_MAX) return;
-    this.#forgotten.add(consumer);
-    this.#options.onForgotten?.(consumer, recovery.index);
   }
 
   /** The delivered message sender#seq; undefined if it is not delivered here. @throws QuorumcastError ERR_CLOSED */

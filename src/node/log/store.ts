@@ -155,6 +155,8 @@ export interface StoreStats {
  * also see records appended since the last sync.
  */
 export interface Store extends NodeLog {
+  /** The oldest epoch whose log is here. Only a store that spans epochs has it. */
+  readonly firstEpoch?: number;
   /** The log's identity: 16 random bytes, generated when the log was created. */
   readonly logId: Uint8Array;
   /** The sequence number of the last durable record; 0 when there is none. */

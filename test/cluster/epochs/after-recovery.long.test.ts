@@ -50,12 +50,16 @@ test('after a recovery all that was kept can be read, and cursors of what was lo
     'newer',
   );
 
-  // A named consumer has lost its position, which the log says once.
-  await next.node('p0').ordered({ consumer: 'placed', from: lastKept }).return();
-  for (const _ of ['first', 'again']) await next.node('p0').ordered({ consumer: 'ledger' }).return();
-  expect(next.logged.filter(({ event }) => event === 'consumer.position-lost')).toMatchObject([
-    { consumer: 'ledger', hint: expect.stringContaining(`after index ${result.index}`) },
-  ]);
+  // A named consumer has lost its position, and gets a new one only if it says where to begin.
+  for (const read of ['ordered', 'deliveries']) {
+    const open = (more = {}) => next.node('p0')[read]({ consumer: read, ...more });
+    expect(open).toThrow(expect.objectContaining({ code: 'ERR_RETENTION' }));
+    const placed = open({ from: 'start' });
+    const message = await first(next, placed);
+    await next.settle(message.ack());
+    await placed.return();
+    expect([message.text(), (await first(next, open())).text()]).toEqual(['new', 'newer']);
+  }
 
   // A member that joins some epochs later gives and takes the same cursors from its beginning.
   for (const _ of ['third', 'fourth', 'fifth']) {
@@ -75,6 +79,10 @@ test('after a recovery all that was kept can be read, and cursors of what was lo
   const { cursor } = await first(next, next.node('p1').ordered({ from: ordered.cursor }));
   expect((await first(next, next.node('q').ordered({ from: cursor }))).text()).toBe('newest');
   expect(() => next.node('q').ordered({ from: `o${result.index + 2}` })).toThrow('is void');
+
+  // It has all its own deliveries, but not the beginning of the order.
+  expect((await first(next, next.node('q').deliveries({ consumer: 'ledger' }))).text()).toBe('newest');
+  expect(() => next.node('q').ordered({ consumer: 'books' })).toThrow('has no position');
 });
 
 test('a cursor is valid exactly if every later recovery has kept its message', () => {

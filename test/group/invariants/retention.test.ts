@@ -29,6 +29,36 @@ test.each(READERS)(
   },
 );
 
+test.each(READERS)(
+  'a consumer of %s without a position fails once a message for it is dropped',
+  async (call, sendSeen) => {
+    const member = await alone();
+    const open = (more = {}) => member.group[call]({ consumer: 'books', ...more });
+    await sendSeen(member, 'first');
+    await member.fill();
+    await sendSeen(member, 'second');
+    await expect(next(member, open())).rejects.toMatchObject(DROPPED);
+
+    const placed = open({ from: 'start' });
+    const { ack, seq } = await next(member, placed);
+    await member.world.wait(ack());
+    await placed.return();
+    await sendSeen(member, 'third');
+    expect((await next(member, open())).seq).toBeGreaterThan(seq);
+  },
+);
+
+test.each(READERS)(
+  'a new consumer of %s can do without dropped messages that it does not yield',
+  async (call, sendSeen, sendUnseen) => {
+    const member = await alone();
+    await member.fill(20, () => sendUnseen(member, LONG));
+    await sendSeen(member, 'first');
+    expect(member.hasDropped()).toBe(true);
+    expect((await next(member, member.group[call]({ consumer: 'books' }))).text()).toBe('first');
+  },
+);
+
 test('a reader does not continue after a dropped message that it would have yielded', async () => {
   const member = await alone();
   await member.send('first');

@@ -161,5 +161,4 @@ export const REASONS = {
   ],
   'a deferred request is sent, not dropped': [['node/engine/', 'DEFERRAL_TICKS_MAX']],
   'one proof of a fault is enough, and the first ones stay': [['node/engine/', 'PROOFS_PER_MEMBER']],
-  'it only limits warnings': [['node/calls/', 'FORGOTTEN_MAX']],
 };

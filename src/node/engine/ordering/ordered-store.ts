@@ -88,7 +88,9 @@ export class OrderedStore implements DeliveryLog {
    * delivery number after which messages are now retained.
    */
   #hold(consumer: string, index: number): number {
-    const number = index === 0 ? 0 : Math.max(1, this.log.partWith(index).floorAt(index) - 1);
+    const floor =
+      index < this.firstNumber ? this.#store.firstNumber : this.log.partWith(index).floorAt(index);
+    const number = index === 0 ? 0 : Math.max(1, floor - 1);
     this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + consumer, number });
     return number;
   }
