@@ -80,7 +80,7 @@ test('a latecomer at a link that `joinLobby` has started is told that nobody ans
   const anna = scene.device('Anna');
   await scene.invite(anna);
   const { options, platform } = anna.boot();
-  const lobby = await scene.wait(openLobby({ ...options, name: 'Anna' }, platform));
+  const lobby = await scene.wait(openLobby({ ...options, name: 'Anna', confirm: () => true }, platform));
   await scene.wait(lobby.start());
   const zoe = await scene.device('Zoe').open({ name: 'Zoe' });
   await scene.until(() => zoe.status.reason.startsWith('nobody answers'));
