@@ -72,8 +72,8 @@ test('a newcomer must hear every seat, by the digits or by the long code', async
 });
 
 test.each([
-  [3, {}, 'gone for good, compare nothing: you need a new table'],
-  [4, { isStart: true }, 'gone for good, compare nothing: you need a new table'],
+  [3, {}, 'gone for good, you need a new table'],
+  [4, { isStart: true }, 'gone for good, you need a new table'],
   [4, { unheardMax: 1 }, 'you can leave out one player who has gone'],
   [7, { unheardMax: 2 }, 'you can leave out up to 2 players who have gone'],
   [11, { unheardMax: 3 }, 'you can leave out up to 3 players who have gone'],

@@ -8,7 +8,7 @@ import { dataOf } from '../../src/screens/table/standings.ts';
 import { Pages } from './pages.ts';
 
 const [MAL, DAN, EVE] = ['Mal', 'Dan', 'Eve'].map((name) => ({ name, publicKey: keyNamed(name).publicKey }));
-const EVERYBODY = /Everybody listed must answer. If somebody has gone for good, compare nothing/;
+const EVERYBODY = /Everybody listed must answer. Compare nothing while anybody has gone, or does not answer/;
 
 /** Anna and Ben have typed their names, and the host's lobby is silent. */
 async function withoutHost() {
