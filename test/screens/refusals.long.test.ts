@@ -1,5 +1,6 @@
 // Whole pages in virtual time: players say no to a knock or to a list, and the others learn of it.
 import { expect, test } from 'vitest';
+import { listIdOf } from '../../src/group/lobby/table/sitting.ts';
 import { keyNamed } from '../../src/keys/key.ts';
 import { Pages, textOf } from './pages.ts';
 
@@ -32,7 +33,7 @@ test.each([
   }
   await fred.reads(REFUSED);
   expect(fred.status).toMatchObject({ state: 'knocking', isRefused: true });
-  await pages.at(-1).reads(/said no, so too few are left to agree/);
+  await pages.at(-1).reads(/said no. If so, too few are left to agree/);
   await evening.finishGame(pages);
   await reload(fred);
   await fred.reads(REFUSED);
@@ -136,7 +137,7 @@ test('the others learn that a player has said no to a weaker table, until that p
   await ben.reads(/You have said no to these players.*Try again/);
   for (const page of [cleo, dan]) await page.tap(/^Yes: go on/);
   for (const page of [cleo, dan])
-    await page.reads(/Ben has said no to this list of players.*Open a new table/);
+    await page.reads(/Ben seems to have said no to this list of players.*Open a new table/);
   await reload(ben);
   await ben.tap(/^Yes: go on/);
   await ben.reads(/Play again/);
@@ -148,7 +149,67 @@ test('the others learn that a newcomer has said no to the list, and an ordinary 
   const { evening, pages, fred } = await inBreak(4);
   for (const page of pages.slice(1)) await page.tap(/^Same digits: let Fred in/);
   await fred.tap(/^No$/);
-  await pages[0].reads(/Play again without Fred.*Fred ?has said no/);
+  await pages[0].reads(/Play again without Fred.*Fred ?seems to have said no/);
   expect(pages[0].control(/^Open a new table/)).toBeUndefined();
   await evening.finishGame(pages);
+});
+
+/** Anybody with the link repeats what these pages have once said. */
+async function replay(evening, pages, subject) {
+  const keys = await Promise.all(pages.map(({ device }) => evening.keyOf(device)));
+  (function repeat() {
+    for (const key of keys) void evening.door.greet(key, { kind: 'refusal', subject });
+    evening.world.after(2_000, repeat);
+  })();
+  await evening.pass(5_000);
+}
+
+test('replayed refusals of a list that all have accepted since keep no game from beginning', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  const [anna, ...rest] = pages;
+  fred.close();
+  await evening.wait(anna.seat.leave());
+  for (const page of rest) await page.tap(/^Yes: go on/);
+  await replay(evening, rest, listIdOf(evening.parsed, rest[0].device.storedSitting));
+  await evening.finishGame(rest);
+});
+
+test('no page states a refusal as a fact, since it may be replayed', async () => {
+  const { evening, pages, fred } = await inBreak(4);
+  const [anna, ben, cleo, dan] = pages;
+  await evening.until(() => fred.status.code);
+  await replay(evening, [cleo, dan], fred.status.code);
+  expect(ben.text).toContain('Cleo and Dan seem to have said no');
+  fred.close();
+  await evening.wait(anna.seat.leave());
+  for (const page of [ben, cleo, dan]) await page.tap(/^Yes: go on/);
+  await replay(evening, [cleo], listIdOf(evening.parsed, cleo.device.storedSitting));
+  expect(ben.text).toContain('Cleo seems to have said no to this list');
+  expect(ben.text).not.toMatch(/Cleo ?has said no/);
+});
+
+test('a latecomer is told to wait for an absent player only if the rest would be too few', async () => {
+  const { pages, fred } = await inBreak(7);
+  await pages[0].tap(/^No: refuse Fred/);
+  await fred.reads(/1 seems to have said no/);
+  expect(fred.text).not.toContain('you must wait');
+  await pages[1].tap(/^No: refuse Fred/);
+  await fred.reads(/2 seem to have said no. If another is away, you must wait/);
+});
+
+test('whoever has found a knock by its code, and refused it, is not told that nobody asks', async () => {
+  const { evening, pages, fred } = await inBreak(2);
+  const [anna] = pages;
+  const keys = Array.from({ length: 8 }, (_, at) => keyNamed(`stranger ${at}`));
+  (function knock() {
+    for (const key of keys) void evening.door.greet(key, { kind: 'knock', name: 'Nobody' });
+    evening.world.after(1_000, knock);
+  })();
+  await anna.reads(/Is a friend missing/);
+  await anna.type('#code', fred.status.code);
+  await anna.tap(/^No: refuse Fred/);
+  await evening.pass(2_000);
+  expect(anna.text).not.toMatch(/Fred asks|Nobody with this code/);
+  await anna.type('#code', fred.status.code);
+  await anna.reads(/Fred asks to join/);
 });

@@ -64,7 +64,7 @@ export function noteOn(seat: Seat, member: string | undefined): string {
   const isPlaying = isGameOn(seat);
   const notes = [
     own.isConfirming && 'checking the code',
-    own.hasDeclined && 'has said no',
+    own.hasDeclined && 'seems to have said no',
     presenceAt(seat).away.includes(own.member) && 'away',
     own.isLeaving && 'leaving',
     (isPlaying ? own.plays !== true : own.plays === false) && 'sits out',
