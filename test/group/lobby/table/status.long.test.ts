@@ -42,6 +42,8 @@ test('nor does a member that compares a weaker list, but one that has declined i
   expect(anna.status.reason).toBe(
     'too few are here, and the table waits for: Ben (comparing the fingerprint), Cleo',
   );
+  ben.kill();
+  await scene.until(() => anna.status.reason.endsWith('seem to have declined this list: Cleo'));
 });
 
 test('a newcomer who has missed two changes of seats is asked about the current list', async () => {
