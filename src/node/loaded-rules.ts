@@ -110,7 +110,7 @@ export interface RulesCall {
   readonly isQuery: boolean;
   /**
    * Marks a call of one of the rules' `clientQueries`. The sandbox can call those only after it has run the adapter
-   * script in `client-query.ts`.
+   * script in `query-scripts.ts`.
    */
   readonly isOfClient?: true | undefined;
   /** Marks a dry run. If it runs long, it is moved to the worker thread that executes queries. */

@@ -47,7 +47,6 @@ async function answered(
     self,
     store,
     reading: store,
-    hasher: HASHER,
     links: { queuedBytes: () => 0 },
     stored: {
       beginning: (_, __, payload) => [{ kind: 'initial', payload }],
@@ -57,7 +56,6 @@ async function answered(
     send: (_, message) => sent.push(message),
     onError: (error) => assert.fail(String(error)),
     onBeyond: () => undefined,
-    onOverwritten: () => undefined,
     onOverflow: () => undefined,
     queueMax: 1_000,
     limiter: {

@@ -85,23 +85,23 @@ test('a late member learns which members no longer have the messages', async () 
   expect(late.status().delivered).toBe(0);
 });
 
-test('a payload that a reader has modified is never sent to peers', async () => {
-  const stage = new TestCluster();
-  const nodes = await stage.startAll({}, [0, 1, 2]);
-  const warned = new Set<string>();
-  for (const node of nodes) {
-    node.addEventListener('warning', ({ detail }) => warned.add(`${node.name} ${detail.code}`));
-  }
-  const { seq } = await nodes[0].broadcast('a'.repeat(20_000), { waitFor: 'delivered' });
-  for (const node of nodes) {
-    for await (const { payload } of node.deliveries()) {
-      payload.fill(0x62);
-      break;
+test.each([10, 65, 20_000])(
+  'a reader that wipes %i bytes changes them for no reader and no peer',
+  async (length) => {
+    const stage = new TestCluster();
+    const nodes = await stage.startAll({}, [0, 1, 2]);
+    const text = 'a'.repeat(length);
+    await nodes[0].broadcast(text, { waitFor: 'delivered' });
+    const first = async (reader) => (await reader.next()).value;
+    for (const node of nodes) {
+      const delivery = await first(node.deliveries());
+      delivery.payload.fill(0);
+      expect({ ...delivery }.payload).toBe(delivery.payload);
+      (await first(node.deliveryBatches())).payloads[0].fill(0);
+      expect((await first(node.deliveries())).text()).toBe(text);
     }
-  }
-  const late = await stage.start(3);
-  await until(() => warned.size === 3);
-  expect([...warned].sort()).toEqual(['p0', 'p1', 'p2'].map((name) => `${name} payload-overwritten`));
-  expect(late.evidence()).toEqual([]);
-  expect(await late.delivery({ sender: nodes[0].id, seq })).toBeUndefined();
-});
+    const late = await stage.start(3);
+    expect((await first(late.deliveries())).text()).toBe(text);
+    expect(late.evidence()).toEqual([]);
+  },
+);

@@ -98,7 +98,6 @@ async function start() {
         fault: ignore,
         exceeded: ignore,
         beyond: ignore,
-        overwritten: ignore,
         denied: ignore,
       },
     },

@@ -11,6 +11,7 @@ import { requireAddress, tlsLinks } from '../../host/ports/links.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { diskStorage, volatileStorage } from '../../host/ports/storage.ts';
 import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
+import { checkNoLookalike } from '../../machine/executor/model/lookalike.ts';
 import { abortError } from '../../node/calls/wait.ts';
 import { Node } from '../../node/node.ts';
 import type { NodePlatform, Ports } from '../../node/ports.ts';
@@ -252,6 +253,7 @@ function buildNode(
   const node: ClusterNode = new Node({
     ports,
     recordSupport: RECORD_SUPPORT,
+    checkOrdered: checkNoLookalike,
     limits: limitsOf(options.limits),
     validate,
     validateValue,

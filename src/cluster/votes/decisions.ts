@@ -1,6 +1,7 @@
 import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { sharedPayloads } from '../../node/calls/deliveries.ts';
 import { allowReserved, decisionIn, decisionMessage } from '../../node/calls/reserved.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 
@@ -102,8 +103,9 @@ export class Decisions {
     const { node, mayCall, onChange } = this.#options;
     const from = node.readers.ordered.cursorAt(index);
     const batches = node.orderedBatches({ from, signal: this.#stopping.signal });
-    for await (const { senderName, payloads, cursor } of batches) {
-      for (const payload of payloads) {
+    for await (const batch of batches) {
+      const { senderName, cursor } = batch;
+      for (const payload of sharedPayloads(batch)) {
         const digest = decisionIn(payload);
         if (digest === undefined || !mayCall(senderName, digest)) continue;
         this.first = digest;

@@ -1,4 +1,3 @@
-import { assert } from '../../base/assert.ts';
 import type { MemberMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
@@ -28,7 +27,6 @@ const UNLIMITED = {
   queueMax: Number.POSITIVE_INFINITY,
   onOverflow: () => undefined,
   onBeyond: () => undefined,
-  onOverwritten: () => assert(false, 'a stored payload must match its digest'),
   onError: (error: unknown) => {
     throw error;
   },
@@ -58,9 +56,9 @@ export class DiskAnswers {
       payloadBytes: (digest) => payload(digest)?.length,
       runningHash,
     };
-    const { self, hasher } = member;
+    const { self } = member;
     const send = (_: NodeId, message: MemberMessage): void => void this.#sent.push(message);
-    this.#options = { ...UNLIMITED, self, hasher, store, reading: disk, stored: storedOf(member), send };
+    this.#options = { ...UNLIMITED, self, store, reading: disk, stored: storedOf(member), send };
   }
 
   answer(request: RecallEffect): readonly MemberMessage[] {

@@ -4,6 +4,7 @@ import { toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
 import { decodeUtf8 } from '../../base/utf8.ts';
+import { checkNoLookalike } from '../../machine/executor/model/lookalike.ts';
 import { loadRulesNow } from '../../machine/sandbox/load.ts';
 import type { EngineObserver } from '../../node/engine/assemble.ts';
 import type { EventReporter } from '../../node/event-reporter.ts';
@@ -72,6 +73,7 @@ export function startProcess(self: NodeId, surroundings: Surroundings): Node {
     ports,
     limits,
     recordSupport: RECORD_SUPPORT,
+    checkOrdered: checkNoLookalike,
     reporter,
     validate,
     validateValue,

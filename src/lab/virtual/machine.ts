@@ -239,7 +239,6 @@ export class Process {
         if (keeps === undefined)
           broken(this.id, `it cannot help p${peer} catch up, although it has dropped no messages`);
       },
-      overwritten: () => broken(this.id, 'a stored payload differs from the one that was delivered'),
       denied: (peer) => accused(this.id, peer, 'denying what this member said'),
     };
   }

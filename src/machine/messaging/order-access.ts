@@ -1,6 +1,7 @@
 import { deliveredMessages } from '../../base/codec/batch.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { Signal } from '../../base/signal.ts';
+import { sharedPayloads } from '../../node/calls/deliveries.ts';
 import type { Members } from '../../node/calls/members.ts';
 import type { DeliveryBatch } from '../../node/calls/node.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
@@ -129,7 +130,7 @@ export class OrderAccess {
   /** Converts an item from `read` to consecutive messages of one sender, with their first index and their epoch. */
   runOf(read: DeliveryBatch | OrderedRun): OrderedRun {
     if (!('cursor' in read)) return read;
-    const { payloads } = read;
+    const payloads = sharedPayloads(read);
     const last = Number.parseInt(read.cursor.slice(1), 10);
     return {
       from: read.senderName,

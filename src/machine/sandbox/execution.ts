@@ -17,9 +17,9 @@ import {
   Session,
   TICK_EVENTS,
 } from '../executor/transactions/transaction.ts';
-import { CLIENT_QUERY_SCRIPT } from './client-query.ts';
 import { type Halt, type Host, halt, type Instance, type Thrown } from './instance.ts';
 import type { HostFunction } from './prelude.ts';
+import { CLIENT_QUERY_SCRIPT, EXACT_RESULT_SCRIPT, TRACE_OF_LOSS } from './query-scripts.ts';
 
 const MIB = 1_048_576;
 /** The same read limits as for rules passed as functions, except that a range must fit into the engine's memory. */
@@ -69,6 +69,22 @@ type Ending = Pick<Execution, 'ending' | 'output' | 'message' | 'stack'>;
  * @throws what the state or `watch` throws, and a RangeError if the host's own stack is exhausted
  */
 export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, watch?: () => void): Execution {
+  const script = call.isOfClient && CLIENT_QUERY_SCRIPT;
+  const execution = run(sandbox, call, state, watch, script);
+  const isAnswer = call.isQuery && call.text.startsWith('["query"') && execution.ending === 'returned';
+  if (!isAnswer || !TRACE_OF_LOSS.test(execution.output)) return execution;
+  // The check takes longer than most queries, so only these run again with it.
+  const checked = run(sandbox, call, state, watch, `${script ?? ''}${EXACT_RESULT_SCRIPT}`);
+  return checked.ending === 'returned' ? { ...execution, fuel: execution.fuel + checked.fuel } : checked;
+}
+
+function run(
+  sandbox: Sandbox,
+  call: RulesCall,
+  state: RulesState,
+  watch?: () => void,
+  script?: string,
+): Execution {
   const { instance } = sandbox;
   let passFuel = 0;
   const onPass = (length: number): void => {
@@ -90,7 +106,6 @@ export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState, wa
     passFuel = 0;
     return answer;
   };
-  const script = call.isOfClient && CLIENT_QUERY_SCRIPT;
   const ran = instance.run(call.text, call.facts, call.fuel, metered, script);
   session.close(true);
   const { ending, output, message, stack } =

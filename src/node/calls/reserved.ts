@@ -18,6 +18,10 @@ export function allowReserved(message: Uint8Array): Uint8Array {
   return message;
 }
 
+export function isOfMachine(message: Uint8Array): boolean {
+  return OF_MACHINES.has(message);
+}
+
 /** Keeps an application from relaying its users' bytes as a command of this member. @throws QuorumcastError ERR_USAGE */
 export function checkNotReserved(message: Uint8Array): Uint8Array {
   if (message[0] !== 0xff || !RESERVED_PREFIX.every((byte, i) => message[i] === byte)) return message;

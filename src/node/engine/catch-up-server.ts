@@ -2,7 +2,7 @@ import { bytesEqual } from '../../base/bytes.ts';
 import type { CodedMessage, MemberMessage } from '../../base/codec/message.ts';
 import { encodedBytes } from '../../base/codec/message-codec.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
-import type { Digest, PayloadHasher } from '../../base/crypto/digest.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
 import type { Stored } from '../../protocol/member/coding.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
 import { NO_HASH } from '../../protocol/member/hash-poll.ts';
@@ -64,9 +64,6 @@ export interface CatchUpServerOptions {
   readonly onError: (error: unknown) => void;
   /** Called once per link if the peer needs deliveries that were dropped. */
   readonly onBeyond: () => void;
-  readonly hasher: PayloadHasher;
-  /** Called when the application has modified a delivered payload, which therefore cannot be served. */
-  readonly onOverwritten: () => void;
   /** Number of requests that a correct peer may have open at a time. */
   readonly queueMax: number;
   /**
@@ -184,10 +181,9 @@ export class CatchUpServer {
   ): Coroutine<readonly CodedMessage[]> {
     const payload = yield* wait(this.#reader.payload(digest, this.#delivered(sender, instance + 1, until)));
     yield* this.#waitForLinkRoom();
-    if (payload === undefined) this.#reportTrimmed(sender, instance);
-    else if (this.#isUnmodified(sender, instance, payload, digest)) {
+    if (payload !== undefined)
       return this.#options.stored.beginning(instance, digest, payload, this.#options.peer);
-    }
+    this.#reportTrimmed(sender, instance);
     return [];
   }
 
@@ -203,7 +199,7 @@ export class CatchUpServer {
     const payload = yield* wait(this.#reader.payload(entry.digest, this.#requested()));
     yield* this.#waitForLinkRoom();
     if (payload === undefined) this.#reportTrimmed(sender, instance, lacking);
-    else if (generation === this.#generation && this.#isUnmodified(sender, instance, payload, digest)) {
+    else if (generation === this.#generation) {
       this.#say(sender, instance, { kind: 'payload', payload }, free);
     }
   }
@@ -228,7 +224,6 @@ export class CatchUpServer {
       const payload = yield* wait(this.#reader.payload(digest, next));
       yield* this.#waitForLinkRoom();
       if (payload === undefined || generation !== this.#generation) return;
-      if (!this.#isUnmodified(sender, from + index, payload, digest)) return;
       this.#say(sender, from + index, { kind: 'payload', payload }, free);
     }
   }
@@ -271,17 +266,6 @@ export class CatchUpServer {
       const entry = this.#options.store.entry(effect.sender, effect.instance);
       if (entry !== undefined && bytesEqual(entry.digest, effect.digest)) yield entry.digest;
     }
-  }
-
-  /**
-   * Checks that a stored payload still matches its digest. The application shares these bytes with the store and may
-   * have modified them, and a peer would blame this member for a wrong payload.
-   */
-  #isUnmodified(sender: NodeId, instance: number, payload: Uint8Array, digest: Digest): boolean {
-    if (bytesEqual(this.#options.hasher.digest(sender, instance, payload), digest)) return true;
-    if (this.#options.stored.standsFor(sender, instance, digest, payload)) return true;
-    this.#options.onOverwritten();
-    return false;
   }
 
   /**
@@ -392,11 +376,3 @@ export function behindBacklog(peer: string): {
     hint: 'other members may still have them, otherwise it skips them; raise the retention to serve members that are away for longer',
   };
 }
-
-/** The warning about a delivered payload that a caller has modified. */
-export const OVERWRITTEN = {
-  code: 'payload-overwritten',
-  message:
-    'the application modified a delivered payload, so this node cannot send that payload to a peer that requests it',
-  hint: 'payloads are shared between readers and the node: copy one before changing it',
-};

@@ -1,6 +1,6 @@
 import { clearInterval, setInterval } from 'node:timers';
 import type { Delivery } from '../../host/options/api.ts';
-import { readerState } from '../../node/calls/deliveries.ts';
+import { readerState, sharedPayload } from '../../node/calls/deliveries.ts';
 import { Deadline } from './deadline.ts';
 import { serverSentEvent } from './event-hub.ts';
 import { HttpProblem, problemOf } from './problem.ts';
@@ -140,7 +140,7 @@ export function roomyReader(
       share.kept(state?.pageBytes ?? 0);
       // Reserve memory for the delivery's JSON. Most deliveries are short and get it at once, so await only if needed.
       const room =
-        result.done === true ? undefined : share.reserve(JSON_FACTOR * result.value.payload.length);
+        result.done === true ? undefined : share.reserve(JSON_FACTOR * sharedPayload(result.value).length);
       if (room !== undefined) await room;
       return result;
     },

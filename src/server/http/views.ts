@@ -2,13 +2,15 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../host/options/api.ts';
 import { notBegun } from '../../host/platform/errors.ts';
 import { namedCursor } from '../../node/calls/cursors.ts';
+import { sharedPayload } from '../../node/calls/deliveries.ts';
 import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
 
 /** A delivery as JSON: its payload in base64, and as text if it is valid UTF-8. */
 export function deliveryView(delivery: Delivery, member: string): JsonOf<'Delivery'> {
-  const { sender, senderName, seq, digest, payload } = delivery;
+  const { sender, senderName, seq, digest } = delivery;
+  const payload = sharedPayload(delivery);
   const cursor = namedCursor(delivery.cursor, member);
   const base64 = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).toString('base64');
   const text = requireUtf8(payload);

@@ -196,7 +196,6 @@ test('reconnecting repeatedly gives everything eight times, and is then throttle
     self,
     store,
     reading: store,
-    hasher: HASHER,
     links: { queuedBytes: () => 0 },
     stored: {
       beginning: () => [{ kind: 'initial', payload }],
@@ -208,7 +207,6 @@ test('reconnecting repeatedly gives everything eight times, and is then throttle
     },
     onError: (error) => assert.fail(String(error)),
     onBeyond: () => undefined,
-    onOverwritten: () => undefined,
     onOverflow: () => undefined,
     queueMax: 10_000,
     limiter: {

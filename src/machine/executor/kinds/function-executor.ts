@@ -5,6 +5,7 @@ import type { QueryCall } from '../../../proof/query.ts';
 import type { Key } from '../../../proof/trie/key.ts';
 import { encodeValue } from '../../../proof/trie/value.ts';
 import { UNKNOWN_QUERY } from '../clients/client-queries.ts';
+import { exactJson } from '../json/exact-json.ts';
 import { readText } from '../json/flat-json.ts';
 import type { Call } from '../model/leaves.ts';
 import { ID_DIGITS, type ListedCommand } from '../model/messages.ts';
@@ -188,7 +189,7 @@ export class FunctionExecutor implements Executor {
         });
         if (silence(result))
           throw new Refusal(REFUSED.async, `the rules returned a promise; ${SYNCHRONOUS_HINT}`);
-        return { output: JSON.stringify(result) ?? '' };
+        return { output: exactJson(result) ?? '' };
       } catch (thrown) {
         return { thrown };
       }

@@ -10,6 +10,7 @@ import type {
 } from '../../../node/loaded-rules.ts';
 import type { QueryCall } from '../../../proof/query.ts';
 import type { Key } from '../../../proof/trie/key.ts';
+import { exactJson } from '../json/exact-json.ts';
 import { readText } from '../json/flat-json.ts';
 import { FREE_FUEL, FUEL_PER_WORK } from '../model/debts.ts';
 import type { ListedCommand } from '../model/messages.ts';
@@ -156,6 +157,7 @@ export class SandboxExecutor implements Executor {
   /** Each argument is wrapped in an array, which is empty for undefined, because JSON cannot represent undefined. */
   #queryCall(name: string, args: readonly unknown[]): RulesCall {
     try {
+      for (const arg of args) exactJson(arg);
       const text = JSON.stringify(['query', name, args.map((arg) => (arg === undefined ? [] : [arg]))]);
       return { isQuery: true, text, fuel: this.settings.limits.queryFuel, idPrefix: '' };
     } catch (cause) {

@@ -2,6 +2,7 @@ import { assert } from '../../../base/assert.ts';
 import { bytesEqualAt, concatBytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { ByteReader } from '../../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
 import { parseJson } from '../../../base/parse-json.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../../node/calls/reserved.ts';
 import { SIGNER_BYTES } from '../../../proof/outcome.ts';
@@ -113,7 +114,7 @@ const RULES_PART_BYTES_MAX = 32_768;
 const RULES_PARTS_MAX = 1_024;
 /** An upper bound on the size of a rules message without its file part, for any machine name. */
 const RULES_OVERHEAD_BYTES = 64;
-const OBJECT_BEGINS = 0x7b;
+export const OBJECT_BEGINS = 0x7b;
 const SPACE = 0x20;
 
 /** The smallest `payloadBytes` setting with which a rules file of this length can be ordered. */
@@ -310,14 +311,13 @@ export class JsonMessages {
     const machine = this.#name;
     const message =
       control.kind === 'sync' ? { machine, sync: control.id } : { machine, format: FORMAT, control };
-    return this.#platform.bytesOf(JSON.stringify(message));
+    return allowReserved(this.#platform.bytesOf(JSON.stringify(message)));
   }
 
   /** Encodes the message for one command. `json` is the command, already encoded. */
   encodeCommand(json: string, id: string, key: string | undefined): Uint8Array {
-    return this.#platform.bytesOf(
-      `{"command":${json},${JSON.stringify({ machine: this.#name, id, key }).slice(1)}`,
-    );
+    const text = `{"command":${json},${JSON.stringify({ machine: this.#name, id, key }).slice(1)}`;
+    return allowReserved(this.#platform.bytesOf(text));
   }
 
   /**
@@ -327,17 +327,33 @@ export class JsonMessages {
   decode(payload: Uint8Array): Control | PlainCommand | undefined {
     if (payload[0] !== OBJECT_BEGINS) return undefined;
     const fields = (parsed(this.#platform.textOf(payload) ?? '') ?? {}) as Fields;
-    const { machine, command, id, key, sync, format, control } = fields;
-    if (machine !== this.#name) return undefined;
-    // This test must accept exactly the commands that earlier releases accept.
-    if (command !== undefined)
-      return isOptionalText(id) && isOptionalText(key) && isJsonWithin(command, PLAIN_DEPTH_MAX)
-        ? { kind: 'command', command, id, key }
-        : undefined;
-    if (typeof sync === 'string') return { kind: 'sync', id: sync };
-    const isControl = format === FORMAT && typeof control === 'object' && control !== null;
-    return isControl ? controlOf(control as Fields) : undefined;
+    return fields['machine'] === this.#name ? jsonMessageOf(fields) : undefined;
   }
+}
+
+/** Whether a plain object of any name would take this text for one of its messages. */
+export function isJsonMessage(text: string): boolean {
+  const fields = (parsed(text) ?? {}) as Fields;
+  const { machine } = fields;
+  return typeof machine === 'string' && NAME_PATTERN.test(machine) && jsonMessageOf(fields) !== undefined;
+}
+
+function jsonMessageOf({
+  command,
+  id,
+  key,
+  sync,
+  format,
+  control,
+}: Fields): Control | PlainCommand | undefined {
+  // This test must accept exactly the commands that earlier releases accept.
+  if (command !== undefined)
+    return isOptionalText(id) && isOptionalText(key) && isJsonWithin(command, PLAIN_DEPTH_MAX)
+      ? { kind: 'command', command, id, key }
+      : undefined;
+  if (typeof sync === 'string') return { kind: 'sync', id: sync };
+  const isControl = format === FORMAT && typeof control === 'object' && control !== null;
+  return isControl ? controlOf(control as Fields) : undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;

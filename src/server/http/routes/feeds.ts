@@ -1,10 +1,12 @@
 // The routes for programs that keep a copy of the order or of a state, such as the sink for PostgreSQL.
+
 import { createHash } from 'node:crypto';
 import { toHex } from '../../../base/bytes.ts';
 import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
 import { isLack } from '../../../cluster/sync/record-download.ts';
 import { notBegun } from '../../../host/platform/errors.ts';
 import type { MachineHandle } from '../../../machine/api/handle.ts';
+import { sharedPayloads } from '../../../node/calls/deliveries.ts';
 import {
   FEED_FORMAT,
   type FeedHead,
@@ -239,9 +241,10 @@ async function pageAfter(
       // Reserve memory only once there are messages: a request that is merely waiting must not keep memory from the
       // others.
       if (runs.length === 0 && isThere()) await share.reserve(PAGE_BYTES);
-      const lengths = batch.payloads.map(({ length }) => length);
+      const shared = sharedPayloads(batch);
+      const lengths = shared.map(({ length }) => length);
       runs.push({ sender: batch.senderName, seq: batch.firstSeq, lengths });
-      for (const payload of batch.payloads) payloads.push(payload);
+      for (const payload of shared) payloads.push(payload);
       bytes += lengths.reduce((sum, length) => sum + length + MESSAGE_BYTES, 0);
       if (bytes >= PAGE_BYTES || !isThere()) break;
     }

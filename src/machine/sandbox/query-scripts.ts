@@ -18,6 +18,24 @@ export const CLIENT_QUERY_SCRIPT = `{
   globalThis.quorumcastRules = { default: { transact: client, queries: { client } } };
 }`;
 
+/** What JSON makes of `NaN`, a `Map` and a typed array. A method beside other fields leaves no trace, and is no data. */
+export const TRACE_OF_LOSS = /null|\{\}|\{"0":/;
+
+/** Replaces the rules in the same way, by queries that make the check of `exactJson` on their results. */
+export const EXACT_RESULT_SCRIPT = `{
+  const { queries } = globalThis.quorumcastRules.default;
+  const check = (value, name) => {
+    if (typeof value?.toJSON === 'function') value = value.toJSON(name);
+    const type = typeof value;
+    if (value == null || type === 'string' || type === 'boolean' || Number.isFinite(value)) return;
+    const kind = Object.prototype.toString.call(value);
+    if (kind === '[object Object]' || kind === '[object Array]') for (const key of Object.keys(value)) check(value[key], key);
+    else throw new TypeError('JSON cannot hold ' + (type === 'number' ? value : 'a ' + kind.slice(8, -1)) + (name && ' at "' + name + '"'));
+  };
+  const get = (_, name) => (...args) => check(queries[name](...args), '');
+  globalThis.quorumcastRules = { default: { transact: check, queries: new Proxy({}, { get }) } };
+}`;
+
 /** Replaces the rules in the same way, by a query that lists the names. */
 const NAMES_SCRIPT = `{
   const named = Object(globalThis.quorumcastRules.default.clientQueries);
