@@ -1684,6 +1684,7 @@ interface PublicSettings {
 // server/http/server
 interface HttpServer {
     readonly address: string;
+    readonly token: string;
     setToken(token: string): void;
     close(): Promise<void>;
 }

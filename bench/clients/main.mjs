@@ -119,7 +119,11 @@ async function reads(members, addresses) {
   const [plain, proven] = [[], []];
   for (let at = 0; at < 2 * READS; at += 1) {
     const key = encodeURIComponent(JSON.stringify(['balance', wallets[at % wallets.length].client]));
-    plain.push(await timed(addresses[0].operator, `/v1/machines/ledger/value?key=${key}`));
+    plain.push(
+      await timed(addresses[0].operator, `/v1/machines/ledger/value?key=${key}`, {
+        headers: { authorization: `Bearer ${addresses[0].token}` },
+      }),
+    );
     proven.push(await timed(addresses[0].unlimited, `/v1/machines/ledger/proof?key=${key}`));
   }
   const [plainMs, provenMs] = [plain, proven].map((took) => median(took.slice(READS)));

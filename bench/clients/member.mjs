@@ -34,7 +34,7 @@ serve({
       servePublic(node, { listen, proxies: ['127.0.0.1'] }),
     ]);
     const [operator, unlimited, limited] = servers.map(({ address }) => address);
-    return { operator, unlimited, limited };
+    return { operator, unlimited, limited, token: servers[0].token };
   },
   seal: () => ledger.clients.seal(),
   /** The messages that were ordered, and the blocks of 512 bytes that this process has written. */

@@ -1,6 +1,8 @@
 // Four `quorumcast run` members with agreed rules and public listeners.
+
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../dist/cli/member/ports.js';
 import { importBuilt, ROOT } from './checkout.mjs';
@@ -16,6 +18,9 @@ export class Cluster {
   #children = [];
   #operatorPorts = [];
   #isStopped = false;
+  #token = randomBytes(32).toString('hex');
+  /** The header that the operator's listeners need. */
+  bearer = { authorization: `Bearer ${this.#token}` };
 
   /**
    * `rules` is the path of the rules' source, and `flags` are added to `quorumcast run`. The members run the build in `checkout`.
@@ -34,7 +39,8 @@ export class Cluster {
     this.#children = members.map(({ dir: cwd }, at) => {
       const profiling = at === 0 && profileDir ? ['--cpu-prof', '--cpu-prof-dir', profileDir] : [];
       const args = ['run', '--public', `127.0.0.1:${publicPorts[at]}`, '--log-level', 'error', ...flags];
-      const env = { ...process.env, ...SETTINGS };
+      const env = { ...process.env, ...SETTINGS, QUORUMCAST_TOKEN_FILE: 'token' };
+      writeFileSync(join(cwd, 'token'), this.#token, { mode: 0o600 });
       return spawn(process.execPath, [...profiling, join(checkout, bin.quorumcast), ...args], {
         cwd,
         env,
@@ -64,7 +70,7 @@ export class Cluster {
 
   /** Resolves to the text at this path of the operator's listener. `member` counts from 0. */
   async read(member, path) {
-    const response = await fetch(this.operatorUrl(member) + path);
+    const response = await fetch(this.operatorUrl(member) + path, { headers: this.bearer });
     const text = await response.text();
     if (!response.ok) throw new Error(`GET ${path} has failed: ${text}`);
     return text;

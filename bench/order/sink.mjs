@@ -18,6 +18,8 @@ import { show, spread } from '../kit/numbers.mjs';
 const QUICK = process.argv.includes('--quick');
 const ROUNDS = QUICK ? 2 : 7;
 const RUN_MS = QUICK ? 2_000 : 4_000;
+/** The members are child processes, which inherit it. */
+const token = process.env['SINK_TOKEN'] ?? crypto.randomUUID();
 const CALLERS = 4_096;
 const [FEW_KEYS, MANY_KEYS] = QUICK ? [5_000, 50_000] : [10_000, 1_000_000];
 const CHANGED_KEYS = 1_000;
@@ -34,7 +36,7 @@ function print(figure, values) {
 async function startMember(options) {
   const node = await createNode(options);
   await node.whenReady();
-  return { node, url: `http://${(await serveHttp(node, { listen: '127.0.0.1:0' })).address}` };
+  return { node, url: `http://${(await serveHttp(node, { listen: '127.0.0.1:0', token })).address}` };
 }
 
 /** One process: broadcasts for as long as it is told, and answers with the length of the order. */
@@ -59,7 +61,7 @@ async function messages(dir, pool) {
   const { clusterFile, members } = await makeClusterFolder(dir, { members: 4, ordered: true });
   const children = members.map(({ keyFile, dataDir }) => {
     const MEMBER = JSON.stringify({ cluster: clusterFile, identity: keyFile, dataDir });
-    return fork(fileURLToPath(import.meta.url), [], { env: { ...process.env, MEMBER } });
+    return fork(fileURLToPath(import.meta.url), [], { env: { ...process.env, MEMBER, SINK_TOKEN: token } });
   });
   const answers = () => Promise.all(children.map(async (child) => (await once(child, 'message'))[0]));
   const [url] = await answers();
@@ -80,7 +82,7 @@ async function messages(dir, pool) {
     const onEvent = (/** @type {any} */ { index }) => {
       written = index ?? written;
     };
-    const sink = sinkToPostgres(pool, { member: url, signal: ending.signal, onEvent });
+    const sink = sinkToPostgres(pool, { member: url, token, signal: ending.signal, onEvent });
     const rate = await load(async () => {
       while (written < length) await Promise.race([sink, pause(5)]);
     });
@@ -89,7 +91,7 @@ async function messages(dir, pool) {
     return rate;
   };
   try {
-    await sinkToPostgres(pool, { member: url, follow: false });
+    await sinkToPostgres(pool, { member: url, token, follow: false });
     await withSink();
     const rounds = [];
     for (let round = 0; round < ROUNDS; round += 1)
@@ -127,7 +129,7 @@ async function states(dir, pool) {
     });
     const copy = async () => {
       const beganMs = performance.now();
-      await sinkToPostgres(pool, { member: url, machines: [name], messages: false, follow: false });
+      await sinkToPostgres(pool, { member: url, token, machines: [name], messages: false, follow: false });
       return performance.now() - beganMs;
     };
     for (let from = 0; from < keys; from += 5_000)

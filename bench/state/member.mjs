@@ -42,7 +42,15 @@ serve({
   },
   async listen() {
     const logger = { debug() {}, info() {}, warn() {}, error: console.error };
-    return (await startHttp({ node, listen: '127.0.0.1:0', logger, metrics: createMetrics(node) })).address;
+    return (
+      await startHttp({
+        node,
+        listen: '127.0.0.1:0',
+        logger,
+        metrics: createMetrics(node),
+        withoutToken: true,
+      })
+    ).address;
   },
   listenBare: () => listenBare(bank),
   async open({ from, until }) {

@@ -23,11 +23,11 @@ if (!(Number.isInteger(rounds) && rounds >= 1)) {
   process.exit(2);
 }
 
-async function post(url, value) {
+async function post(url, value, bearer) {
   const request = {
     method: 'POST',
     // A connection that stays idle while the other cluster has its turn may expire just as it is used again.
-    headers: { 'content-type': 'application/json', connection: 'close' },
+    headers: { ...bearer, 'content-type': 'application/json', connection: 'close' },
     body: JSON.stringify(value),
   };
   const response = await fetch(`${url}?timeout=60s`, request);
@@ -38,7 +38,8 @@ async function post(url, value) {
 /** Starts a cluster, and resolves to its clients. */
 async function start(cluster, dir, rules, hasUsers) {
   await cluster.start(dir, { rules: fileURLToPath(new URL(rules, import.meta.url)) });
-  const submit = (command) => post(`${cluster.operatorUrl(0)}/v1/machines/ledger/commands`, command);
+  const submit = (command) =>
+    post(`${cluster.operatorUrl(0)}/v1/machines/ledger/commands`, command, cluster.bearer);
   const clientOf = async (_, i) => {
     const key = generateKey();
     const client = createClient({ ...cluster.access, key, lifetimeMs: 300_000 });

@@ -1,8 +1,11 @@
 // A ledger of four members, one of whom lies, and a page that pays: node examples/payments/main.mjs [FIRST_PORT] [--postgres URL]
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildRules, openMachine, serveHttp, servePublic } from 'quorumcast';
@@ -20,9 +23,24 @@ async function listen(server, port) {
   return `http://127.0.0.1:${port}`;
 }
 
-/** Copies the state into PostgreSQL. The sink is a process of the member's operator. @param {string} database @param {string} member */
-function startSink(database, member) {
-  const args = [PROGRAM, 'sink', 'postgres', database, '--machine', 'ledger', '--http', member];
+/** Copies the state into PostgreSQL. The sink is a process of the member's operator. @param {string} database @param {{ address: string, token: string }} operator */
+function startSink(database, { address: member, token }) {
+  const folder = mkdtempSync(join(tmpdir(), 'payments-'));
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const tokenFile = join(folder, 'token');
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  const args = [
+    PROGRAM,
+    'sink',
+    'postgres',
+    database,
+    '--machine',
+    'ledger',
+    '--http',
+    member,
+    '--token-file',
+    tokenFile,
+  ];
   return spawn(process.execPath, args, { stdio: 'inherit' }).on('exit', (code) => {
     if (code)
       console.error(
@@ -73,7 +91,7 @@ async function main() {
   const operator = values.postgres
     ? await serveHttp(nodes[0], { listen: `127.0.0.1:${port + 10}` })
     : undefined;
-  const sink = operator && startSink(values.postgres, operator.address);
+  const sink = operator && startSink(values.postgres, operator);
 
   console.log(`Four members keep a ledger, and umbrella lies to its users. Ctrl-C ends them.
 

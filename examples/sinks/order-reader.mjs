@@ -1,4 +1,4 @@
-// Reads the order from a member, for nats-sink.mjs and kafka-sink.mjs. QUORUMCAST_TOKEN is the member's token, if it has one.
+// Reads the order from a member, for nats-sink.mjs and kafka-sink.mjs. QUORUMCAST_TOKEN is the content of the member's http.tokenFile; `dev` needs none.
 const token = process.env['QUORUMCAST_TOKEN'];
 
 /**

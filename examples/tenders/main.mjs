@@ -40,7 +40,7 @@ async function main() {
   for (const [i, node] of nodes.entries()) {
     const issuer = await startProvider(node.name, port + 10 + i, `${origin}/${node.name}/`);
     const secretFile = join(folder, `${node.name}.secret`);
-    writeFileSync(secretFile, randomBytes(32).toString('hex'));
+    writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
     const roles = { Purchasing: ['buyer'], Sales: ['bidder'] };
     const signIn = { issuer, audience: 'page', secretFile, rolesClaim: 'groups', roles };
     // As in production, the listeners show only what the rules declare.
@@ -49,6 +49,8 @@ async function main() {
     connectSrc.push(issuer, urls[node.name]);
   }
   const operator = await serveHttp(nodes[0], { listen: `127.0.0.1:${port + 9}` });
+  const tokenFile = join(folder, 'token');
+  writeFileSync(tokenFile, operator.token, { mode: 0o600 });
   const digest = Buffer.from(nodes[0].chain()[0].definition.digest).toString('hex');
 
   const [site, documents] = [join(folder, 'site'), join(folder, 'documents')];
@@ -74,9 +76,9 @@ async function main() {
   Buy for acme      ${origin}/acme/      as Bea
   Bid for globex    ${origin}/globex/    as Sam
   Bid for initech   ${origin}/initech/   as Sam
-  acme's users      node ${PROGRAM} users --http http://${operator.address}
+  acme's users      node ${PROGRAM} users --http http://${operator.address} --token-file ${tokenFile}
   The documents     ${documents}
-  Replay it all     node ${PROGRAM} record audit http://${operator.address} --replay --digest ${digest}`);
+  Replay it all     node ${PROGRAM} record audit http://${operator.address} --token-file ${tokenFile} --replay --digest ${digest}`);
 
   // The store trusts no single member: a false list would make it erase documents.
   /** @type {import('quorumcast/client').Client<Rules>} */

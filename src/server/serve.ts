@@ -1,4 +1,5 @@
 import { checkCall } from '../base/call-options.ts';
+import { DATA_DIRS } from '../cluster/create-node/data-dirs.ts';
 import type { Logger, QuorumcastNode } from '../host/options/api.ts';
 import { onSettled } from '../node/calls/wait.ts';
 import type { PublicServer } from './http/public/server.ts';
@@ -11,8 +12,8 @@ export interface ServeHttpOptions {
   /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7480`, which the command line uses, too. */
   readonly listen?: string;
   /**
-   * The bearer token that clients must send. 16 to 512 printable characters. Required unless the server listens on
-   * loopback only.
+   * The bearer token that clients must send. 16 to 512 printable characters. Without it the server listens only on
+   * loopback, and makes a new one: it is `server.token`, and commands find it in the node's data directory.
    */
   readonly token?: string;
   /** Additional host names that requests may use, without port. */
@@ -38,6 +39,7 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
     node,
     listen,
     token,
+    dataDir: DATA_DIRS.get(node),
     allowedHosts,
     logger,
     metrics: createMetrics(node),

@@ -1,8 +1,8 @@
 import { reasonOf, remedyOf } from '../base/reason.ts';
+import { shellWord } from '../base/shell-word.ts';
 import { QuorumcastError } from '../host/platform/errors.ts';
 import { readTextFile } from '../host/platform/file-kind.ts';
-
-const MAKE_ONE = 'make one: `(umask 077; openssl rand -hex 32 > token)`';
+import { refuseReadableByAll } from './secret-file.ts';
 
 /** Whether a text is a valid token: long enough not to be guessed, and allowed in a header. */
 export function isToken(text: string): boolean {
@@ -14,18 +14,26 @@ export function isToken(text: string): boolean {
  * @throws QuorumcastError ERR_CONFIG that explains what is wrong
  */
 export async function readToken(path: string): Promise<string> {
+  const makeOne = `make one: \`(umask 077; openssl rand -hex 32 > ${shellWord(path)})\``;
   let text: string;
   try {
     text = await readTextFile(path);
   } catch (cause) {
     throw new QuorumcastError('ERR_CONFIG', `token file ${path} cannot be read: ${reasonOf(cause)}`, {
-      hint: remedyOf(cause, MAKE_ONE),
+      hint: remedyOf(cause, makeOne),
       cause,
     });
   }
   const token = text.trim();
   if (isToken(token)) return token;
-  throw new QuorumcastError('ERR_CONFIG', `token file ${path} ${whyNot(token)}`, { hint: MAKE_ONE });
+  throw new QuorumcastError('ERR_CONFIG', `token file ${path} ${whyNot(token)}`, { hint: makeOne });
+}
+
+/** Like `readToken`, for the token with which anybody can act as the member. @throws QuorumcastError ERR_CONFIG */
+export async function readMemberToken(path: string): Promise<string> {
+  const token = await readToken(path);
+  await refuseReadableByAll('token file', path);
+  return token;
 }
 
 /** Explains why a text is not a valid token, without quoting the text, which may be a secret. */

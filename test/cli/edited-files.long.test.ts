@@ -23,7 +23,7 @@ beforeAll(async () => {
   await run('keygen', 'acme', '-a', 'acme.example:7400');
   await run('cluster', 'init', '-n', 'solo', 'acme.card.json', '-o', 'cluster.json');
   await run('cluster', 'sign', '-k', 'acme.key');
-  writeFileSync(join(dir, 'token'), 'a_token_of_more_than_16_letters\n');
+  writeFileSync(join(dir, 'token'), 'a_token_of_more_than_16_letters\n', { mode: 0o600 });
   const settings = { identity: 'acme.key', http: { tokenFile: 'token' } };
   writeFileSync(join(dir, 'quorumcast.json'), `${JSON.stringify(settings, undefined, 2)} // of acme\n`);
 });

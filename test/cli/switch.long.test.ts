@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/cli/member/ports.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
-import { serveHttp } from '../../src/server/serve.ts';
 import { begin, quorumcast } from '../kit/cli.ts';
 import { addressesOf, EpochCluster, moved, NAMES } from '../kit/epochs.ts';
+import { serveOpen } from '../kit/open-http.ts';
 import { until } from '../kit/until.ts';
 
 test('while a change waits for a member, its absence is printed once, not every second', async () => {
@@ -38,7 +38,7 @@ test('while a change waits for a member, its absence is printed once, not every 
 test('at the member that leaves, the switch succeeds once nobody needs it', async () => {
   const stage = await EpochCluster.make([...NAMES, 'p4']);
   await Promise.all(NAMES.map((name) => stage.start(name)));
-  const { address } = await serveHttp(await stage.start('p4'), { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(await stage.start('p4'), { listen: '127.0.0.1:0' });
   writeFileSync(join(stage.folder, 'next.json'), serializeClusterDefinition(stage.next({ without: ['p4'] })));
   const ran = await quorumcast(['cluster', 'switch', 'next.json', '--http', address], { cwd: stage.folder });
   expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining('left the cluster with epoch 2') });
@@ -72,7 +72,7 @@ test('the process of a member that a quorum has removed says so and ends, at eve
 test('send waits for the next epoch beyond its first request, and broadcasts once', async () => {
   const stage = await EpochCluster.make(NAMES);
   const node = await stage.start('p0');
-  const { address } = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(node, { listen: '127.0.0.1:0' });
   await node.changeEpoch(moved(stage));
   const sending = begin(['send', 'hello', '--timeout', '30s', '--http', address], { cwd: stage.folder });
   await until('send waits', () => sending.output.stderr.includes('waiting for the next epoch'));

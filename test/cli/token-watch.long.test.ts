@@ -6,7 +6,7 @@ import { temporaryFolder, until } from '../kit/cli.ts';
 
 test('a new token is used once the file contains it; an invalid one is refused and reported', async () => {
   const path = join(temporaryFolder(), 'token');
-  writeFileSync(path, 'the_first_token_long_enough');
+  writeFileSync(path, 'the_first_token_long_enough', { mode: 0o600 });
   const taken: string[] = [];
   const lines: string[] = [];
   const http = {
@@ -19,7 +19,7 @@ test('a new token is used once the file contains it; an invalid one is refused a
   const current = 'the_first_token_long_enough';
   onTestFinished(watchToken(path, current, http, { info: note, error: note }));
   // As secrets are exchanged: another file takes the place of the first.
-  writeFileSync(`${path}.new`, 'the_second_token_is_this\n');
+  writeFileSync(`${path}.new`, 'the_second_token_is_this\n', { mode: 0o600 });
   renameSync(`${path}.new`, path);
   await until('the token is taken', () => taken.length > 0);
   expect(taken).toEqual(['the_second_token_is_this']);

@@ -1,9 +1,10 @@
 // Dry runs and outcomes by their ids, through the client, both listeners and the command line.
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { generateKey } from '../../src/client.ts';
-import { serveHttp } from '../../src/index.ts';
 import { jsonLines, quorumcast } from '../kit/cli.ts';
 import { liarBefore, startCluster, user } from '../kit/client.ts';
+import { serveOpen } from '../kit/open-http.ts';
 import { listen } from '../kit/public-http.ts';
 
 let stage: Awaited<ReturnType<typeof startCluster>>;
@@ -53,7 +54,7 @@ test('only its client finds an outcome, and no liar hides or changes it', async 
 });
 
 test('the command line tries commands and finds outcomes', async () => {
-  const { address } = await serveHttp(stage.nodes[0], { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(stage.nodes[0], { listen: '127.0.0.1:0' });
   const state = (...args) => quorumcast(['state', ...args, '--http', `http://${address}`]);
   const { client, id } = await userAt().client.submit({ add: 4 });
   const tried = (command) => state('submit', command, '--dry-run', '--client', client);

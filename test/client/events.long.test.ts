@@ -1,9 +1,10 @@
 // Events over real sockets: the client among liars, both listeners, and the command line.
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { machinesOf } from '../../src/cluster/replicate.ts';
-import { serializeClusterDefinition, serveHttp, servePublic } from '../../src/index.ts';
+import { serializeClusterDefinition, servePublic } from '../../src/index.ts';
 import { verifyOutcome } from '../../src/verify.ts';
 import { jsonLines, quorumcast, temporaryFolder, until } from '../kit/cli.ts';
 import {
@@ -16,6 +17,7 @@ import {
   user,
 } from '../kit/client.ts';
 import { take, valuesOf } from '../kit/events.ts';
+import { serveOpen } from '../kit/open-http.ts';
 
 const PATH = '/v1/machines/counter/events';
 
@@ -23,7 +25,7 @@ let stage: Awaited<ReturnType<typeof startCluster>>;
 let http: string;
 beforeAll(async () => {
   stage = await startCluster();
-  http = `http://${(await serveHttp(stage.nodes[0], { listen: '127.0.0.1:0' })).address}`;
+  http = `http://${(await serveOpen(stage.nodes[0], { listen: '127.0.0.1:0' })).address}`;
   await emit('open/three', 'a', 'b', 'c');
   await emit('open/other', 'x');
 });

@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { generateIdentity, makeCard, recoverCluster, serveHttp, signCluster } from '../../src/index.ts';
+import { generateIdentity, makeCard, recoverCluster, signCluster } from '../../src/index.ts';
 import { freePorts } from './epochs.ts';
 import { afterwards } from './node.ts';
+import { serveOpen } from './open-http.ts';
 import { isInstalled, startPostgres } from './servers.mjs';
 
 /** One server for all tests of a file, each of which gets a database of its own. */
@@ -54,7 +55,7 @@ export function postgresForFile(options = {}) {
 
 /** Serves a node's HTTP interface until the node closes, and returns its URL. */
 export async function served(node, listen = '127.0.0.1:0'): Promise<string> {
-  return `http://${(await serveHttp(node, { listen })).address}`;
+  return `http://${(await serveOpen(node, { listen })).address}`;
 }
 
 /** Runs a bridge that follows, until `stop` or the end of the test. */

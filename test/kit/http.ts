@@ -83,6 +83,7 @@ export async function serve(
   };
   const http = await startHttp({
     listen: '127.0.0.1:0',
+    withoutToken: true,
     ...options,
     node,
     metrics: createMetrics(node),

@@ -7,9 +7,9 @@ import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
 import { deliveryProblems } from '../../src/node/calls/delivery-problems.ts';
 import { LimitViolations } from '../../src/node/calls/limit-violations.ts';
 import { Member } from '../../src/protocol/member/member.ts';
-import { serveHttp } from '../../src/server/serve.ts';
 import { quorumcast } from '../kit/cli.ts';
 import { errorOf, TestCluster, take, until } from '../kit/node.ts';
+import { serveOpen } from '../kit/open-http.ts';
 
 test.each([
   [true, 'and no connected member sends them: continue without them: `quorumcast skip "p1#4"`'],
@@ -140,7 +140,7 @@ test('a member waits for an absent peer that may have the messages, names it, an
   // Like a trimmed log of an earlier release, p1's store cannot vouch for what p0 has.
   Object.assign(dropper.store, { runningHash: () => undefined });
   const back = await comeBack();
-  const http = await serveHttp(back, { listen: '127.0.0.1:0' });
+  const http = await serveOpen(back, { listen: '127.0.0.1:0' });
   const skip = (message: string) => quorumcast(['skip', message, '--http', http.address, '--json']);
   const early = await skip('p0#3');
   expect([early.code, early.stderr]).toEqual([64, expect.stringContaining('"ERR_USAGE"')]);

@@ -40,7 +40,7 @@ describe('a node inside a program', () => {
     expect(await (await fetch(`http://${address}/metrics`)).text()).toContain('quorumcast_quorum_margin 0');
     await node.close();
     await expect(fetch(`http://${address}/readyz`)).rejects.toThrow('fetch failed');
-    // It would serve at the default address, without a token.
+    // It would serve at the default address, with another token.
     expect(await errorOf(() => serveHttp(node, { tokn: 'x'.repeat(16) } as never))).toMatchObject({
       message: 'serveHttp has no option "tokn"',
     });

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import type { NodeEvents } from '../../src/host/options/api.ts';
-import { serveHttp } from '../../src/server/serve.ts';
 import { ask, expectProblem, serve } from '../kit/http.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from '../kit/node.ts';
+import { serveOpen } from '../kit/open-http.ts';
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');
 
@@ -114,7 +114,7 @@ test('an idempotency key outlives its message, and HTTP reports that it was used
   await deliver(node, 30);
   await until(() => node.status().storage.first > 10);
   expect(await order()).toMatchObject({ seq: 1, duplicate: true });
-  const http = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const http = await serveOpen(node, { listen: '127.0.0.1:0' });
   for (const wait of ['accepted', 'delivered']) {
     const reply = await fetch(`http://${http.address}/v1/broadcasts?wait=${wait}`, {
       method: 'POST',

@@ -76,7 +76,7 @@ export async function startSignIn() {
   staff.provider = await startProvider();
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-statements-'));
   const secretFile = join(folder, 'users.secret');
-  writeFileSync(secretFile, '0123456789abcdef'.repeat(4));
+  writeFileSync(secretFile, '0123456789abcdef'.repeat(4), { mode: 0o600 });
   const settings = { issuer: staff.provider.issuer, audience: 'page', secretFile, roles: { Staff: [] } };
   staff.registrar = await Registrar.open(settings, console);
   rmSync(folder, { recursive: true });

@@ -137,7 +137,10 @@ function Lock({ again, onToken }: { readonly again: boolean; readonly onToken: (
   return (
     <main class="lock">
       <h1>This node requires a token</h1>
-      <p class="quiet">The configuration file of the node has it. This tab keeps it until it is closed.</p>
+      <p class="quiet">
+        It is in the file that http.tokenFile names, or else in http/token in the data directory. This tab
+        keeps it until it is closed.
+      </p>
       <form
         onSubmit={(event) => {
           event.preventDefault();

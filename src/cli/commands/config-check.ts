@@ -16,10 +16,11 @@ import { parseAddress } from '../../host/platform/address.ts';
 import { type Config, type LoadedConfig, requireIdentity } from '../../server/config/load.ts';
 import { loadUserIds } from '../../server/sign-in/ids.ts';
 import { checkSignIn } from '../../server/sign-in/settings.ts';
-import { readToken } from '../../server/token.ts';
+import { readMemberToken } from '../../server/token.ts';
 import { exists } from '../input/files.ts';
 import { loadMachines, refuseAgreed, requireOrder } from '../member/machine-modules.ts';
 import { listenError, requireTwoPorts } from '../member/ports.ts';
+import { requireTokenPlace } from '../member/token-place.ts';
 import { memberSettings } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, describeError } from '../shell/command-error.ts';
@@ -104,14 +105,15 @@ async function requireDataDir(
 }
 
 /** Checks that there is a token if other machines can reach the HTTP API. */
-async function requireToken({ http }: Config): Promise<void> {
+async function requireToken(config: Config): Promise<void> {
+  const { http } = config;
   if (http.listen === false) return;
   if (http.tokenFile !== undefined) {
-    await readToken(http.tokenFile);
+    await readMemberToken(http.tokenFile);
     return;
   }
   const host = parseAddress(http.listen)?.host ?? '';
-  if (isLoopback(host)) return;
+  if (isLoopback(host)) return requireTokenPlace(config);
   throw new CommandError(
     'ERR_CONFIG',
     `http.listen ${http.listen} can be reached by others and needs http.tokenFile`,

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import * as v from 'valibot';
 import { visible } from '../../base/visible.ts';
 import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
@@ -19,7 +20,8 @@ import type { HostLimit } from '../../host/platform/host-limits.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { dialsHere } from '../../node/calls/link-advice.ts';
 import { type LoadedConfig, loadConfig, requireIdentity } from '../../server/config/load.ts';
-import { readToken } from '../../server/token.ts';
+import { ownTokenFile } from '../../server/own-token.ts';
+import { readMemberToken } from '../../server/token.ts';
 import { examineProposals, examineRunningEpoch, examineStoppedEpoch, isJoining } from '../doctor/epochs.ts';
 import { type DoctorFinding, fail, failed, note, ok, warn } from '../doctor/finding.ts';
 import { examineLimits } from '../doctor/host.ts';
@@ -185,9 +187,14 @@ async function namesOnlyANode({ config, file, settings: entries }: LoadedConfig)
 /** The options that other commands need to reach this node. They need none if `doctor` has found it without flags. */
 function reachOf({ config }: LoadedConfig, { url }: LiveNode, options: DoctorOptions): ReachOptions {
   const flags = flagsOf(options);
-  if ([options.config, flags['http.listen'], flags['http.tokenFile']].every((flag) => flag === undefined))
+  if (
+    [options.config, flags['http.listen'], flags['http.tokenFile'], flags['dataDir']].every(
+      (flag) => flag === undefined,
+    )
+  )
     return {};
-  const { tokenFile } = config.http;
+  const own = config.dataDir === false ? undefined : ownTokenFile(config.serviceDir ?? config.dataDir);
+  const tokenFile = config.http.tokenFile ?? (own !== undefined && existsSync(own) ? own : undefined);
   return { http: url, ...(tokenFile !== undefined && { tokenFile }) };
 }
 
@@ -313,7 +320,7 @@ async function settings(cli: Cli, options: DoctorOptions, report: Report): Promi
   for (const warning of loaded.warnings)
     report.add(warn('settings', warning, 'correct the variable, or unset it'));
   const { tokenFile } = loaded.config.http;
-  if (tokenFile !== undefined) await report.attempt('http', () => readToken(tokenFile));
+  if (tokenFile !== undefined) await report.attempt('http', () => readMemberToken(tokenFile));
   return loaded;
 }
 
@@ -340,9 +347,9 @@ const nodeAnswers = v.object({
 
 /** Asks the node at the HTTP address of the settings, if there is such an address. @throws CommandError */
 async function askNode({ config }: LoadedConfig): Promise<LiveNode | undefined> {
-  const { listen, tokenFile } = config.http;
+  const { listen } = config.http;
   if (listen === false) return undefined;
-  const client = await NodeClient.at(listen, tokenFile);
+  const client = await NodeClient.at(listen, config);
   const status = await settledStatus(client);
   const view = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
   if (!v.safeParse(nodeAnswers, { status, view }).success) throw client.notANode();

@@ -19,7 +19,7 @@ import {
 import type { PublicServer } from '../../server/http/public/server.ts';
 import type { HttpServer } from '../../server/http/server.ts';
 import { loadNodeService, type NodeService } from '../../server/service.ts';
-import { readToken } from '../../server/token.ts';
+import { readMemberToken } from '../../server/token.ts';
 import { pathFrom } from '../input/files.ts';
 import { flagsOf, type SettingOptions } from '../input/setting-options.ts';
 import { forwardingRulesOutput } from '../local/rules-output.ts';
@@ -30,6 +30,7 @@ import { awaitLastReaders } from '../member/last-readers.ts';
 import { watchLimits } from '../member/limit-watch.ts';
 import { loadMachines, refuseAgreed, requireOrder } from '../member/machine-modules.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../member/ports.ts';
+import { requireTokenPlace } from '../member/token-place.ts';
 import { watchToken } from '../member/token-watch.ts';
 import { newestLogIn, writableService } from '../service/settings.ts';
 import { type Supervision, supervise } from '../service/supervise.ts';
@@ -47,6 +48,7 @@ export interface RunCommandOptions extends JoinOptions, SettingOptions {
   readonly leftExitCode?: number;
   readonly exitWithParent?: boolean;
   readonly showUndeclared?: boolean;
+  readonly withoutToken?: boolean;
   readonly namedUsers?: string;
   readonly byzantine?: string;
   readonly trace?: string;
@@ -177,6 +179,7 @@ async function start(
 ): Promise<RunningMember> {
   const { config } = loaded;
   const token = await tokenOf(config);
+  if (options.withoutToken !== true) requireTokenPlace(config);
   const identityPath = await joinIfAsked(cli, loaded, supervision?.admission ?? options, signal, supervision);
   const cluster = await loadClusterDefinition(config.cluster);
   const identity = await loadIdentity(identityPath);
@@ -199,6 +202,7 @@ async function start(
     token,
     logger,
     namedUsers: options.namedUsers,
+    withoutToken: options.withoutToken,
     isOpeningMachines: () => !hasMachines,
   };
   const early: { http?: HttpServer | undefined } = {};
@@ -213,6 +217,7 @@ async function start(
     signIn: _signIn,
     log: _log,
     supervised: _supervised,
+    serviceDir: _serviceDir,
     ...settings
   } = config;
   const node = await startNode(
@@ -295,6 +300,7 @@ async function openHttp(
     readonly token: string | undefined;
     readonly logger: ClosableLogger;
     readonly namedUsers: string | undefined;
+    readonly withoutToken: boolean | undefined;
     readonly isOpeningMachines: () => boolean;
   },
 ): Promise<HttpServer | undefined> {
@@ -305,6 +311,8 @@ async function openHttp(
     node,
     listen,
     token: parts.token,
+    dataDir: loaded.config.serviceDir ?? (loaded.config.dataDir || undefined),
+    withoutToken: parts.withoutToken,
     logger: parts.logger,
     metrics: createMetrics(node),
     allowedHosts,
@@ -333,7 +341,7 @@ async function openPublic(
 }
 
 async function tokenOf({ http }: Config): Promise<string | undefined> {
-  return http.listen === false || http.tokenFile === undefined ? undefined : readToken(http.tokenFile);
+  return http.listen === false || http.tokenFile === undefined ? undefined : readMemberToken(http.tokenFile);
 }
 
 /** Runs until a signal, or until the node closes by itself. Resolves to a text if the member has left the cluster. */

@@ -81,7 +81,7 @@ export async function examineOpenPorts(
     status.address === '' ? [] : [ok('port', `listens on ${status.address}, for ${PORTS.port.users}`)];
   const { listen } = config.public;
   if (listen === false || listen.endsWith(':0')) return peers;
-  const offer = await ifAnswered<{ readonly member?: string }>(await NodeClient.at(listen, undefined), '/');
+  const offer = await ifAnswered<{ readonly member?: string }>(await NodeClient.at(listen), '/');
   if (offer?.member === status.name)
     return [...peers, ok('public', `listens on ${listen}, for ${PORTS.public.users}`)];
   const hint =

@@ -17,9 +17,9 @@ export async function examineRestart(
   file: ClusterDefinition,
   status: NodeStatus,
 ): Promise<readonly DoctorFinding[]> {
-  const { listen, tokenFile } = config.http;
+  const { listen } = config.http;
   if (listen === false) return [];
-  const answer = await presentAt(await NodeClient.at(listen, tokenFile)).catch(() => undefined);
+  const answer = await presentAt(await NodeClient.at(listen, config)).catch(() => undefined);
   // A node that is still joining does not say.
   if (answer === undefined) return [];
   const { present } = answer;
@@ -60,7 +60,7 @@ export async function examineService(
   if (supervised !== true || root === false) return undefined;
   const answer =
     http.listen !== false &&
-    (await NodeClient.at(http.listen, http.tokenFile)
+    (await NodeClient.at(http.listen, { http, dataDir: root })
       .then((client) => client.json('/readyz', { accept: [503] }))
       .catch(() => undefined));
   if (v.is(idleAnswer, answer)) {

@@ -1,6 +1,4 @@
 // The checks of the settings `signIn`, of the provider that they name, and of the running member's machines.
-import { stat } from 'node:fs/promises';
-import { shellWord } from '../../base/shell-word.ts';
 import { STATUS_QUERY, TOKEN_AGE_S, type UsersStatus } from '../../machine/users/terms.ts';
 import type { Config } from '../../server/config/load.ts';
 import { loadUserIds, OTHER_SECRET_HINT } from '../../server/sign-in/ids.ts';
@@ -30,20 +28,11 @@ export async function examineSignIn(config: Config, running: string | undefined)
           "name the origin of every organisation's page in public.origins, at every member",
         ),
       );
-    const { secretFile } = settings;
-    if (process.platform !== 'win32' && ((await stat(secretFile)).mode & 0o004) !== 0)
-      findings.push(
-        warn(
-          CHECK,
-          `every user of this computer can read ${secretFile}`,
-          `chmod 600 ${shellWord(secretFile)}`,
-        ),
-      );
     findings.push(await examineProvider(settings));
-    const { listen, tokenFile } = config.http;
+    const { listen } = config.http;
     if (running !== undefined && listen !== false)
       findings.push(
-        ...(await examineMachines(await NodeClient.at(listen, tokenFile), running, settings, fingerprint)),
+        ...(await examineMachines(await NodeClient.at(listen, config), running, settings, fingerprint)),
       );
   } catch (error) {
     findings.push(failed(CHECK, error));

@@ -8,15 +8,26 @@ import {
   StreamingEndpoint,
 } from '../../client/requests/endpoint.ts';
 import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
+import type { Config } from '../../server/config/load.ts';
 import { exists, pathFrom, readText } from '../input/files.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
-import { nodeFetch } from './node-fetch.ts';
+import {
+  addressed,
+  fetchWithToken,
+  originOf,
+  ownTokenNear,
+  reachableFrom,
+  type TokenSource,
+} from './token-source.ts';
 
 /** The default address of a node. */
 export const DEFAULT_URL = 'http://127.0.0.1:7480';
 /** Timeout for responses that need no waiting. */
 const ANSWER_MS = 10_000;
+
+const TOKEN_HINT =
+  "run this as the member's user, in its folder or with its QUORUMCAST_CONFIG or QUORUMCAST_DATA_DIR; or name its http.tokenFile with --token-file. A member without that setting is reached only at the address on which it listens";
 
 /** One request. */
 export type Ask = HttpRequest;
@@ -28,13 +39,13 @@ export class SilentNode extends CommandError {}
 export class NodeClient {
   /** Without a trailing slash. */
   readonly url: string;
-  readonly #token: string | undefined;
+  readonly #token: TokenSource;
   readonly #endpoint: StreamingEndpoint;
 
-  constructor(url: string, token?: string) {
+  constructor(url: string, token: TokenSource = async () => undefined) {
     this.url = url;
     this.#token = token;
-    this.#endpoint = new StreamingEndpoint(url, { token, fetch: nodeFetch });
+    this.#endpoint = new StreamingEndpoint(url, { fetch: fetchWithToken(token) });
   }
 
   /**
@@ -42,32 +53,35 @@ export class NodeClient {
    * @throws CommandError
    */
   static async of(cli: Cli, options: ReachOptions): Promise<NodeClient> {
-    const { env, cwd } = cli;
+    const { env } = cli;
     let url = options.http ?? (env['QUORUMCAST_HTTP'] || undefined);
     let tokenFile = options.tokenFile ?? (env['QUORUMCAST_TOKEN_FILE'] || undefined);
     if (url === undefined && (await hasConfigFile(cli))) {
-      const { loadConfig } = await import('../../server/config/load.ts');
-      const { http } = (await loadConfig({ cwd, env, flags: {} })).config;
-      // For port 0 the system chose the port at the last start, and it is not known here.
+      const { http } = await settingsOf(cli);
+      // For port 0 the system has chosen the port, which only the member's own token names.
       if (http.listen !== false && !http.listen.endsWith(':0')) url = reachableFrom(http.listen);
       tokenFile ??= http.tokenFile;
     }
-    const token = tokenFile === undefined ? undefined : await readToken(pathFrom(cwd, tokenFile));
-    return new NodeClient(parseUrl(url ?? DEFAULT_URL), token);
+    const token = await tokenHere(cli, tokenFile);
+    return new NodeClient(parseUrl(url ?? originOf(await token()) ?? DEFAULT_URL), token);
   }
 
-  /** The node at the address in its own settings. @throws CommandError */
-  static async at(listen: string, tokenFile: string | undefined): Promise<NodeClient> {
-    const token = tokenFile === undefined ? undefined : await readToken(tokenFile);
+  /** The listener at an address in a node's settings. With those settings, it is sent the node's token. @throws CommandError */
+  static async at(
+    listen: string,
+    config?: Pick<Config, 'http' | 'dataDir' | 'serviceDir'>,
+  ): Promise<NodeClient> {
+    const token = config && (await tokenSource(config.http.tokenFile, config.serviceDir ?? config.dataDir));
     return new NodeClient(parseUrl(reachableFrom(listen)), token);
   }
 
-  /** The address and token of this node, as options for the PostgreSQL sink and outbox. */
-  get reach(): { readonly member: string; readonly token: string | undefined } {
-    return { member: this.url, token: this.#token };
+  /** The address and the present token of this node, as options for the PostgreSQL sink and outbox. */
+  async reach(): Promise<{ readonly member: string; readonly token: string | undefined }> {
+    const { url, token } = addressed(this.url, await this.#token(this.url));
+    return { member: url, token };
   }
 
-  /** Accesses another node with the same token. */
+  /** Accesses another node with the same token, unless that is a member's own. */
   other(url: string): NodeClient {
     return new NodeClient(parseUrl(url), this.#token);
   }
@@ -122,7 +136,7 @@ export class NodeClient {
     // error.
     throw new CommandError(problem.code as QuorumcastErrorCode, visible(problem.detail), {
       ...problem,
-      hint: response?.status === 401 ? 'name the token file of that node with --token-file' : problem.hint,
+      hint: response?.status === 401 ? TOKEN_HINT : problem.hint,
     });
   }
 
@@ -176,9 +190,30 @@ async function hasConfigFile({ env, cwd }: Cli): Promise<boolean> {
   return (env['QUORUMCAST_CONFIG'] ?? '') !== '' || exists(resolve(cwd, 'quorumcast.json'));
 }
 
-/** Converts an address to listen on into one to connect to: 0.0.0.0 and [::] include loopback. */
-function reachableFrom(listen: string): string {
-  return `http://${listen.replace(/^(0\.0\.0\.0|\[::\]):/, '127.0.0.1:')}`;
+async function settingsOf({ cwd, env }: Cli): Promise<Config> {
+  const { loadConfig } = await import('../../server/config/load.ts');
+  return (await loadConfig({ cwd, env, flags: {} })).config;
+}
+
+/** The token in a named file, or else the own token of the member in whose shell the command runs. @throws CommandError */
+export async function tokenHere(cli: Cli, file: string | undefined): Promise<TokenSource> {
+  const { cwd, env } = cli;
+  if (file !== undefined) return tokenSource(pathFrom(cwd, file), false);
+  // A node that is named by a flag stays reachable beside broken settings.
+  const settings = (await hasConfigFile(cli)) ? await settingsOf(cli).catch(() => undefined) : undefined;
+  return tokenSource(
+    undefined,
+    settings?.dataDir ?? pathFrom(cwd, env['QUORUMCAST_DATA_DIR'] || '.quorumcast'),
+  );
+}
+
+/** The token in a named file, or else the own token of the member in `dataDir`. @throws CommandError */
+async function tokenSource(file: string | undefined, dataDir: string | false): Promise<TokenSource> {
+  if (file === undefined) return dataDir === false ? async () => undefined : ownTokenNear(dataDir);
+  const first = await readToken(file);
+  // A pipe can be read only once, and a member removes its own file while it restarts.
+  if (originOf(first) === undefined) return async () => first;
+  return () => readToken(file).catch(() => first);
 }
 
 function parseUrl(text: string): string {
@@ -195,7 +230,7 @@ function parseUrl(text: string): string {
 }
 
 /** Reads a token file. @throws CommandError */
-export async function readToken(path: string): Promise<string> {
+async function readToken(path: string): Promise<string> {
   const token = (await readText(path, 'name the file that holds the token of that node')).trim();
   if (/^[!-~]+$/.test(token)) return token;
   throw new CommandError('ERR_CONFIG', token === '' ? `${path} is empty` : `${path} holds no token`, {

@@ -207,7 +207,7 @@ const FOR_DEVELOPMENT = ['--show-undeclared', '--public-origins', 'http://localh
 
 function runArguments(folder: MemberFolder, options: ProcessOptions): readonly string[] {
   const lie = options.byzantine?.get(folder.name);
-  const args = ['run', '--config', folder.configFile];
+  const args = ['run', '--config', folder.configFile, '--without-token'];
   if (options.logLevel !== undefined) args.push('--log-level', options.logLevel);
   for (const file of options.machines ?? []) args.push('--machine', file);
   const port = options.publicPorts?.get(folder.name);

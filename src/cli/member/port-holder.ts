@@ -1,21 +1,32 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { formatAddress } from '../../host/platform/address.ts';
+import { findOwnToken } from '../../server/own-token.ts';
+import { addressed } from '../http/token-source.ts';
 
 /**
  * The process that uses a local port, for a message: " by member p0", " by process 4711 (node)", or nothing if it is unknown.
+ * A member tells its name only to a caller with its token, which is looked for in `dataDir`.
  */
-export async function holderOf(host: string, port: number, speaks: 'http' | 'peers'): Promise<string> {
+export async function holderOf(
+  host: string,
+  port: number,
+  speaks: 'http' | 'peers',
+  dataDir?: string,
+): Promise<string> {
   // Do not probe a peer port with HTTP, because the member that listens there would log the attempt.
-  const member = speaks === 'http' ? await memberAt(host, port) : '';
+  const member = speaks === 'http' ? await memberAt(host, port, dataDir) : '';
   return member === '' ? processAt(port) : member;
 }
 
 /** The node that answers at an address, if there is one: usually the same member, already running. */
-async function memberAt(host: string, port: number): Promise<string> {
+async function memberAt(host: string, port: number, dataDir: string | undefined): Promise<string> {
   const loopback = host === '0.0.0.0' || host === '::' ? '127.0.0.1' : host;
   try {
-    const response = await fetch(`http://${formatAddress({ host: loopback, port })}/`, {
+    const own = dataDir === undefined ? undefined : await findOwnToken(dataDir);
+    const { url, token } = addressed(`http://${formatAddress({ host: loopback, port })}/`, own);
+    const response = await fetch(url, {
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
       signal: AbortSignal.timeout(1_000),
     });
     const { name, member } = (await response.json()) as { name?: unknown; member?: unknown };

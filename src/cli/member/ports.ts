@@ -188,7 +188,12 @@ async function busy(
     const hint = `${cause?.hint ?? 'end the other program'}: ${flag} HOST:PORT`;
     return new CommandError('ERR_ADDRESS_IN_USE', `${what}; ${from}`, { ...details, hint });
   }
-  const holder = await holderOf(address.host, address.port, key === 'listen' ? 'peers' : 'http');
+  const holder = await holderOf(
+    address.host,
+    address.port,
+    key === 'listen' ? 'peers' : 'http',
+    config.dataDir || undefined,
+  );
   const free = await freeRow(address.port + 1, 1, address.host);
   const other = free === undefined ? 'HOST:PORT' : formatAddress({ ...address, port: free });
   // If the same member is already running, the hint must not suggest starting it again on another port.

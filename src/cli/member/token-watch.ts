@@ -1,6 +1,7 @@
 import type { ClosableLogger } from '../../host/logging/logger.ts';
+import type { QuorumcastError } from '../../host/platform/errors.ts';
 import type { HttpServer } from '../../server/http/server.ts';
-import { readToken } from '../../server/token.ts';
+import { readMemberToken } from '../../server/token.ts';
 
 /** Interval for reading the file. It is opened by name each time, so that a replaced link is noticed. */
 const INTERVAL_MS = 2_000;
@@ -23,19 +24,19 @@ export function watchToken(
   let told = '';
   const look = async (): Promise<void> => {
     try {
-      const token = await readToken(path);
+      const token = await readMemberToken(path);
       told = '';
       if (token === seen) return;
       seen = token;
       http.setToken(token);
       logger.info('config.reloaded', { what: 'token', path });
     } catch (error) {
-      const { message: reason, cause } = error as Error;
+      const { message: reason, cause, hint: remedy } = error as QuorumcastError;
       // Keep the old token silently if the file cannot be read: it may be in the middle of a replacement, or removed on
       // purpose. Report any other problem only once.
       if ((cause instanceof Error && 'syscall' in cause) || reason === told) return;
       told = reason;
-      const hint = 'the old token stays in force; write 16 to 512 printable characters into the file';
+      const hint = `the old token stays in force; ${remedy}`;
       logger.error('config.not-reloaded', { what: 'token', path, reason, hint });
     }
   };

@@ -1,7 +1,9 @@
 // Shared by `sink postgres` and `outbox postgres`: loads the user's `pg` package, and prints progress events.
+
 import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { codeOf } from '../../base/realm.ts';
 import type { BridgeEvent, BridgeOptions } from '../../client/bridges/bridge.ts';
 import type { PostgresPool } from '../../client/bridges/database.ts';
 import { NodeClient } from '../http/http-client.ts';
@@ -37,7 +39,7 @@ export async function withPostgres<Report>(
   bridge: (pool: PostgresPool, options: BridgeOptions) => Promise<Report>,
 ): Promise<Report> {
   const target = parsePostgresUrl(url, cli);
-  const { reach } = await NodeClient.of(cli, options);
+  const node = await NodeClient.of(cli, options);
   const onEvent = printer(cli.terminal);
   const warn = (message: string, hint: string): void => onEvent({ event: 'warning', message, hint });
   if (target.ignored.length > 0)
@@ -56,7 +58,17 @@ export async function withPostgres<Report>(
   Reflect.set(process, 'noDeprecation', true);
   const pool = new FailoverPool(poolClass(cli.cwd), target, warn);
   try {
-    return await bridge(pool, { ...reach, follow: options.follow, signal: interruptSignal(), onEvent });
+    const signal = interruptSignal();
+    for (;;) {
+      const reach = await node.reach();
+      try {
+        return await bridge(pool, { ...reach, follow: options.follow, signal, onEvent });
+      } catch (error) {
+        // A member that has restarted has another token of its own. The bridge goes on from its stored position.
+        const { token = reach.token } = await node.reach();
+        if (codeOf(error) !== 'ERR_FORBIDDEN' || token === reach.token) throw error;
+      }
+    }
   } finally {
     await pool.end();
   }

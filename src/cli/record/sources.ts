@@ -6,7 +6,8 @@ import { UNANSWERED_HEADER, type Unanswered } from '../../cluster/export/unanswe
 import { ProofError } from '../../proof/error.ts';
 import { fileBytesMax } from '../../proof/layout.ts';
 import type { FetchPath } from '../../proof/reader.ts';
-import { type NodeClient, readToken } from '../http/http-client.ts';
+import { type NodeClient, tokenHere } from '../http/http-client.ts';
+import { addressed } from '../http/token-source.ts';
 import { pathFrom } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
@@ -85,13 +86,14 @@ export function isUrl(source: string): boolean {
 
 /** An exported folder, its URL, or the URL of a member. @throws CommandError */
 export async function openSource(
-  { cwd }: Cli,
+  cli: Cli,
   source: string,
   { tokenFile, timeout }: SourceOptions,
   signal: AbortSignal,
 ): Promise<FetchPath> {
-  if (!isUrl(source)) return folderSource(pathFrom(cwd, source));
-  // The token from the environment belongs to the user's own node, and must not be sent to another server.
-  const token = tokenFile === undefined ? undefined : await readToken(pathFrom(cwd, tokenFile));
-  return new WebSource(source, { token, timeoutMs: timeout, signal }).read;
+  if (!isUrl(source)) return folderSource(pathFrom(cli.cwd, source));
+  // A configured token from the environment belongs to the user's own node, and must not be sent to another server.
+  const find = await tokenHere(cli, tokenFile);
+  const to = URL.canParse(source) ? addressed(source, await find(source)) : { url: source, token: undefined };
+  return new WebSource(to.url, { token: to.token, timeoutMs: timeout, signal }).read;
 }

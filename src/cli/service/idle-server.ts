@@ -1,9 +1,11 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { isLoopback } from '../../base/loopback.ts';
-import { parseAddress } from '../../host/platform/address.ts';
+import { formatAddress, parseAddress } from '../../host/platform/address.ts';
 import { describeListenError } from '../../host/transport/acceptor.ts';
 import { guard, TokenCheck, unauthorized } from '../../server/http/guard.ts';
 import { HttpProblem, problemParts } from '../../server/http/problem.ts';
+import { makeOwnToken, OwnTokenFile } from '../../server/own-token.ts';
 import type { Report } from './folder.ts';
 
 const TIMEOUT_MS = 10_000;
@@ -15,17 +17,22 @@ const CONNECTIONS_MAX = 64;
  */
 export class IdleServer {
   #server: Server | undefined;
+  #file: OwnTokenFile | undefined;
   readonly #report: () => Pick<Report, 'state' | 'code' | 'message' | 'hint'>;
 
   constructor(report: () => Pick<Report, 'state' | 'code' | 'message' | 'hint'>) {
     this.#report = report;
   }
 
-  /** Does nothing if it listens already. @throws QuorumcastError ERR_ADDRESS_IN_USE, ERR_LISTEN */
-  async open(listen: string | false, token: string | undefined): Promise<void> {
+  /**
+   * Does nothing if it listens already. Without a token it makes its own, in `dataDir`.
+   * @throws QuorumcastError ERR_ADDRESS_IN_USE, ERR_LISTEN
+   */
+  async open(listen: string | false, token: string | undefined, dataDir: string): Promise<void> {
     const address = listen === false ? undefined : parseAddress(listen);
     if (this.#server !== undefined || address === undefined) return;
-    const check = token === undefined ? undefined : new TokenCheck(token);
+    const check = new TokenCheck(token);
+    const file = check.isOwn ? await OwnTokenFile.claim(dataDir) : undefined;
     const server = createServer({ requestTimeout: TIMEOUT_MS }, (incoming, outgoing) => {
       const { status, headers, body } = this.#answer(incoming, check);
       outgoing.writeHead(status, { ...headers, Connection: 'close', 'Cache-Control': 'no-store' }).end(body);
@@ -34,26 +41,36 @@ export class IdleServer {
     await new Promise<void>((resolve, reject) =>
       server.on('error', reject).listen(address.port, address.host, resolve),
     ).catch(async (cause: unknown) => {
+      await file?.release();
       throw await describeListenError(address, cause);
     });
+    if (file !== undefined) {
+      const { address: host, port } = server.address() as AddressInfo;
+      const own = makeOwnToken(formatAddress({ host, port }));
+      check.replace(own);
+      file.write(own);
+    }
     this.#server = server;
+    this.#file = file;
   }
 
   async close(): Promise<void> {
     const server = this.#server;
     this.#server = undefined;
+    await this.#file?.release();
     if (server !== undefined) await new Promise((resolve) => server.close(resolve).closeAllConnections());
   }
 
   #answer(
     incoming: IncomingMessage,
-    check: TokenCheck | undefined,
+    check: TokenCheck,
   ): { status: number; headers: Record<string, string>; body: string } {
     const { state, code, message: lines, hint } = this.#report();
     // Clients print a problem or a reason as one line.
     const message = lines.replace('\n', ' ').replaceAll(/\n */g, '; ');
     const [path] = (incoming.url ?? '').split('?');
-    const mayKnow = check?.accepts(incoming) ?? isLocal(incoming);
+    // A full disk has no room for the token, and only this answer can name that cause.
+    const mayKnow = check.accepts(incoming) || (this.#file?.failure !== undefined && isLocal(incoming));
     const headers = { 'Content-Type': 'application/json' };
     if (path === '/livez') return { status: 200, headers, body: '{"live":true}\n' };
     if (path === '/readyz') {

@@ -91,6 +91,7 @@ export async function instructed(
   const config = {
     ...loaded.config,
     dataDir,
+    serviceDir: folder.root,
     ...(identity !== undefined && { identity }),
     ...(cluster !== undefined && { cluster: join(folder.root, cluster) }),
     ...(fromBackup !== undefined && { fromBackup }),

@@ -11,7 +11,7 @@ import type { ClosableLogger } from '../../host/logging/logger.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { DirectoryLock } from '../../host/storage/lock.ts';
 import type { LoadedConfig } from '../../server/config/load.ts';
-import { readToken } from '../../server/token.ts';
+import { readMemberToken } from '../../server/token.ts';
 import { exists } from '../input/files.ts';
 import { describeError } from '../shell/command-error.ts';
 import { EXIT, exitCodeOf } from '../shell/exit.ts';
@@ -109,7 +109,11 @@ class Service {
     const loaded = await load();
     const { listen, tokenFile } = loaded.config.http;
     const listenIdle = async (): Promise<void> =>
-      this.server.open(listen, listen && tokenFile !== undefined ? await readToken(tokenFile) : undefined);
+      this.server.open(
+        listen,
+        listen && tokenFile !== undefined ? await readMemberToken(tokenFile) : undefined,
+        folder.root,
+      );
     await this.server.close();
     await listenIdle();
     const serialNow = async (): Promise<number | undefined> =>

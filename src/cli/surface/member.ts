@@ -291,6 +291,9 @@ function run(program: Command, lazily: LoadCommand): void {
       integer(0, 255),
     )
     .addOption(new Option('--exit-with-parent', 'exit when the parent process exits').hideHelp())
+    .addOption(
+      new Option('--without-token', 'serve HTTP to every user of this computer, for `dev`').hideHelp(),
+    )
     .addOption(new Option('--show-undeclared', 'show everything of rules without `publicAccess`').hideHelp())
     .addOption(
       new Option(

@@ -21,7 +21,10 @@ export function reach(command: Command): Command {
       '--http <url>',
       'the node; default QUORUMCAST_HTTP, else quorumcast.json here, else http://127.0.0.1:7480',
     )
-    .option('--token-file <file>', 'its token; default QUORUMCAST_TOKEN_FILE');
+    .option(
+      '--token-file <file>',
+      'its token; default QUORUMCAST_TOKEN_FILE, or the one in its data directory',
+    );
 }
 
 /** Adds the options that tell a verifier whose signatures count. */

@@ -37,7 +37,7 @@ export type BridgeEvent =
 export interface BridgeOptions {
   /** The URL of your member's HTTP interface. Default: http://127.0.0.1:7480 */
   readonly member?: string | undefined;
-  /** The member's HTTP token, if it has one. */
+  /** The member's HTTP token. Only a member under `dev` needs none. */
   readonly token?: string | undefined;
   /** If false, the call resolves once everything that existed at its start has been processed. Default: true. */
   readonly follow?: boolean | undefined;

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireSignatures } from '../../host/membership/definition/signatures.ts';
@@ -44,6 +45,7 @@ import { RecordKeyExchange } from '../sync/record-keys.ts';
 import { RecordServer } from '../sync/record-server.ts';
 import { chainIn, RecordSync } from '../sync/record-sync.ts';
 import { Governance } from '../votes/governance.ts';
+import { DATA_DIRS } from './data-dirs.ts';
 import { tlsVisits } from './tls-visits.ts';
 
 const THREADS: Partial<NodePlatform> = { verifyInPool };
@@ -142,6 +144,7 @@ export async function startNode(
   const pastLogs = directory && new PastLogStore(directory, name, logger);
   const resources = { options, internals, host, keys, directory, pastLogs, given };
   const { node, manager, votes, evidence, recordSync, chain } = buildNode(resources, now, hooks);
+  if (directory !== undefined) DATA_DIRS.set(node, resolve(directory.dir));
   const check = (): void => {
     refuseAborted(signal);
     if (manager.closing) throw closedWhileJoining();

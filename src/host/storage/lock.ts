@@ -68,6 +68,17 @@ export class DirectoryLock {
     return lock;
   }
 
+  /** Whether a process holds the lock of `dir`. Creates nothing there. @throws errors of the file system */
+  static async isHeld(dir: string): Promise<boolean> {
+    if (process.platform === 'win32') return isAlive(await pipeOf(dir, PIPES));
+    const fd = await promisify(open)(dir, constants.O_RDONLY | constants.O_DIRECTORY);
+    try {
+      return await someAlive(await present(dir), addresses(dir, fd));
+    } finally {
+      await promisify(close)(fd);
+    }
+  }
+
   static async #bySocket(dir: string): Promise<DirectoryLock> {
     const fd = await promisify(open)(dir, constants.O_RDONLY | constants.O_DIRECTORY);
     try {
@@ -79,10 +90,7 @@ export class DirectoryLock {
   }
 
   static async #byPipe(dir: string, pipes: string): Promise<DirectoryLock> {
-    // Identify the directory by device and inode, because several paths can lead to it.
-    const { dev, ino } = await stat(dir, { bigint: true });
-    const identity = createHash('sha256').update(`${dev} ${ino}`).digest('hex').slice(0, 32);
-    const address = `${pipes}quorumcast-${identity}`;
+    const address = await pipeOf(dir, pipes);
     // Under Wine two servers can bind the same name, so try to connect first.
     const server = (await isAlive(address)) ? undefined : await bind(dir, address);
     if (server === undefined) throw await locked(dir);
@@ -105,6 +113,12 @@ export class DirectoryLock {
     await closed(this.#server);
     if (this.#fd !== undefined) await promisify(close)(this.#fd);
   }
+}
+
+async function pipeOf(dir: string, pipes: string): Promise<string> {
+  // Identify the directory by device and inode, because several paths can lead to it.
+  const { dev, ino } = await stat(dir, { bigint: true });
+  return `${pipes}quorumcast-${createHash('sha256').update(`${dev} ${ino}`).digest('hex').slice(0, 32)}`;
 }
 
 /** Returns a function that maps a socket name to a path within the length limit of socket addresses. */

@@ -44,6 +44,8 @@ type Group = 'http' | 'public' | 'signIn' | 'limits' | 'retention' | 'log';
 export interface Config extends Omit<PlainSettings, 'machines'> {
   readonly cluster: string;
   readonly dataDir: string | false;
+  /** For a supervised member, whose `dataDir` changes with its instruction: the `dataDir` of the settings. */
+  readonly serviceDir?: string;
   /** The files with the rules of state machines. */
   readonly machines: readonly string[];
   readonly http: {

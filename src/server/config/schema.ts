@@ -138,7 +138,9 @@ export const configSchema = v.object({
       tokenFile: v.optional(
         v.pipe(
           pathField,
-          v.description('A file that holds the token callers must present. Needed beyond loopback.'),
+          v.description(
+            'A file with a lasting token that callers must present. Default: on loopback, a new token at each start, in DATA_DIR/http/token.',
+          ),
         ),
       ),
       allowedHosts: v.optional(

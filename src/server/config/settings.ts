@@ -144,7 +144,7 @@ export const SETTINGS: readonly Setting[] = [
     env: 'QUORUMCAST_TOKEN_FILE',
     flag: '--token-file',
     argument: '<file>',
-    help: 'the token of the HTTP API; required beyond loopback',
+    help: 'a lasting token of the HTTP API; default on loopback: a new one in DATA_DIR/http/token',
     path: true,
   },
   {

@@ -21,7 +21,7 @@ const GONE = new DOMException('the request is over', 'AbortError');
  */
 export function createApp(api: Api, token: TokenCheck | undefined): Hono<Env> {
   const app = new Hono<Env>({ router: new PatternRouter() });
-  const open = openPaths(api.routes);
+  const open = openPaths(api.routes, token?.isOwn === true);
   const allowed = new PatternRouter<readonly string[]>();
   /** Returns whether the request has the token, and throws if its path needs one that it lacks. */
   const authorize = (context: Context<Env>): boolean => {
@@ -116,8 +116,10 @@ function methodsByPath(routes: readonly Route[]): Map<string, string[]> {
 }
 
 /** Matches the paths that need no token, or check it themselves. */
-function openPaths(routes: readonly Route[]): RegExp {
-  const open = routes.filter((route) => route.open === true || route.openPage === true);
+function openPaths(routes: readonly Route[], hasOwnToken: boolean): RegExp {
+  const open = routes.filter(
+    (route) => route.open || route.openPage || (hasOwnToken && route.openUnderOwnToken),
+  );
   const patterns = open.map(({ path }) => path.replaceAll('.', '\\.').replaceAll(/\{[a-z]+\}/g, '[^/]+'));
   return new RegExp(`^(?:${patterns.join('|')})$`);
 }

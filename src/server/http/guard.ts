@@ -109,17 +109,21 @@ export function notFound(): HttpProblem {
 export function unauthorized(): HttpProblem {
   return new HttpProblem(401, 'the token is missing or wrong', {
     code: 'ERR_FORBIDDEN',
-    hint: 'send "Authorization: Bearer TOKEN" with the token from the file that this node is configured with',
+    hint: 'send "Authorization: Bearer TOKEN" with the token from http.tokenFile, or without that setting from http/token in the data directory',
     headers: { 'WWW-Authenticate': 'Bearer realm="quorumcast"' },
   });
 }
 
 /** Checks whether a request contains the token, in constant time. */
 export class TokenCheck {
-  #expected: Buffer;
+  /** Whether the listener makes its own token. */
+  readonly isOwn: boolean;
+  #expected: Buffer | undefined;
 
-  constructor(token: string) {
-    this.#expected = sha256(token);
+  /** Without a given token it accepts nothing, until `replace` sets the listener's own. */
+  constructor(given: string | undefined) {
+    this.isOwn = given === undefined;
+    if (given !== undefined) this.replace(given);
   }
 
   /** Replaces the valid token. */
@@ -129,7 +133,9 @@ export class TokenCheck {
 
   accepts({ headers }: IncomingMessage): boolean {
     const given = /^Bearer +([^\s]+) *$/i.exec(headers.authorization ?? '')?.[1];
-    return given !== undefined && timingSafeEqual(sha256(given), this.#expected);
+    return (
+      given !== undefined && this.#expected !== undefined && timingSafeEqual(sha256(given), this.#expected)
+    );
   }
 }
 

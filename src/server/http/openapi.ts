@@ -97,8 +97,7 @@ function operationOf(route: Route): Record<string, unknown> {
     operationId: route.operationId,
     summary: route.summary,
     ...(route.description === undefined ? {} : { description: route.description }),
-    // The token is optional: it is needed only if one is configured.
-    security: route.open === true ? [{}] : [{}, { token: [] }],
+    security: route.open === true ? [{}] : [{ token: [] }],
     ...(parameters.length === 0 ? {} : { parameters }),
     ...(route.takes === undefined
       ? {}

@@ -43,7 +43,7 @@ export interface HttpConnection {
   readonly gone: Signal;
   /** The memory that this response uses; released once the response is sent. */
   readonly share: ResponseShare;
-  /** Whether the request contains the token, or none is configured. */
+  /** Whether the request contains the token, or the server needs none. */
   readonly authorized: boolean;
 }
 
@@ -80,6 +80,8 @@ export interface RouteDescription {
   readonly description?: string;
   /** Whether the route needs no token. */
   readonly open?: true;
+  /** Whether the route needs only a token that the operator has given, and not the listener's own. */
+  readonly openUnderOwnToken?: true;
   /**
    * Whether the route's HTML page needs no token, because it contains no data of the node. The handler checks the token for
    * other responses.

@@ -1,6 +1,6 @@
 // The operator's HTTP server, and the connection handling that the public listener reuses.
 //
-// Invariants: without a token the operator's server listens only on loopback; the requests of one connection are handled one
+// Invariants: without a given token the operator's server listens only on loopback; the requests of one connection are handled one
 // at a time; and closing the server does not close the node.
 //
 // `limits.ts` has the bounds on connections, memory and time. The server speaks plain HTTP; TLS is left to a proxy.
@@ -18,12 +18,14 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timer
 import { getRequestListener } from '@hono/node-server';
 import { isLoopback } from '../../base/loopback.ts';
 import { isError } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
 import type { Logger, QuorumcastNode } from '../../host/options/api.ts';
 import { type Address, formatAddress, listenHost, parseAddress } from '../../host/platform/address.ts';
 import { monotonicMs } from '../../host/platform/clock.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { NodeMetrics } from '../metrics/metrics.ts';
 import { SAMPLE_MS } from '../metrics/samples.ts';
+import { makeOwnToken, OwnTokenFile } from '../own-token.ts';
 import { isToken } from '../token.ts';
 import { createApp, problemResponse } from './app.ts';
 import { BodyBudget } from './body-budget.ts';
@@ -50,10 +52,13 @@ export interface HttpOptions {
   /** `host:port`. Port 0 takes a free one. */
   readonly listen: string;
   /**
-   * At least 16 printable characters without spaces. Required unless the server listens on loopback only. If given, clients
-   * must always send it.
+   * At least 16 printable characters without spaces. Without it the server makes its own, and listens only on loopback.
    */
   readonly token?: string | undefined;
+  /** The data directory in which commands find the server's own token. */
+  readonly dataDir?: string | undefined;
+  /** For `dev`: needs no token unless one is given. */
+  readonly withoutToken?: boolean | undefined;
   readonly logger: Logger;
   readonly metrics: NodeMetrics;
   /** Additional host names that requests may use, without port; IPv6 addresses in brackets. */
@@ -69,10 +74,12 @@ export interface HttpOptions {
 export interface HttpServer {
   /** `host:port` it listens on. */
   readonly address: string;
+  /** The token with which it has started: the given one, or else its own. Send it as `Authorization: Bearer TOKEN`. */
+  readonly token: string;
   /**
    * Replaces the required token; responses in progress continue.
-   * @throws QuorumcastError ERR_CONFIG if the token is invalid, or if the server was started without one: nothing changes
-   * then.
+   * @throws QuorumcastError ERR_CONFIG if the token is invalid, or if the server was started without a given one: nothing
+   * changes then.
    */
   setToken(token: string): void;
   /** Ends streams, completes responses in progress, and closes all connections. Idempotent. Settles by its deadline. */
@@ -89,7 +96,8 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const closing = new AbortController();
   const more = options.namedUsers === undefined ? [] : namedUserRoutes(options.namedUsers);
   const api = apiOf(options, [...ROUTES, ...more], closing.signal);
-  const check = options.token === undefined ? undefined : new TokenCheck(options.token);
+  const isOpen = options.token === undefined && options.withoutToken === true;
+  const check = isOpen ? undefined : new TokenCheck(options.token);
   const guardOptions = guardOf(listen, options.allowedHosts ?? []);
   const connections = connectionLimit(api);
   const server = serverOf(api, check, {
@@ -106,28 +114,44 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       return true;
     },
   });
-  const bound = await bind(server, listen);
+  const { dataDir, logger } = options;
+  const file = check?.isOwn && dataDir !== undefined ? await OwnTokenFile.claim(dataDir) : undefined;
+  const bound = await bind(server, listen).catch(async (error: unknown) => {
+    await file?.release();
+    throw error;
+  });
   if (options.token === undefined && !isLoopback(bound.host)) {
     server.close();
+    await file?.release();
     throw tokenMissing(listen);
   }
   const address = formatAddress(bound);
-  options.logger.info('http.listening', { address, auth: options.token === undefined ? 'none' : 'bearer' });
+  const token = options.token ?? makeOwnToken(address);
+  check?.replace(token);
+  file?.write(token);
+  logger.info('http.listening', { address, ...(file && { path: file.path }) });
+  if (file?.failure !== undefined) {
+    const hint = 'commands cannot reach this listener: remove the cause and restart, or set http.tokenFile';
+    logger.error('http.token-unsaved', { path: file.path, reason: reasonOf(file.failure), hint });
+  }
   takeSamples(api);
   let closed: Promise<void> | undefined;
   return {
     address,
+    token,
     setToken: (token) => {
       requireToken(token, listen);
-      if (check === undefined)
+      if (check === undefined || check.isOwn)
         throw new QuorumcastError(
           'ERR_CONFIG',
-          'cannot replace the token: this server does not require a token',
+          'cannot replace the token: this server was started without a given one',
         );
       check.replace(token);
     },
     close: () => {
-      closed ??= shut(server, closing, api.limits.closeTimeoutMs);
+      closed ??= Promise.all([file?.release(), shut(server, closing, api.limits.closeTimeoutMs)]).then(
+        () => undefined,
+      );
       return closed;
     },
   };

@@ -3,6 +3,7 @@ import { reasonOf, remedyOf } from '../../base/reason.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { readTextFile } from '../../host/platform/file-kind.ts';
+import { refuseReadableByAll } from '../secret-file.ts';
 import type { CheckedSignIn } from './settings.ts';
 
 /** How a member derives its users' ids. It depends on nothing in the data directory, nor on the member's key. */
@@ -45,6 +46,7 @@ export async function loadUserIds({
         hint: advice('delete it and make another'),
       },
     );
+  await refuseReadableByAll('signIn.secretFile', secretFile);
   const derive = (tag: string, ...more: string[]): string =>
     createHmac('sha256', Buffer.from(secret, 'hex'))
       .update(`${tag}\0${JSON.stringify([firstIssuer, subjectClaim, ...more])}`)

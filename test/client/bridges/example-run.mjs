@@ -24,7 +24,8 @@ async function member() {
     identity,
   );
   const node = await createNode({ cluster, identity, listen: '127.0.0.1:0', dataDir: false });
-  return { node, url: `http://${(await serveHttp(node, { listen: '127.0.0.1:0' })).address}` };
+  const { address, token } = await serveHttp(node, { listen: '127.0.0.1:0' });
+  return { node, url: `http://${address}`, token };
 }
 
 /**
@@ -34,8 +35,12 @@ async function member() {
 export async function tryExample({ example, server, read, afterKill }) {
   const [ours, stranger] = [await member(), await member()];
   const sinks = [];
-  const start = ({ url }) => {
-    const child = spawn(process.execPath, [example, url, server], { stdio: ['ignore', 'ignore', 'pipe'] });
+  const start = ({ url, token }) => {
+    const env = { ...process.env, QUORUMCAST_TOKEN: token };
+    const child = spawn(process.execPath, [example, url, server], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     const sink = { child, stderr: '', closed: once(child, 'close') };
     child.stderr.on('data', (chunk) => {
       sink.stderr += chunk;

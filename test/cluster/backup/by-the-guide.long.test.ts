@@ -24,7 +24,7 @@ test('the recipe "Back up", and an export as the archive of a new member', async
   const typed = async (line: string, at = 'p0') => {
     const { code, stdout, stderr } = await quorumcast([...line.split(' '), '--json'], {
       cwd,
-      env: { QUORUMCAST_HTTP: here.url(at) },
+      env: { QUORUMCAST_HTTP: here.url(at), QUORUMCAST_DATA_DIR: here.dataDir(at) },
     });
     expect(code, `${line}\n${stdout}${stderr}`).toBe(0);
     return jsonLines(stdout).at(-1);
@@ -59,7 +59,10 @@ test('the recipe "Back up", and an export as the archive of a new member', async
   await set('p0', 0, 5_000, 2);
   const checkpoint = () => String(readFileSync(join(cwd, 'backup/checkpoint')));
   const before = checkpoint();
-  const killed = begin([...save.split(' '), '--http', here.url('p0')], { cwd });
+  const killed = begin([...save.split(' '), '--http', here.url('p0')], {
+    cwd,
+    env: { QUORUMCAST_DATA_DIR: here.dataDir('p0') },
+  });
   await here.until('it has written', async () => checkpoint() !== before);
   killed.child.kill('SIGKILL');
   await killed.result;

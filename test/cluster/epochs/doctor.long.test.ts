@@ -11,6 +11,7 @@ import { serveHttp } from '../../../src/server/serve.ts';
 import { quorumcast } from '../../kit/cli.ts';
 import { addressesOf, type EpochCluster, freePorts, scene } from '../../kit/epochs.ts';
 import { until } from '../../kit/node.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 
 /** What `doctor` prints for a member. `http`: where its node answers, if it runs. */
 async function doctor(
@@ -56,7 +57,7 @@ test('doctor examines the peers that a stopped member will meet: those of its ep
 test('doctor says why a drained member refuses broadcasts', async () => {
   const { stage, nodes } = await scene();
   const [p0] = nodes;
-  const { address } = await serveHttp(p0, { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(p0, { listen: '127.0.0.1:0' });
   await p0.drain();
   const found = await doctor(stage, 'p0', stage.before, address);
   expect(found).toMatch(
@@ -66,7 +67,7 @@ test('doctor says why a drained member refuses broadcasts', async () => {
 
 test('doctor finds that the data directory of a running member was removed', async () => {
   const { stage, nodes } = await scene();
-  const { address } = await serveHttp(nodes[0], { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(nodes[0], { listen: '127.0.0.1:0' });
   expect(await doctor(stage, 'p0', stage.before, address)).toMatch(/ data +.*p0 writable, /);
   renameSync(join(stage.folder, 'p0'), join(stage.folder, 'elsewhere'));
   const found = await doctor(stage, 'p0', stage.before, address);

@@ -6,9 +6,9 @@ import type { ClusterDefinition } from '../../../src/host/membership/definition/
 import type { Delivery } from '../../../src/host/options/api.ts';
 import { DISK, type Disk } from '../../../src/host/storage/disk.ts';
 import { Condition } from '../../../src/node/calls/wait.ts';
-import { serveHttp } from '../../../src/server/serve.ts';
 import { EpochCluster, freePorts, moved, NAMES } from '../../kit/epochs.ts';
 import { until } from '../../kit/node.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 
 // What callers hold from one epoch, or ask between two. When p0 leaves, all others get another number.
 
@@ -79,7 +79,7 @@ test('a broadcast finds its own message between epochs, and two epochs later', a
 
 test('requests for a message get that message all through a change', async () => {
   const { node, change } = await scene();
-  const { address } = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const { address } = await serveOpen(node, { listen: '127.0.0.1:0' });
   const headers = { accept: 'application/octet-stream' };
   const answers = new Set<string>();
   const poll = async (): Promise<void> => {

@@ -108,6 +108,7 @@ test('a joining member reports over HTTP that it is alive, not ready, and which 
   await play(next, stage.key('p0'), count(4));
   await until(() => node.status().reasons[0]?.endsWith('1 (p0) answered') === true);
   const http = await startHttp({
+    withoutToken: true,
     node,
     listen: '127.0.0.1:0',
     logger: SILENT,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { replicate } from '../../../src/cluster/replicate.ts';
-import { serveHttp } from '../../../src/server/serve.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
 
 const counter = {
@@ -21,7 +21,7 @@ test('limits go up and down, while waiting broadcasts, readers, the record and H
   const stage = new VirtualEpochs(4, { limits: { payloadBytes: 40_000 } });
   await stage.run();
   const p0 = stage.node('p0');
-  const server = await serveHttp(p0, { listen: '127.0.0.1:0' });
+  const server = await serveOpen(p0, { listen: '127.0.0.1:0' });
   const post = (bytes: number) =>
     fetch(`http://${server.address}/v1/broadcasts?wait=accepted`, {
       method: 'POST',

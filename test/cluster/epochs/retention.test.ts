@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { serveHttp } from '../../../src/server/serve.ts';
 import { addressesOf, EpochCluster } from '../../kit/epochs.ts';
 import { errorOf, until } from '../../kit/node.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 
 test('where an epoch has dropped its beginning, reading begins after it, although earlier epochs are kept', async () => {
   const stage = await EpochCluster.make(['p0']);
@@ -31,7 +31,7 @@ test('where an epoch has dropped its beginning, reading begins after it, althoug
     code: 'ERR_RETENTION',
   });
 
-  const server = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const server = await serveOpen(node, { listen: '127.0.0.1:0' });
   const get = (query: string) => fetch(`http://${server.address}/v1/deliveries${query}`);
   expect((await get('?from=d0')).status).toBe(410);
   expect((await get('/stream?from=d0')).status).toBe(410);

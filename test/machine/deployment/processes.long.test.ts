@@ -41,7 +41,10 @@ async function founded() {
     publicListen: `127.0.0.1:${ports[8 + at]}`,
     process: undefined,
     start() {
-      this.process = begin(['run', '--public', this.publicListen, '--public-values', '*'], { cwd: own.dir });
+      this.process = begin(
+        ['run', '--without-token', '--public', this.publicListen, '--public-values', '*'],
+        { cwd: own.dir },
+      );
     },
     async end(signal) {
       this.process.child.kill(signal);

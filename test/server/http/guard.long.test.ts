@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { plainFields } from '../../../src/host/logging/logger.ts';
 import { startHttp } from '../../../src/server/http/server.ts';
 import { createMetrics } from '../../../src/server/metrics/metrics.ts';
 import { ask, dial, expectProblem, oneOf, serve, stand, until } from '../../kit/http.ts';
@@ -193,7 +192,7 @@ describe('a token', () => {
     http.setToken(next);
     expect([await status(TOKEN), await status(next)]).toEqual([401, 200]);
     const open = await stand();
-    expect(() => open.http.setToken(next)).toThrow('does not require a token');
+    expect(() => open.http.setToken(next)).toThrow('without a given one');
   });
 
   test('appears in no log line', async () => {
@@ -201,9 +200,6 @@ describe('a token', () => {
     await ask(port, '/v1/status', { headers: { Authorization: `Bearer ${TOKEN}x` } });
     expect(logged.length).toBeGreaterThan(0);
     expect(JSON.stringify(logged)).not.toContain(TOKEN);
-    // Whether one is asked for is no secret, and is not told in a field that would be hidden as one.
-    const listening = logged.find(({ event }) => event === 'http.listening');
-    expect(plainFields(listening?.fields ?? {})).toMatchObject({ auth: 'bearer' });
   });
 });
 

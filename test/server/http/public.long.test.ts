@@ -5,9 +5,10 @@ import { serializeClusterDefinition } from '../../../src/host/membership/definit
 import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
 import { Allowance } from '../../../src/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../../src/server/http/public/client-address.ts';
-import { serveHttp, servePublic } from '../../../src/server/serve.ts';
+import { servePublic } from '../../../src/server/serve.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../../src/verify.ts';
 import { TestCluster, until } from '../../kit/node.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 import { COMMANDS, listen, members, PAY, proofOf } from '../../kit/public-http.ts';
 import { ledger, newClient } from '../../kit/signing.ts';
 
@@ -212,7 +213,7 @@ test('size, key and address are limited, and nobody can use up the rate of anoth
   expect(Number(limited.headers.get('retry-after'))).toBeGreaterThan(1);
   expect((await ask('/', { headers: stranger() })).status).toBe(200);
 
-  const operator = await serveHttp(nodes[0], { listen: '127.0.0.1:0' });
+  const operator = await serveOpen(nodes[0], { listen: '127.0.0.1:0' });
   const metrics = await (await fetch(`http://${operator.address}/metrics`)).text();
   expect(metrics).toContain('quorumcast_public_limited_total{limit="address"} 1\n');
   expect(metrics).toContain('quorumcast_public_requests_total{status="413"} 3\n');

@@ -1,4 +1,5 @@
 // Signing in at real members over HTTP, and the operator's commands.
+
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -7,13 +8,14 @@ import { signInVariables } from '../../../src/cli/dev/sign-in.ts';
 import { examineSignIn } from '../../../src/cli/doctor/sign-in.ts';
 import { OwnMember } from '../../../src/client/sign-in/own-member.ts';
 import { createClient, generateKey } from '../../../src/client.ts';
-import { replicate, serveHttp, servePublic } from '../../../src/index.ts';
+import { replicate, servePublic } from '../../../src/index.ts';
 import { signInNonce } from '../../../src/proof/sign-in.ts';
 import { loadConfig } from '../../../src/server/config/load.ts';
 import { withUsers } from '../../../src/users.ts';
 import { quorumcast, temporaryFolder } from '../../kit/cli.ts';
 import { patientFetch } from '../../kit/client.ts';
 import { TestCluster } from '../../kit/node.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 import { until } from '../../kit/until.ts';
 import notes from '../../machine/users/notes.ts';
 import { startProvider } from './provider.ts';
@@ -31,7 +33,7 @@ async function startMember(provider) {
   const logged: unknown[] = [];
   const log = (...line) => logged.push(line);
   const logger = { debug: log, info: log, warn: log, error: log };
-  const operator = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const operator = await serveOpen(node, { listen: '127.0.0.1:0' });
   let files = 0;
   /** Opens another listener, which knows as little as a member that has restarted. */
   async function listen(secret = 'a'.repeat(64), more = {}) {
@@ -247,7 +249,7 @@ test('`dev` hands the settings of a file to a member unchanged, as variables', a
     sessionSeconds: '1h',
     maxAuthAgeSeconds: 60,
   };
-  writeFileSync(join(cwd, 'users.secret'), 'a'.repeat(64));
+  writeFileSync(join(cwd, 'users.secret'), 'a'.repeat(64), { mode: 0o600 });
   writeFileSync(join(cwd, 'sign-in.json'), JSON.stringify({ signIn }));
   const env = await signInVariables(cwd, { signIn: 'sign-in.json', public: true });
   const { config } = await loadConfig({ cwd: temporaryFolder(), env, flags: {} });

@@ -54,7 +54,7 @@ test('doctor mentions a secret that all can read, and a listener that allows no 
   );
   chmodSync(secretFile, 0o644);
   expect(await doctor()).toContainEqual(
-    expect.objectContaining({ level: 'warn', hint: `chmod 600 ${secretFile}` }),
+    expect.objectContaining({ level: 'fail', hint: expect.stringContaining(`chmod o-rwx ${secretFile}`) }),
   );
 });
 

@@ -18,7 +18,7 @@ test('a claim enters the record only if the rules ask for it and the operator sh
   const rules = withUsers({ clients: true, transact: () => null }, { claims: ['name', 'birthdate'] });
   const machine = await replicate(node, rules);
   const secretFile = join(temporaryFolder(), 'users.secret');
-  writeFileSync(secretFile, 'a'.repeat(64));
+  writeFileSync(secretFile, 'a'.repeat(64), { mode: 0o600 });
   const settings = { issuer: provider.issuer, audience: 'page', secretFile, roles: { '*': [] } };
   const registrar = await Registrar.open(
     { ...settings, shareClaims: ['name', 'locale'] },

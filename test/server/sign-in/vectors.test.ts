@@ -32,7 +32,7 @@ test.each([
   [{ subjectClaim: 'oid' }, 'Zoë "Z" 李', ZOE],
 ])('the settings %j give %s the id and the fingerprint of the vector', async (changed, subject, expected) => {
   const secretFile = join(temporaryFolder(), 'users.secret');
-  writeFileSync(secretFile, SECRET);
+  writeFileSync(secretFile, SECRET, { mode: 0o600 });
   const settings = { issuer: ISSUER, audience: 'page', secretFile, roles: { '*': [] }, ...changed };
   const { fingerprint, pseudonymOf } = await loadUserIds(checkSignIn(settings));
   expect({ fingerprint, pseudonym: pseudonymOf(subject) }).toEqual(expected);

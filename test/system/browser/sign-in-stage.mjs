@@ -79,7 +79,7 @@ export async function startStage() {
     async listen(signIn) {
       for (const node of nodes) {
         const secretFile = join(folder, `${node.name}.secret`);
-        writeFileSync(secretFile, randomBytes(32).toString('hex'));
+        writeFileSync(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
         const own = signIn[node.name] && { signIn: { audience: 'page', secretFile, ...signIn[node.name] } };
         const listener = await servePublic(node, {
           listen: '127.0.0.1:0',

@@ -204,15 +204,16 @@ describe('the example of tenders', () => {
 
     const cwd = temporaryFolder();
     const [, , member = '', ...replay] = audit;
-    const { id } = JSON.parse((await quorumcast(['users', '--json', '--http', member])).stdout);
-    expect((await quorumcast(['users', 'revoke', id, '--http', member])).stdout).toContain('ended 1 session');
+    const reach = ['--http', member, ...replay.slice(0, 2)];
+    const { id } = JSON.parse((await quorumcast(['users', '--json', ...reach])).stdout);
+    expect((await quorumcast(['users', 'revoke', id, ...reach])).stdout).toContain('ended 1 session');
     await shows(buyer, 'You are signed out');
     await signIn(buyer, 'Bea');
     await shows(buyer, 'acme has revoked this user');
     expect(addresses.filter((address) => address.includes('eyJ'))).toEqual([]);
 
     // The record is all that any member has. It shows the opened prices, but no document and no person.
-    const exported = await quorumcast(['record', 'export', 'record', '--http', member], { cwd });
+    const exported = await quorumcast(['record', 'export', 'record', ...reach], { cwd });
     expect(exported.code, exported.stderr).toBe(0);
     const record = readdirSync(join(cwd, 'record'), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())

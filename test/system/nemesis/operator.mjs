@@ -1,6 +1,8 @@
 // Members as processes of the command line, under load, and the verdict on their order.
+
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -19,10 +21,22 @@ const PLACES_MAX = 1_000_000;
 /** How long reading them may take. A slow machine has longer runs, and reads more slowly too. */
 const READ_ALL_MS = 300_000;
 
+/** All members of a run share one configured token, which every release takes. */
+const TOKEN = randomBytes(32).toString('hex');
+const BEARER = { authorization: `Bearer ${TOKEN}` };
+
+/** The environment of the members and commands in `dir`. @param {string} dir */
+function withToken(dir) {
+  const file = join(dir, 'token');
+  if (!existsSync(file)) writeFileSync(file, TOKEN, { mode: 0o600 });
+  return { ...process.env, QUORUMCAST_TOKEN_FILE: 'token' };
+}
+
 /** Runs a command in `dir`, and returns what it prints. @param {string} program @param {string} dir @param {readonly string[]} args */
 export async function command(program, dir, ...args) {
   const child = spawn(process.execPath, [program, ...args], {
     cwd: dir,
+    env: withToken(dir),
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: 2 * CALM_MS,
   });
@@ -76,6 +90,7 @@ export class Member {
     const more = ['--history', '--http', this.http, '--exit-with-parent'];
     this.#child = spawn(process.execPath, [program, 'run', ...files, ...more], {
       cwd: this.#dir,
+      env: withToken(this.#dir),
       stdio: ['ignore', 'ignore', log, 'ipc'],
     });
     closeSync(log);
@@ -100,7 +115,10 @@ export class Member {
   /** @param {string} path @returns {Promise<string | undefined>} undefined while it does not answer */
   async get(path, timeoutMs = 30_000) {
     try {
-      const answer = await fetch(`http://${this.http}${path}`, { signal: AbortSignal.timeout(timeoutMs) });
+      const answer = await fetch(`http://${this.http}${path}`, {
+        headers: BEARER,
+        signal: AbortSignal.timeout(timeoutMs),
+      });
       return answer.ok ? await answer.text() : undefined;
     } catch {
       return undefined;
@@ -115,7 +133,7 @@ export class Member {
 
   /** Hands it the next definition, as `cluster switch` does. @param {string} file */
   async give(file) {
-    const headers = { 'content-type': 'application/json' };
+    const headers = { ...BEARER, 'content-type': 'application/json' };
     const body = readFileSync(join(this.#dir, file), 'utf8');
     const signal = AbortSignal.timeout(20_000);
     await fetch(`http://${this.http}/v1/epochs`, { method: 'POST', headers, body, signal }).catch(
@@ -133,7 +151,7 @@ export class Member {
   async load(pauseMs = LOAD_MS) {
     for (let count = 1; !this.#resting; ) {
       const body = `${this.name} says ${count}`;
-      const headers = { 'content-type': 'text/plain', 'idempotency-key': body };
+      const headers = { ...BEARER, 'content-type': 'text/plain', 'idempotency-key': body };
       const signal = AbortSignal.timeout(20_000);
       const answer = await fetch(`http://${this.http}/v1/broadcasts`, {
         method: 'POST',

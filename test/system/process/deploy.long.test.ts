@@ -116,7 +116,7 @@ describe.runIf(CAN_CONTAIN)('a member starts, is healthy, delivers and stops on 
     const [container] = spec.containers;
     const pod = 'quorumcast-0';
     const files = await founded(pod, `${pod}.key`);
-    writeFileSync(join(files, 'token'), 'a-token-of-thirty-two-characters');
+    writeFileSync(join(files, 'token'), 'a-token-of-thirty-two-characters', { mode: 0o600 });
     // A secret belongs to root and to the group of the pod, which may read it whatever `defaultMode` says.
     const secretOf = (name: string): string => {
       const dir = volume(0, fsGroup, 0o2755);

@@ -20,7 +20,7 @@ describe.each(['windows', 'plug-n-play'])('with the system calls of %s', (system
     const args = ['--cluster', clusterFile, '--identity', members[0]?.keyFile ?? '', '--data-dir', 'data'];
     const ports = ['--listen', '127.0.0.1:0', '--http', '127.0.0.1:0'];
     const start = async (): Promise<{ member: Running; http: string }> => {
-      const member = begin(['run', '--json', ...args, ...ports], { cwd: dir, env });
+      const member = begin(['run', '--without-token', '--json', ...args, ...ports], { cwd: dir, env });
       onTestFinished(() => void member.child.kill('SIGKILL'));
       await until(`ready: ${member.output.stderr}`, () => member.output.stdout.includes('"ready"'));
       return { member, http: /"http":"(http:[^"]+)"/.exec(member.output.stdout)?.[1] ?? '' };

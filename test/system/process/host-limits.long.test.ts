@@ -13,7 +13,17 @@ test('a member under a limit on address space names that limit, and calls it no 
   const settings = ['--cluster', cluster, '--identity', identity, '--no-data-dir', '--listen', '127.0.0.1:0'];
   // Not every version of Node loads WebAssembly by itself, so a script allocates a memory later, as rules would.
   const allocate = 'data:text/javascript,setTimeout(() => new WebAssembly.Memory({ initial: 1 }), 20_000)';
-  const command = [process.execPath, '--import', allocate, MAIN, 'run', ...settings, '--http', '127.0.0.1:0'];
+  const command = [
+    process.execPath,
+    '--import',
+    allocate,
+    MAIN,
+    'run',
+    '--without-token',
+    ...settings,
+    '--http',
+    '127.0.0.1:0',
+  ];
   const { status, stderr } = spawnSync('sh', ['-c', 'ulimit -v 8000000; exec "$@"', 'sh', ...command], {
     encoding: 'utf8',
     timeout: 60_000,

@@ -6,6 +6,7 @@ import { serveHttp } from '../../../src/server/serve.ts';
 import { begin, jsonLines, quorumcast, until } from '../../kit/cli.ts';
 import { freePorts } from '../../kit/epochs.ts';
 import { TestCluster } from '../../kit/node.ts';
+import { bearerOf } from '../../kit/own-token.ts';
 
 const NAMES = ['p0', 'p1'];
 
@@ -60,7 +61,7 @@ test('a cluster takes up the order, raises a limit and lets past epochs go, as t
     (
       await fetch(`http://127.0.0.1:${ports[3]}/v1/broadcasts`, {
         method: 'POST',
-        headers: { 'content-type': 'application/octet-stream' },
+        headers: { ...bearerOf(join(cwd, 'data-p1')), 'content-type': 'application/octet-stream' },
         body: new Uint8Array(1_048_577),
       })
     ).ok;

@@ -93,7 +93,7 @@ async function organisations() {
       start(file) {
         const config = JSON.parse(readFileSync(own.configFile, 'utf8'));
         writeFileSync(own.configFile, JSON.stringify({ ...config, machines: [`../${file}`] }));
-        member.process = started(['run', '--retention', '8MiB'], own.dir);
+        member.process = started(['run', '--without-token', '--retention', '8MiB'], own.dir);
       },
       async end(signal) {
         member.process.child.kill(signal);

@@ -1,4 +1,5 @@
 // One test of each main job of a cluster, on members that are processes. The long tier has the faults and the variants.
+
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type ClusterFolder, makeClusterFolder } from '../../../src/cli/local/cluster-folder.ts';
@@ -6,6 +7,7 @@ import { ClusterProcesses } from '../../../src/cli/local/cluster-processes.ts';
 import { freePorts } from '../../../src/cli/member/ports.ts';
 import { createClient, generateKey } from '../../../src/client.ts';
 import { begin, jsonLines, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
+import { bearerOf } from '../../kit/own-token.ts';
 import { fileOf } from '../../kit/sandbox.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
@@ -96,7 +98,10 @@ test('a change of members: a quorum admits a fifth, which gets the state and tak
   for (const name of ['p1', 'p2']) await at(name, `cluster vote ${digest} ${keyOf(name)}`);
   await until('p4 has the state', async () => {
     expect(child.exitCode, output.stderr).toBeNull();
-    const response = await fetch(`http://127.0.0.1:${httpPort}/v1/machines/seats`).catch(() => undefined);
+    const headers = bearerOf(join(cwd, '.quorumcast'));
+    const response = await fetch(`http://127.0.0.1:${httpPort}/v1/machines/seats`, { headers }).catch(
+      () => undefined,
+    );
     return (await response?.json())?.ready === true;
   });
   await printed(`state submit 14 --http ${httpPort}`);

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
 import { begin, quorumcast, type Result, type Running, temporaryFolder } from '../../kit/cli.ts';
+import { bearerOf } from '../../kit/own-token.ts';
 
 const DEADLINE_MS = 180_000;
 
@@ -23,7 +24,7 @@ export interface Told {
 
 /**
  * Members as `quorumcast run` runs them, each a process, and commands as their operators type them. With `furnish`, `at` and `run` each
- * operator has a folder and settings, as in the guides. With `cli` and `start` one operator has all files in `dir`. Every process ends
+ * operator has a folder and settings, as in the guides. With `cli` and `start` one operator has all files in `dir`, and needs no token. Every process ends
  * with the test.
  */
 export class Operators {
@@ -34,6 +35,8 @@ export class Operators {
   readonly #ports = new Map<string, readonly number[]>();
   /** By member: all its processes, the latest one last. */
   readonly #lives = new Map<string, Running[]>();
+  /** By member: the data directory of its latest `run`. */
+  readonly #dataDirs = new Map<string, string>();
   readonly #callers = new Set<string>();
 
   constructor() {
@@ -98,7 +101,10 @@ export class Operators {
 
   /** Starts a member in its operator's own folder. Returns what it prints, as that grows. */
   run(name: string, command = 'run', filled: Filled = {}): Running['output'] {
-    return this.#begin(name, this.#words(name, command, filled), this.file(name));
+    const words = this.#words(name, command, filled);
+    const at = words.indexOf('--data-dir');
+    this.#dataDirs.set(name, at === -1 ? '.quorumcast' : words[at + 1]);
+    return this.#begin(name, words, this.file(name));
   }
 
   /** Types a command in `dir`, and returns its standard output. @throws Error with `stdout` if it fails */
@@ -117,7 +123,7 @@ export class Operators {
   ): Promise<void> {
     await this.#choosePorts(name);
     const args = ['--cluster', cluster, '--identity', key, '--data-dir', `data-${name}`, ...more];
-    this.#begin(name, ['run', ...args, '--http', this.#http(name)], this.dir);
+    this.#begin(name, ['run', ...args, '--http', this.#http(name), '--without-token'], this.dir);
   }
 
   /** Asks a member to end, and returns its exit code. */
@@ -151,9 +157,20 @@ export class Operators {
     expect(child.exitCode, `${name} has ended:\n${output.stderr.slice(-2_000)}`).toBeNull();
   }
 
+  /** The data directory of a member that `run` has started. */
+  dataDir(name: string): string {
+    return this.file(name, this.#dataDirs.get(name) ?? '.quorumcast');
+  }
+
+  /** Sends a request to a member, with its token. */
+  fetch(name: string, path: string, init: RequestInit = {}): Promise<Response> {
+    const headers = { ...bearerOf(this.dataDir(name)), ...init.headers };
+    return fetch(`${this.url(name)}${path}`, { ...init, headers });
+  }
+
   /** Undefined unless the member answers with success. */
   ask<Value>(name: string, path: string, init: RequestInit = {}): Promise<Value | undefined> {
-    return fetch(`${this.url(name)}${path}`, { ...init, signal: AbortSignal.timeout(60_000) })
+    return this.fetch(name, path, { ...init, signal: AbortSignal.timeout(60_000) })
       .then((answer) => (answer.ok ? (answer.json() as Promise<Value>) : undefined))
       .catch(() => undefined);
   }
@@ -180,7 +197,7 @@ export class Operators {
   /** Broadcasts the key as its own text. Returns the number of the message; undefined if the node is down, or did not answer. */
   async broadcast(name: string, key: string): Promise<number | undefined> {
     try {
-      const response = await fetch(`${this.url(name)}/v1/broadcasts`, {
+      const response = await this.fetch(name, '/v1/broadcasts', {
         method: 'POST',
         headers: { 'content-type': 'text/plain', 'idempotency-key': key },
         body: key,
@@ -215,7 +232,7 @@ export class Operators {
   async deliveries(name: string): Promise<readonly Told[]> {
     const all: Told[] = [];
     for (let after = 'start'; ; ) {
-      const response = await fetch(`${this.url(name)}/v1/deliveries?from=${after}&limit=1000`);
+      const response = await this.fetch(name, `/v1/deliveries?from=${after}&limit=1000`);
       const lines = (await response.text())
         .trim()
         .split('\n')

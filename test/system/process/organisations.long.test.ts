@@ -176,12 +176,14 @@ describe('the cluster works', () => {
   });
 
   test('status shows the view of each member', async () => {
-    const urls = NAMES.map(url);
-    await until('all see all', async () => (await run('acme', 'status', '--all', ...urls)).code === 0);
-    const { stdout } = await run('acme', 'status', '--all', ...urls, '--json');
-    expect(jsonLines(stdout)).toMatchObject(
-      NAMES.map((name) => ({ name, state: 'ready', margin: 1, peers: { up: 3, missing: [] } })),
-    );
+    for (const name of NAMES) {
+      const status = () => run(name, 'status', '--all', url(name), '--json');
+      await until('it sees all', async () => jsonLines((await status()).stdout)[0]?.peers?.up === 3);
+      expect(jsonLines((await status()).stdout)).toMatchObject([
+        { name, state: 'ready', margin: 1, peers: { up: 3, missing: [] } },
+      ]);
+    }
+    expect((await run('acme', 'status', '--http', url('globex'))).stderr).toContain('ERR_FORBIDDEN');
   });
 
   test('a signal closes a node cleanly, and the others report it as missing', async () => {
@@ -256,12 +258,12 @@ describe('mistakes of an organisation', () => {
     }
   });
 
-  test('a busy HTTP port is reported with the member that uses it and a free port', async () => {
+  test('a busy HTTP port is reported with the process that uses it and a free port', async () => {
     const taken = url('acme').slice('http://'.length);
     const { code, stderr } = await run('umbrella', 'run', '--http', taken);
     expect(code).toBe(1);
     expect(stderr).toContain(
-      `ERR_ADDRESS_IN_USE  ${taken} is in use by member acme; it comes from --http (http.listen)`,
+      `ERR_ADDRESS_IN_USE  ${taken} is in use by process ${running.get('acme').pid} (node); it comes from --http (http.listen)`,
     );
     expect(stderr).toMatch(/end the other program, or choose another address: --http 127\.0\.0\.1:\d+\n/);
     // Nobody is led to run a member twice.

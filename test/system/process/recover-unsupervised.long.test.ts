@@ -92,7 +92,7 @@ test('a cluster goes on from a backup and a survivor without a supervisor', asyn
   await done(pay(2), http[0]);
   await done(pay(4), http[1]);
   expect(await done('state get balance p2 --sync', http[3])).toMatch(/\b107\b/);
-  const status = async () => (await fetch(`http://127.0.0.1:${http[3]}/v1/status`)).json();
+  const status = async () => jsonLines((await typed('status --json', http[3])).stdout)[0];
   await until(async () => (await status()).record?.missing === 0);
   await done('backup backup --timeout 60s', http[3]);
   await done('backup verify backup --cluster recovered.json');

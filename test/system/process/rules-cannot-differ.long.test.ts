@@ -55,7 +55,7 @@ test('odd URLs and dates, a logger, a cycle and deep nesting leave all members r
     httpPorts: ports.slice(4),
     rules: { state: bundledFileOf(RULES) },
   });
-  const start = (i: number) => begin(['run'], { cwd: members[i].dir, ...SETUPS[i] });
+  const start = (i: number) => begin(['run', '--without-token'], { cwd: members[i].dir, ...SETUPS[i] });
   begun.push(...SETUPS.map((_, i) => start(i)));
   const ask = async (i: number, path: string, body?: unknown) => {
     const init = body && {

@@ -15,6 +15,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
 import { MAIN, quorumcast, temporaryFolder } from '../../kit/cli.ts';
+import { bearerOf } from '../../kit/own-token.ts';
 
 /** File modes do not bind root, so under root the members belong to nobody. */
 const USER = process.getuid() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
@@ -142,7 +143,9 @@ export class Services {
 
   /** Undefined if nothing answers. */
   get(name: string, path: string): Promise<Record<string, unknown> | undefined> {
-    return fetch(`http://127.0.0.1:${this.#hosts.get(name).ports[1]}${path}`)
+    return fetch(`http://127.0.0.1:${this.#hosts.get(name).ports[1]}${path}`, {
+      headers: bearerOf(this.path(name, 'data')),
+    })
       .then(
         async (response) => ({ ...(await response.json()), httpStatus: response.status }),
         () => undefined,

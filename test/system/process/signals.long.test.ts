@@ -15,9 +15,12 @@ async function busyMember(execArgv: readonly string[] = []): Promise<Running> {
     '--data-dir',
     join(dir, 'data'),
   ];
-  const member = begin(['run', '--json', ...args, '--listen', '127.0.0.1:0', '--http', '127.0.0.1:0'], {
-    execArgv,
-  });
+  const member = begin(
+    ['run', '--without-token', '--json', ...args, '--listen', '127.0.0.1:0', '--http', '127.0.0.1:0'],
+    {
+      execArgv,
+    },
+  );
   onTestFinished(() => void member.child.kill('SIGKILL'));
   await until('it listens', () => member.output.stdout.includes('"listening"'));
   const http = /"http":"(http:[^"]+)"/.exec(member.output.stdout)?.[1] ?? '';

@@ -211,7 +211,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
     members.pass('recovered.json', name, ALL);
   }
   for (const name of ALL) {
-    const run = `run --cluster recovered.json --identity new/${name}.key --data-dir new/data-${name}`;
+    const run = `run --cluster recovered.json --identity new/${name}.key --data-dir data-${name}`;
     members.run(name, name === 'p1' ? `${run} --from-backup backup` : run);
   }
   await allIn(members, 5, ALL);

@@ -26,7 +26,7 @@ test('changes by votes work without a supervisor, each typed in the folder of it
     if (program === 'mv') return renameSync(here.file(name, from), here.file(name, to));
     return here.at(name, command, filled, code);
   };
-  const ask = (name: string, path: string, init = undefined) => fetch(`${here.url(name)}${path}`, init);
+  const ask = (name: string, path: string, init = undefined) => here.fetch(name, path, init);
   const inForce = async (digest: string, names: readonly string[]) => {
     const short = digest.length === 64 ? shortDigest(Buffer.from(digest, 'hex')) : digest;
     for (const name of names) {

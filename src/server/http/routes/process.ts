@@ -64,6 +64,8 @@ export const metricsText = route({
   path: '/metrics',
   operationId: 'getMetrics',
   summary: 'Metrics in the text format of Prometheus',
+  description: 'Needs the token only if the operator has configured one.',
+  openUnderOwnToken: true,
   answers: { 200: { description: 'All metrics', content: { 'text/plain': 'text' } } },
   handle: async ({ api: { metrics } }) => {
     return new Response(await metrics.text(), { headers: { 'Content-Type': metrics.contentType } });

@@ -82,7 +82,7 @@ await alone('shared', 'dan', 'cluster.json', async (node) => {
   cpSync(at('shared/abe'), at('shared/abe-run'), { recursive: true });
   const flags = '--cluster next.json --identity abe.key --data-dir abe-run --history --history-for none --retention all --http 127.0.0.1:24809';
   const { stop } = await background(['run', ...flags.split(' ')], 'listening', { cwd: at('shared') });
-  const { code, json } = await cli('tail --ordered --last 2 --http 24809 --json'.split(' '));
+  const { code, json } = await cli('tail --ordered --last 2 --http 24809 --json'.split(' '), { cwd: at('shared') });
   say('abe by the command line', [code, json.map(({ index, text }) => [index, text]), await stop()]);
 }
 

@@ -9,7 +9,7 @@ const facts = jsonOf('main/facts.json');
 const dir = copyOf('main', 'main');
 const start = (name, cluster = 'cluster.json') => createNode({ cluster: `${dir}/${cluster}`, identity: `${dir}/${name}.key`, dataDir: `${dir}/${name}` });
 const file = (name) => readFileSync(stored(`built/${name}.rules`));
-const get = (url) => fetch(url, { headers: { connection: 'close' } });
+const get = (url, more) => fetch(url, { headers: { ...more, connection: 'close' } });
 async function open(node, name = 'shop') {
   const machine = await openMachine(node, name);
   await running([machine]);
@@ -33,7 +33,7 @@ say('anna alone, deliveries of all epochs', await textsBefore(anna.deliveries({ 
 say('anna alone, results of supplied globals', (await open(anna, 'globals')).list().map(({ key }) => key[1]));
 
 const [cleo, erik] = await Promise.all([start('cleo'), start('erik', 'erik.json')]);
-await serveHttp(anna, { listen: '127.0.0.1:26810' });
+const { token } = await serveHttp(anna, { listen: '127.0.0.1:26810' });
 const waiting = await until('the stored change waits', () => anna.status().peers.up === 2 && anna.status().waitingChange?.waitsFor.length === 2 && anna.status().waitingChange);
 say('the carried change', [waiting.epoch, [...waiting.waitsFor].sort(), anna.status().blockedBy ?? null]);
 has('waitingChange', waiting);
@@ -80,7 +80,7 @@ await cleo.close({ timeoutMs: 100 });
 await ends('rules for an earlier stateVersion', () => anna.propose({ rules: { shop: file('shop-1') } }));
 async function propose(name) {
   const { digest } = await anna.propose({ rules: { shop: file(name) } });
-  say(`effects of ${name}`, only((await (await get(`http://127.0.0.1:26810/v1/proposals/${digest}/effects`)).json()).effects, 'machine kind makesPublic'));
+  say(`effects of ${name}`, only((await (await get(`http://127.0.0.1:26810/v1/proposals/${digest}/effects`, { authorization: `Bearer ${token}` })).json()).effects, 'machine kind makesPublic'));
   return digest;
 }
 await propose('shop-2');

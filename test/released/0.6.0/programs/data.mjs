@@ -4,7 +4,7 @@ import { createNode, loadCard, openMachine, replicate, servePublic } from 'quoru
 import { createClient, generateKey } from 'quorumcast/client';
 import stamps from '../data/rules/stamps.mjs';
 import { lineOf, stateOf, summaryOf, upTo } from '../data/views.mjs';
-import { atVersion, background, command, copyOf, get, inEpoch, jsonOf, only, PATIENT, running, say, statusAt, textOf, until } from './kit.mjs';
+import { atVersion, background, command, copyOf, inEpoch, jsonOf, only, PATIENT, running, say, statusAt, textOf, until } from './kit.mjs';
 
 const facts = jsonOf('main/facts.json');
 const dir = copyOf('main', 'main');
@@ -49,7 +49,8 @@ await servePublic(ben, { listen: '127.0.0.1:26912' });
 // Both services vote, with the keys in their folders. The file of this release still has the `migrate` that has run.
 const { digest } = await anna.propose({ rules: { seats: readFileSync(`${dir}/seats-4.rules`) }, urls: new Map([['anna', null], ['ben', 'http://localhost:26912']]) });
 await Promise.all(Object.entries({ cleo: CLEO, dan: DAN }).map(async ([name, port]) => {
-  await until(`${name} knows the proposal`, async () => (await (await get(port, 'v1/proposals')).text()).includes(digest));
+  const headers = { connection: 'close', authorization: `Bearer ${readFileSync(`${dir}/${name}/data/http/token`, 'utf8').trim()}` };
+  await until(`${name} knows the proposal`, async () => (await (await fetch(`http://127.0.0.1:${port}/v1/proposals`, { headers })).text()).includes(digest));
   await command(`${name} votes`, `cluster vote ${digest}`, at(name));
 }));
 await inEpoch([anna, ben], 7);

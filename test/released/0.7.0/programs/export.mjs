@@ -12,7 +12,7 @@ has('a coded reason', cleo.status().codedReasons.map(({ code, text }) => ({ code
 
 async function run(label, peers) {
   await until('the peers are connected', () => cleo.status().peers.up === peers);
-  const { code, json } = await cli(['record', 'export', `${dir}/copy`, '--http', '26969', '--json']);
+  const { code, json } = await cli(['record', 'export', `${dir}/copy`, '--http', '26969', '--json'], { env: { QUORUMCAST_DATA_DIR: `${dir}/cleo` } });
   const payloads = readdirSync(`${dir}/copy/payloads/000.p`).map((name) => readFileSync(`${dir}/copy/payloads/000.p/${name}`, 'latin1')).join();
   const epochs = [1, 2, 3].filter((epoch) => payloads.includes(`in epoch ${epoch}`));
   say(label, { code, unanswered: json.at(-1).unanswered ?? [], epochs, asksAgain: existsSync(`${dir}/copy/unanswered.json`) });
