@@ -47,7 +47,7 @@ import type { Endpoint, HttpError } from './requests/endpoint.ts';
 import { within } from './requests/pause.ts';
 import { SigningQueue } from './signing-queue.ts';
 import { claimed, foreign, Miss, posting, type Source } from './source.ts';
-import { Trust } from './trust.ts';
+import { ANY_EPOCH, Trust } from './trust.ts';
 import type {
   CallOptions,
   Client,
@@ -227,7 +227,7 @@ class VerifyingClient implements Client {
       const answer = await this.#lists.post(source, json);
       const claim = { ...claimOf(answer), ...eventsOf(answer) };
       const check = (crypto: ProofCrypto): VerifiedOutcome =>
-        verifyOutcomeWith(crypto, answer.receipt, { ...signed, ...claim, epochs, machine });
+        verifyOutcomeWith(crypto, answer.receipt, { ...signed, ...claim, epochs, machine, ...ANY_EPOCH });
       const proven = await trust.verify(source, check, epochOf);
       recency.requireNotBefore(proven, 0);
       const { index, epoch, signers } = proven;
@@ -330,7 +330,7 @@ class VerifyingClient implements Client {
       if (typeof answer.receipt !== 'string') throw foreign('it has no receipt');
       const claim = { ...asked, command: claimed(answer.command), ...claimOf(answer), ...eventsOf(answer) };
       const check = (crypto: ProofCrypto): VerifiedOutcome =>
-        verifyOutcomeWith(crypto, answer.receipt, { ...claim, epochs, machine });
+        verifyOutcomeWith(crypto, answer.receipt, { ...claim, epochs, machine, ...ANY_EPOCH });
       const proven = await trust.verify(source, check, epochOf);
       recency.requireNotBefore(proven, 0);
       const { log, index, epoch, signers, signed: { expires = 0, version = 0 } = {} } = proven;

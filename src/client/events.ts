@@ -13,7 +13,7 @@ import type { Recency } from './recency.ts';
 import { type Endpoint, HttpError } from './requests/endpoint.ts';
 import { pause } from './requests/pause.ts';
 import { foreign, Miss, missOf, type Source } from './source.ts';
-import type { Trust } from './trust.ts';
+import { ANY_EPOCH, type Trust } from './trust.ts';
 
 /**
  * How long a long poll for events waits at a member. It applies when no member has sent a hint (an unverified notice
@@ -206,7 +206,7 @@ export class EventReader {
     if (!Array.isArray(answer['events'])) throw foreign('it has no events');
     if (answer['events'].length === 0 && answer['receipt'] === undefined) return undefined;
     const check = (crypto: ProofCrypto): VerifiedEvents =>
-      verifyEventsWith(crypto, { ...answer, topic } as ProvenEvents, { epochs, machine });
+      verifyEventsWith(crypto, { ...answer, topic } as ProvenEvents, { epochs, machine, ...ANY_EPOCH });
     const page = await trust.verify(source, check, ({ epoch }) => epoch);
     recency.requireNotBefore(page, 0);
     const continues = from === 'start' ? numberIn(page.after) < page.first : page.after === from;

@@ -8,7 +8,7 @@ import type { Memory } from './memory.ts';
 import type { Settings } from './options.ts';
 import { SharedTask } from './shared-task.ts';
 import { Miss, type Source } from './source.ts';
-import type { Trust } from './trust.ts';
+import { ANY_EPOCH, type Trust } from './trust.ts';
 
 /**
  * How long the latest seal is cached, so that most calls need only one request.
@@ -174,7 +174,7 @@ export class Recency {
     const sealOf = async (source: Source, time = 0): Promise<VerifiedSeal> => {
       const { receipt } = await source.proven(`/v1/machines/${machine}/seal`, { index, time });
       const check = (crypto: ProofCrypto): VerifiedSeal =>
-        verifySealWith(crypto, receipt, { epochs, machine });
+        verifySealWith(crypto, receipt, { epochs, machine, ...ANY_EPOCH });
       const seal = await trust.verify(source, check, ({ epoch }) => epoch);
       this.requireNotBefore(seal, index);
       if (seal.now < time) throw new Miss('stale', 'its agreed time is not advancing');

@@ -14,6 +14,9 @@ import { pause } from './requests/pause.ts';
 import { SharedTask } from './shared-task.ts';
 import { Miss, type Source } from './source.ts';
 
+/** For the checks that `verify` runs. It demands the newest epoch itself, and takes an older one for a lagging member, not a lie. */
+export const ANY_EPOCH = { refuseRetired: false } as const;
+
 /**
  * How often all members are asked for later epochs. Signatures alone do not reveal a new epoch that keeps a quorum of
  * the old keys.

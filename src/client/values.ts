@@ -9,7 +9,7 @@ import type { Members } from './members.ts';
 import type { Settings } from './options.ts';
 import type { Recency } from './recency.ts';
 import { claimed, type Source } from './source.ts';
-import type { Trust } from './trust.ts';
+import { ANY_EPOCH, type Trust } from './trust.ts';
 import type { ReadValue } from './types.ts';
 
 interface Parts {
@@ -43,8 +43,12 @@ export async function readValue(
     // The proof is checked against the requested key, not against a key in the answer.
     const check = (crypto: ProofCrypto): VerifiedSeal =>
       isUnproven
-        ? verifySealWith(crypto, answer.receipt, { epochs, machine })
-        : verifyValueWith(crypto, { key, value, proof, receipt: answer.receipt }, { epochs, machine });
+        ? verifySealWith(crypto, answer.receipt, { epochs, machine, ...ANY_EPOCH })
+        : verifyValueWith(
+            crypto,
+            { key, value, proof, receipt: answer.receipt },
+            { epochs, machine, ...ANY_EPOCH },
+          );
     const seal = await trust.verify(source, check, ({ epoch }) => epoch);
     recency.requireRecent(seal, least);
     const { index, now, epoch, signers } = seal;

@@ -28,6 +28,7 @@ export async function auditReceiptWith(
   const epochs = await allEpochs(crypto, options);
   const verified = verifyReceiptWith(crypto, receipt, {
     epochs,
+    refuseRetired: false,
     ...('payload' in options && { payload: options.payload }),
   });
   if (verified.isRetired === true) await requireInRecord(crypto, receipt, epochs, options.fetch);

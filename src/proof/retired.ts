@@ -28,7 +28,7 @@ export function restsOnRetiredKeys({ epoch, signers }: Signing, known: VerifiedE
 /**
  * Returns `{ isRetired: true }` if the signatures rely on retired keys, otherwise `{}`. Meant to be spread into a
  * result.
- * @throws ProofError if the caller refuses retired keys
+ * @throws ProofError unless the caller accepts retired keys
  */
 export function retiredMark(
   signing: Signing,
@@ -36,7 +36,7 @@ export function retiredMark(
   { refuseRetired }: { readonly refuseRetired?: boolean | undefined },
 ): { readonly isRetired?: true } {
   if (!restsOnRetiredKeys(signing, known)) return {};
-  if (refuseRetired !== true) return { isRetired: true };
+  if (!(refuseRetired ?? true)) return { isRetired: true };
   throw new ProofError(
     'retired',
     `the keys of epoch ${signing.epoch.number} that signed this are retired in epoch ${newestEpoch(known).number}, and whoever has them now can sign anything`,

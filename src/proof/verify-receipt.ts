@@ -35,8 +35,8 @@ export interface Trust {
    */
   readonly policy?: TextInput;
   /**
-   * Whether to reject a proof that relies on keys which `epochs` shows to be retired. Default: false, and the result
-   * has `isRetired`.
+   * Whether to reject a proof that relies on keys which `epochs` shows to be retired. Default: true. With false the
+   * result has `isRetired` instead, and only another source can tell whether it is forged.
    */
   readonly refuseRetired?: boolean;
 }

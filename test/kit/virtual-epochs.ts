@@ -190,7 +190,7 @@ export class VirtualEpochs extends VirtualCluster {
       definitions: chain.map(({ definition }) => serializeClusterDefinition(definition)),
       handovers: chain.flatMap(({ handover }) => handover ?? []),
     });
-    return verifyReceipt(text, { epochs });
+    return verifyReceipt(text, { epochs, refuseRetired: false });
   }
 
   /** Whether a member has all definitions, and all handovers that lead to an epoch with a record. */

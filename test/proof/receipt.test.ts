@@ -192,7 +192,7 @@ describe('across epochs', () => {
     followEpochs({ digest: toHex(trusted.digest), definitions: definitions.map(textOf), handovers });
   const epochs = follow([second, first], [handover]);
   const at = (definition, size, sample = record) =>
-    judged(sample.receipt(5, sample.checkpoint(definition, size)), { epochs });
+    judged(sample.receipt(5, sample.checkpoint(definition, size)), { epochs, refuseRetired: false });
 
   test('the keys of each epoch count for its part of the record alone', () => {
     expect([19, 20, 21].map((size) => at(first, size))).toEqual(['accepted', 'accepted', 'beyond-epoch']);

@@ -37,7 +37,8 @@ const handovers = [
 const all = [first, second, third, fourth];
 const follow = ({ digest }, definitions = all, ends = handovers) =>
   followEpochs({ digest, definitions: definitions.map(textOf), handovers: ends });
-const verify = (receipt, trust) => verifyReceiptWith(nativeCrypto, receipt, trust);
+const verify = (receipt, trust) =>
+  verifyReceiptWith(nativeCrypto, receipt, { refuseRetired: false, ...trust });
 const exported = fetchFrom(present.files(present.checkpoint(fourth), all, handovers));
 const audit = (definition, last) =>
   auditWith(nativeCrypto, { fetch: exported, digest: definition.digest, last });

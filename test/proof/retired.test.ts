@@ -44,11 +44,13 @@ describe('a receipt of retired keys', () => {
     }
   });
 
-  test('is marked, or refused on demand, by a verifier that has no tiles', async () => {
+  test('is refused, or marked on demand, by a verifier that has no tiles', async () => {
     const { epochs } = await audited(files);
     const check = (receipt, refuseRetired) =>
       verifyReceiptWith(nativeCrypto, receipt, { epochs, refuseRetired });
-    expect(check(old(invented, 9)).isRetired).toBe(true);
+    expect(check(old(invented, 9), false).isRetired).toBe(true);
+    expect(verdict(() => verifyReceiptWith(nativeCrypto, old(invented, 9), { epochs }))).toBe('retired');
+    expect(verdict(() => check(old(invented, 9), undefined))).toBe('retired');
     expect(verdict(() => check(old(invented, 9), true))).toBe('retired');
     expect(check(record.receipt(0, record.checkpoint(second)), true)).not.toHaveProperty('isRetired');
   });
@@ -68,7 +70,7 @@ test.each([4, 5, 6, 7, 10])('of %i members, f keys in force do not make up for r
       [record.handover(after, 7, namesOf(after))],
     );
     const epochs = await allEpochs(nativeCrypto, { fetch: fetchFrom(source), digest: before.digest });
-    return verifyReceiptWith(nativeCrypto, receipt, { epochs }).isRetired;
+    return verifyReceiptWith(nativeCrypto, receipt, { epochs, refuseRetired: false }).isRetired;
   };
   expect([await isRetired(f), await isRetired(n - quorums.approve + 1)]).toEqual([true, undefined]);
 });

@@ -169,6 +169,7 @@ function sealIn(
       epochs,
       machine,
       beginning: base,
+      refuseRetired: false,
     });
     return { leaf: parseReceipt(receipt).leaf, isRetired };
   } catch (error) {

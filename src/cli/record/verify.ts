@@ -68,7 +68,13 @@ export async function verifyFile(
     const file = parseProofFile(given);
     if (kinds?.includes(file.kind) === false) throw otherKind(file);
     const trusted = 'policy' in trust ? { policy: trust.policy } : { epochs: trust.epochs };
-    const verified = verifyProofFile(nativeCrypto, file, { ...trusted, machine, beginning, payload });
+    const verified = verifyProofFile(nativeCrypto, file, {
+      ...trusted,
+      machine,
+      beginning,
+      payload,
+      refuseRetired: false,
+    });
     const sourced = fetch && trust.epochs && { file, verified, epochs: trust.epochs, fetch };
     const isConfirmed =
       sourced && verified.facts.isRetired === true ? await confirm(cli, options, sourced) : undefined;

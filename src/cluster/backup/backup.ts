@@ -291,7 +291,11 @@ export function checkState(state: ListedState, epochs: VerifiedEpochs): BackupSt
   const edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));
   if (edge === undefined || firstOutcome > log.size) throw wrong('has no valid outcome log');
   if (receipt === undefined) return { ...state, edge, isCertified: false };
-  const { beginning, isRetired } = verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
+  const { beginning, isRetired } = verifyOutcomeEntry(nativeCrypto, receipt, {
+    epochs,
+    machine,
+    refuseRetired: false,
+  });
   const { entry, leaf, proof, checkpoint } = parseReceipt(receipt);
   const root = fromHex(state.root) as Uint8Array;
   if (seal === undefined || !bytesEqual(entry, encodeSealEntry({ index, root, ...seal })))

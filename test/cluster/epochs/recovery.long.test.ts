@@ -84,7 +84,13 @@ test('all goes on from one backup, through a later epoch with a new member, and 
 
   const epochs = await epochsAt(next, 'p3');
   const outcomeOf = (paid, amount) =>
-    verifyOutcome(paid.receipt, { epochs, machine: 'state', command: { to: 'ann', amount }, result: amount });
+    verifyOutcome(paid.receipt, {
+      epochs,
+      refuseRetired: false,
+      machine: 'state',
+      command: { to: 'ann', amount },
+      result: amount,
+    });
   for (const [amount, key, repeated] of [
     [1, 'first', true],
     [10, 'replayed', true],
@@ -93,7 +99,10 @@ test('all goes on from one backup, through a later epoch with a new member, and 
     expect(outcomeOf(await next.pay('p1', 'ann', amount, key), amount)).toMatchObject({ repeated, epoch: 3 });
   expect(outcomeOf(first, 1)).toMatchObject({ breaks: [{ epoch: 3, index: result.index }] });
   expect(verdict(() => outcomeOf(dropped, 1_000))).toBe('beyond-epoch');
-  expect(verifyReceipt(receipt, { epochs })).toMatchObject({ index: first.index, epoch: 2 });
+  expect(verifyReceipt(receipt, { epochs, refuseRetired: false })).toMatchObject({
+    index: first.index,
+    epoch: 2,
+  });
   await expect(epochsAt(next, 'p3', old.cluster)).rejects.toMatchObject({ reason: 'recovered' });
   expect(await next.settle(next.node('p3').recorded(1, { limit: 1 }))).toHaveLength(1);
 
@@ -114,7 +123,9 @@ test('all goes on from one backup, through a later epoch with a new member, and 
   again.next.resume();
   await again.next.running();
   expect(await again.next.balances('ann', ['p4'])).toEqual([1_111]);
-  expect(verifyReceipt(receipt, { epochs: await epochsAt(again.next, 'p4') }).breaks).toHaveLength(2);
+  expect(
+    verifyReceipt(receipt, { epochs: await epochsAt(again.next, 'p4'), refuseRetired: false }).breaks,
+  ).toHaveLength(2);
   // Whoever trusts only the time before cannot be given a recovery inside a backup.
   const cards = again.next.names.map((name) => again.next.card(name));
   await expect(recoverCluster(old.cluster, { backups: [later], cards })).rejects.toMatchObject({

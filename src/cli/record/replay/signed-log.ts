@@ -51,7 +51,11 @@ export class SignedLog {
 
   /** @throws ProofError unless a quorum has signed the receipt for this machine */
   static async open(claimed: ClaimedLog, machine: string, epochs: VerifiedEpochs): Promise<SignedLog> {
-    const { entry, ...vouched } = verifyOutcomeEntry(nativeCrypto, claimed.receipt, { epochs, machine });
+    const { entry, ...vouched } = verifyOutcomeEntry(nativeCrypto, claimed.receipt, {
+      epochs,
+      machine,
+      refuseRetired: false,
+    });
     if (entry.kind !== 'seal')
       throw new ProofError('malformed', 'the receipt is for a command, not for a state');
     const log = new SignedLog(claimed, vouched);

@@ -375,7 +375,7 @@ class EpochsRun {
         definitions: chain.map(({ definition }) => serializeClusterDefinition(definition)),
         handovers: chain.flatMap(({ handover }) => handover ?? []),
       });
-      for (const text of [first, last.text]) verifyReceipt(text, { epochs });
+      for (const text of [first, last.text]) verifyReceipt(text, { epochs, refuseRetired: false });
       this.#world.auditor.note('receipts verified');
     } catch (error) {
       this.#world.auditor.report(`proofs: a receipt is refused: ${reasonOf(error)}`);

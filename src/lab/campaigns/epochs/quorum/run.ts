@@ -494,7 +494,7 @@ class QuorumRun {
         definitions: chain.map(({ definition }) => serializeClusterDefinition(definition)),
         handovers: chain.flatMap(({ handover }) => handover ?? []),
       });
-      for (const text of [first, last.text]) verifyReceipt(text, { epochs });
+      for (const text of [first, last.text]) verifyReceipt(text, { epochs, refuseRetired: false });
       auditor.note('receipts verified');
     } catch (error) {
       auditor.report(`proofs: a receipt is refused by the chain of ${name}: ${reasonOf(error)}`);
