@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
+import { readAuditState, writeAuditState } from '../../src/cli/record/audit-state.ts';
 import { encodePayloads } from '../../src/proof/layout.ts';
 import { begin, jsonLines, quorumcast, temporaryFolder, until } from '../kit/cli.ts';
 import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf, writeFiles } from '../kit/proof.ts';
@@ -106,7 +107,7 @@ describe('record audit', () => {
     const { cwd, json } = desk();
     const audit = (files) => json('record', 'audit', writeFiles(temporaryFolder(), files));
     expect((await json('record', 'audit', 'mistyped')).complaint).toContain('there is no record');
-    expect(await audit(upTo(100))).toMatchObject({ exit: 0, size: 100, payloads: 100, isFirstUse: false });
+    expect(await audit(upTo(100))).toMatchObject({ exit: 0, size: 100, payloads: 100 });
     expect(await audit(upTo(200))).toMatchObject({ exit: 0, entries: 200, extends: 100 });
     expect(await audit(upTo(150))).toMatchObject({ exit: 1, reason: 'rolled-back' });
     const fork = await audit(upTo(300, forked, ['globex', 'initech', 'umbrella']));
@@ -128,18 +129,35 @@ describe('record audit', () => {
     expect(await audit(whole)).toMatchObject({ exit: 78 });
   });
 
-  test('without a definition says that it trusts the source, and then holds it to that', async () => {
-    const { cwd, text, json } = desk();
+  test('needs a definition the first time, and then holds the source to it', async () => {
+    const { cwd, json } = desk();
     rmSync(join(cwd, 'cluster.json'));
-    expect((await text('record', 'audit', writeFiles(temporaryFolder(), whole))).stderr).toContain(
-      first.shortDigest,
-    );
+    const source = writeFiles(temporaryFolder(), whole);
+    expect(await json('record', 'audit', source)).toMatchObject({ exit: 64, code: 'ERR_USAGE' });
+    const trusted = toHex(first.digest);
+    expect(await json('record', 'audit', source, '--digest', trusted)).toMatchObject({ exit: 0 });
+    expect(await json('record', 'audit', source)).toMatchObject({ exit: 0, trusted });
     const other = firstEpoch({ name: 'other' });
     const swapped = writeFiles(temporaryFolder(), record.files(record.checkpoint(other), [other]));
     expect(await json('record', 'audit', swapped)).toMatchObject({ exit: 1, reason: 'other-record' });
     expect(
       await json('record', 'audit', swapped, '--digest', toHex(other.digest), '--state', 'other'),
     ).toMatchObject({ exit: 0 });
+  });
+
+  test('goes on with an audit that 0.13.0 began at first use, once it is given the definition', async () => {
+    const { cwd, json } = desk();
+    const source = writeFiles(temporaryFolder(), whole);
+    await json('record', 'audit', source);
+    rmSync(join(cwd, 'cluster.json'));
+    const path = join(cwd, 'record-audit.json');
+    const unfinished = { source, payloads: true, next: 256, isFirstUse: true };
+    await writeAuditState(path, { ...(await readAuditState(path)), unfinished });
+    expect(await json('record', 'audit', source)).toMatchObject({ exit: 64 });
+    expect(await json('record', 'audit', source, '--digest', toHex(first.digest))).toMatchObject({
+      exit: 0,
+      resumedAt: 256,
+    });
   });
 
   test('reads a web server or a member, and gives neither a token that was not meant for it', async () => {

@@ -1,12 +1,9 @@
 import { basename } from 'node:path';
-import { toHex } from '../../base/bytes.ts';
-import { shortDigest } from '../../host/membership/definition/definition.ts';
 import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import {
   type AuditOptions,
   type AuditReport,
   auditRecord,
-  firstDefinition,
   type OpenRecord,
   openRecord,
 } from '../../proof/audit.ts';
@@ -48,6 +45,13 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
   const fetch = await openSource(cli, given, options, signal);
   const source = isUrl(given) ? given : pathFrom(cli.cwd, given);
   let state = await readAuditState(statePath);
+  // An unfinished audit of 0.13.0 may say that it took its definition from the source.
+  const trusted = named?.digest ?? (state?.unfinished?.isFirstUse === true ? undefined : state?.trusted);
+  if (trusted === undefined)
+    throw usage(
+      'no cluster is specified to audit this record against',
+      'name the definition with --cluster, or its digest with --digest. Get it from the members, and not from this source',
+    );
   let onlyNew = false;
   const replay =
     options.replay === true
@@ -66,9 +70,6 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
   return runPasses(cli, { follow: options.follow === true, signal, after: replay && after }, async (show) => {
     const before = state;
     const { seen: last, unfinished } = before ?? {};
-    const known = named?.digest ?? before?.trusted;
-    const isFirstUse = known === undefined || (named === undefined && unfinished?.isFirstUse === true);
-    const trusted = known ?? toHex((await firstDefinition(nativeCrypto, fetch)).digest);
     const from =
       unfinished?.source === source && unfinished.payloads === payloads ? unfinished.next : undefined;
     let saving: Promise<unknown> = Promise.resolve();
@@ -85,7 +86,7 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
       ...{ fetch, last, from, onlyNew, payloads, signal },
       onProgress: ({ next, seen, ...progress }) => {
         show(progress);
-        state = { trusted, seen, unfinished: { source, payloads, next, isFirstUse } };
+        state = { trusted, seen, unfinished: { source, payloads, next } };
         if (performance.now() - savedMs > SAVE_MS) void save().catch(() => undefined);
       },
     };
@@ -108,12 +109,11 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
     if (!isNews) return undefined;
     unreplayed = record;
     await save();
-    if (isFirstUse) cli.terminal.warn(firstUseWarning(trusted));
     const extended = last && parseCheckpoint(last.checkpoint).size;
     const { epochs: _epochs, seen: _seen, ...facts } = report;
     return {
-      json: { event: 'audited', ...facts, extends: extended, resumedAt: from, trusted, isFirstUse },
-      text: inWords(report, { extended, from }, options),
+      json: { event: 'audited', ...facts, extends: extended, resumedAt: from, trusted },
+      text: inWords(report, { extended, from, trusted }, options),
     };
   });
 }
@@ -127,14 +127,13 @@ function withStateHint(error: unknown, path: string): unknown {
   );
 }
 
-function firstUseWarning(digest: string): string {
-  const short = shortDigest(Buffer.from(digest, 'hex'));
-  return `the definition came from the source itself, so anybody could have made this record: compare its digest ${short} with the members, or give --cluster`;
-}
-
 function inWords(
   report: AuditReport,
-  { extended, from }: { readonly extended: number | undefined; readonly from: number | undefined },
+  {
+    extended,
+    from,
+    trusted,
+  }: { readonly extended: number | undefined; readonly from: number | undefined; readonly trusted: string },
   options: AuditFlags,
 ): string {
   const { origin, size, epoch, signers, entries, payloads } = report;
@@ -145,6 +144,7 @@ function inWords(
     ...(from === undefined
       ? []
       : [`            the first ${from} were checked before this audit was interrupted`]),
+    `  against   the definition ${trusted}`,
     `  signed by ${signersText(signers)}`,
     `  extends   ${extended === undefined ? `nothing yet: ${basename(options.state)} keeps this checkpoint for the next audit` : `size ${extended}, which was seen last`}`,
     ...breakLines(report),

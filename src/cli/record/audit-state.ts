@@ -14,7 +14,8 @@ export interface Unfinished {
   readonly payloads: boolean;
   /** The first entry that is not checked. */
   readonly next: number;
-  readonly isFirstUse: boolean;
+  /** Only in files of 0.13.0 and earlier: whether `trusted` came from the source itself. */
+  readonly isFirstUse?: boolean;
 }
 
 export interface AuditState {

@@ -109,7 +109,7 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","resumedAt","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence". With --replay for each machine {"event":"replayed"|"not-replayed"|"differs","machine","index","commands","seals","rules",…}',
+        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","resumedAt","trusted"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence". With --replay for each machine {"event":"replayed"|"not-replayed"|"differs","machine","index","commands","seals","rules",…}',
       ),
     )
     .action(lazily(() => import('../commands/record-audit.ts')));
