@@ -141,7 +141,7 @@ test('a survivor is told which of its messages a recovery makes void, and can st
   await here.paste('p1', `quorumcast backup newer && ${renew}`);
 
   const warning = `log reaches index ${ordered}, and this recovery keeps it only up to 1:`;
-  const made = await here.paste('p1', 'quorumcast cluster recover p1.card.json --from backup');
+  const made = await here.paste('p1', 'quorumcast cluster recover p1.card.json --from backup --yes');
   expect.soft(made).toContain(warning);
   expect.soft(made).toContain('no source reaches epoch 2');
   expect.soft(await here.paste('p1', 'quorumcast cluster sign recovered.json')).toContain(warning);
@@ -155,7 +155,7 @@ test('a survivor is told which of its messages a recovery makes void, and can st
   expect
     .soft(await here.paste('p1', `${recover} --from newer --out newer.json || true`))
     .toContain('log reaches index 2, and this recovery keeps it only up to 1:');
-  const elsewhere = `env -u QUORUMCAST_CONFIG ${recover} --from ../data --cluster ../etc/cluster.json --out elsewhere.json`;
+  const elsewhere = `env -u QUORUMCAST_CONFIG ${recover} --from ../data --cluster ../etc/cluster.json --out elsewhere.json --yes`;
   expect.soft(await here.paste('p1', elsewhere)).toMatch(/has a later log, of epoch 2.*VOID/);
 
   // The second recovery keeps more than the first has ordered, and still makes that void.
@@ -201,7 +201,11 @@ test('a recovery that loses more than it regains asks at a terminal, and nowhere
     code: 130,
     stderr: expect.stringContaining('make 1 message VOID, and regain none. Continue?'),
   });
-  await here.paste('p1', `quorumcast ${stale} && quorumcast cluster sign recovered.json`);
+  // A script cannot confirm, whatever it pipes into the command.
+  for (const line of [`quorumcast ${stale}`, `echo yes | quorumcast ${stale}`, `quorumcast ${stale} --json`])
+    expect(await here.paste('p1', line, 64)).toMatch(/make 1 message VOID.*--yes/s);
+  expect(readdirSync(here.path('p1', 'work'))).not.toContain('recovered.json');
+  await here.paste('p1', `quorumcast ${stale} --yes && quorumcast cluster sign recovered.json`);
   await here.paste('p1', 'quorumcast service start recovered.json --from-backup backup');
   await sendAndStop('one', 'two', 'three');
 
@@ -216,7 +220,9 @@ test('a recovery that loses more than it regains asks at a terminal, and nowhere
   const [, right] = /`(quorumcast cluster recover .*?)`/.exec(declined.stderr);
   expect(await here.paste('p1', `${right} && rm -r backup-of-data`)).toContain('kept: all up to index 4');
 
-  expect(await here.paste('p1', `quorumcast ${habit} script.json`)).toContain('kept: all up to index 2');
+  expect(await here.paste('p1', `quorumcast ${habit} script.json --yes`)).toContain(
+    'kept: all up to index 2',
+  );
   expect((await here.answer('p1', `${habit} confirmed.json`, 'yes\n')).code).toBe(0);
   expect((await here.answer('p1', `${habit} unasked.json --yes`, '')).code).toBe(0);
 });

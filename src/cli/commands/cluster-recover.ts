@@ -181,7 +181,7 @@ export async function run(
 /** A trade, with the way to avoid it. */
 type Loss = Trade & { readonly hint: string };
 
-/** Asks at a terminal if a log loses more than it regains. @throws CommandError ERR_ABORTED */
+/** Needs a confirmation if a log loses more than it regains. @throws CommandError ERR_ABORTED, ERR_USAGE */
 async function confirmLosses(
   terminal: Terminal,
   options: ConfirmOptions,
@@ -189,7 +189,7 @@ async function confirmLosses(
 ): Promise<void> {
   const [worst] = losses.filter(({ lost, regained }) => lost > regained).sort((a, b) => b.lost - a.lost);
   if (worst !== undefined)
-    await confirm(terminal, options, `This recovery would ${tradeText(worst)}. Continue?`, worst.hint);
+    await confirm(terminal, options, `This recovery would ${tradeText(worst)}`, worst.hint);
 }
 
 function tradeText({ lost, regained, regainsMachine }: Trade): string {

@@ -1,4 +1,4 @@
-import { CommandError } from './command-error.ts';
+import { CommandError, usage } from './command-error.ts';
 import { interruptSignal } from './interrupt.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -8,17 +8,22 @@ export interface ConfirmOptions {
 }
 
 /**
- * Asks a person at a terminal before a step that cannot be undone. Without a terminal it returns at once.
- * @throws CommandError ERR_ABORTED, with `hint`, unless the answer is yes
+ * Asks a person at a terminal before a step that cannot be undone. Where nobody can be asked, it takes `--yes`.
+ * @throws CommandError ERR_ABORTED, with `hint`, unless the answer is yes; ERR_USAGE if nobody can answer
  */
 export async function confirm(
   terminal: Terminal,
   { yes }: ConfirmOptions,
-  question: string,
+  consequence: string,
   hint: string,
 ): Promise<void> {
-  if (yes === true || !terminal.watched) return;
-  const answer = await terminal.ask(`${question} [y/N] `, interruptSignal());
-  if (answer === undefined || /^y(?:es)?$/i.test(answer)) return;
+  if (yes === true) return;
+  const answer = await terminal.ask(`${consequence}. Continue? [y/N] `, interruptSignal());
+  if (answer === undefined)
+    throw usage(
+      `${consequence}, and nobody can confirm that here`,
+      `${hint}; or add --yes to accept the loss`,
+    );
+  if (/^y(?:es)?$/i.test(answer)) return;
   throw new CommandError('ERR_ABORTED', 'cancelled', { hint });
 }

@@ -221,7 +221,7 @@ function clusterRecover(group: Command, lazily: LoadCommand): void {
     )
     .option('--trust-unsigned', "trust a survivor's states and last messages without quorum signatures")
     .option('--begin-anew <machine>', 'accept that this machine loses its state; repeatable', collect)
-    .option('--yes', 'do not ask if more messages are lost than regained')
+    .option('--yes', 'accept that more messages are lost than regained')
     .option('-o, --out <file>', 'the new definition', 'recovered.json')
     .addHelpText(
       'after',

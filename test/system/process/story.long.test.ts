@@ -204,7 +204,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
     members.pass(`new/${name}.card.json`, name, ['p1']);
   }
   const newCards = ALL.map((name) => `new/${name}.card.json`).join(' ');
-  const recover = `cluster recover ${newCards} --cluster cluster.json --from backup`;
+  const recover = `cluster recover ${newCards} --cluster cluster.json --from backup --yes`;
   expect(await printed('p1', recover)).toContain('MAY BE LOST');
   for (const name of ALL) {
     await members.at(name, `cluster sign recovered.json --key new/${name}.key`);
