@@ -30,6 +30,7 @@ import {
 import type { BackupSource, MachineSource } from '../backup/source.ts';
 import { copyTree, exportOnce, type Pass } from './export.ts';
 import { ExportFolder } from './folder.ts';
+import { closeToOthers } from './private-folder.ts';
 import { type CopiedState, copyState, removeUnused } from './states.ts';
 import type { Unanswered } from './unanswered.ts';
 
@@ -71,14 +72,14 @@ export async function makeBackup(
   options: MakeOptions,
 ): Promise<MadeBackup> {
   const folder = await ExportFolder.open(dir);
+  const reopen = await closeToOthers(dir);
   try {
-    // Only the owner may read the folder, because a backup holds all of the cluster's data. An error can be ignored
-    // here: the first write then fails too.
-    await makeFolder(dir, 0o700).catch(() => undefined);
     await folder.requireOwn('.lock');
     const release = await lock(dir);
     return await copyAll(dir, folder, source, options).finally(release);
   } catch (error) {
+    // The folder belongs to another cluster, and has got nothing of this one.
+    if (error instanceof ProofError && error.reason === 'other-record') await reopen();
     throw ifFull(dir, error);
   }
 }
