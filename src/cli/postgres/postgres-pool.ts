@@ -1,6 +1,5 @@
-import { visible } from '../../base/visible.ts';
 import type { PostgresPool } from '../../client/bridges/database.ts';
-import { isLocalHost, type PostgresTarget, type Server } from './postgres-url.ts';
+import type { PostgresTarget, Server } from './postgres-url.ts';
 
 type Pool = PostgresPool & { end(): Promise<void> };
 type Client = Awaited<ReturnType<Pool['connect']>>;
@@ -10,7 +9,6 @@ export type PoolClass = new (options: object) => Pool;
 /** One server, with or without TLS. */
 interface Route {
   readonly server: Server;
-  readonly hasTls: boolean;
   readonly checksCertificate: boolean;
   readonly pool: Pool;
 }
@@ -25,13 +23,10 @@ const HANDSHAKE_FAILED = /SSL|ERR_TLS_/;
 export class FailoverPool implements PostgresPool {
   readonly #target: PostgresTarget;
   readonly #routes: readonly Route[];
-  readonly #warn: (message: string, hint: string) => void;
-  readonly #warned = new Set<Server>();
   #current: Route | undefined;
 
-  constructor(Pool: PoolClass, target: PostgresTarget, warn: (message: string, hint: string) => void) {
+  constructor(Pool: PoolClass, target: PostgresTarget) {
     this.#target = target;
-    this.#warn = warn;
     this.#routes = target.servers.flatMap((server) =>
       server.ways.map((ssl) => {
         const pool = new Pool({
@@ -52,7 +47,6 @@ export class FailoverPool implements PostgresPool {
         pool.on('error', () => undefined);
         return {
           server,
-          hasTls: ssl !== false,
           checksCertificate: ssl !== false && ssl.rejectUnauthorized === true,
           pool,
         };
@@ -112,7 +106,6 @@ export class FailoverPool implements PostgresPool {
         const client = await route.pool.connect();
         if (this.#target.servers.length > 1) await this.#requireWritable(client);
         this.#current = route;
-        this.#remarkOn(route);
         return client;
       } catch (error) {
         errors.push(error);
@@ -148,15 +141,6 @@ export class FailoverPool implements PostgresPool {
     } finally {
       clearTimeout(timer);
     }
-  }
-
-  #remarkOn({ server, hasTls }: Route): void {
-    if (hasTls || isLocalHost(server.host) || this.#target.isTlsDisabled || this.#warned.has(server)) return;
-    this.#warned.add(server);
-    this.#warn(
-      `the connection to PostgreSQL at ${visible(server.host)} is not encrypted`,
-      'use TLS there and write sslmode=verify-full, or write sslmode=disable if the network is yours',
-    );
   }
 }
 

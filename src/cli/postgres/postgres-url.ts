@@ -22,8 +22,6 @@ export interface PostgresTarget {
   readonly servers: readonly Server[];
   /** The options of pg that all servers share. */
   readonly options: Readonly<Record<string, unknown>>;
-  /** Whether the user has asked for no TLS. */
-  readonly isTlsDisabled: boolean;
   readonly passfile: string | undefined;
   /** The names of the parameters that have no effect here, or not with their value. */
   readonly ignored: readonly string[];
@@ -103,6 +101,8 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
     throw usage('channel_binding must be disable, prefer or require');
   const mode = modeOf(given, settings);
   if (mode !== 'verify-full') refuseForeignTls(given);
+  // Over a network, the password goes only to a verified server, unless the user has chosen otherwise.
+  const remoteMode = namedMode(given, settings) ?? 'verify-full';
   const ignored = [...given.keys()].filter(
     (name) => !Object.hasOwn(VARIABLES, name) && !PASSED_ON.includes(name),
   );
@@ -114,7 +114,7 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
   const seconds = Number.isInteger(timeout) && timeout > 0 ? timeout : CONNECT_S;
   return {
     servers: serversOf(settings, (host) =>
-      waysOf(isLocalHost(host) ? (optionalTlsMode(given, settings) ?? mode) : mode, settings, place),
+      waysOf(isLocalHost(host) ? (optionalTlsMode(given, settings) ?? mode) : remoteMode, settings, place),
     ),
     options: {
       fallback_application_name: 'quorumcast',
@@ -125,7 +125,6 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
       connectionTimeoutMillis: 1_000 * seconds,
       enableChannelBinding: binding !== 'disable',
     },
-    isTlsDisabled: mode === 'disable',
     passfile: given.get('passfile'),
     ignored,
     demandsBinding: binding === 'require',
@@ -219,7 +218,7 @@ function modeOf(given: Settings, settings: Settings): string {
 }
 
 /** Whether a connection to this host stays on this machine. */
-export function isLocalHost(host: string): boolean {
+function isLocalHost(host: string): boolean {
   return host.startsWith('/') || isLoopback(host);
 }
 

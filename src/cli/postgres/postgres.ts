@@ -56,7 +56,7 @@ export async function withPostgres<Report>(
   // of that file, which is silenced here.
   if (target.passfile !== undefined) process.env['PGPASSFILE'] = target.passfile;
   Reflect.set(process, 'noDeprecation', true);
-  const pool = new FailoverPool(poolClass(cli.cwd), target, warn);
+  const pool = new FailoverPool(poolClass(cli.cwd), target);
   try {
     const signal = interruptSignal();
     for (;;) {

@@ -58,7 +58,7 @@ const POOLER_REFUSALS: readonly (readonly [RegExp, string])[] = [
 const CLIENT_REFUSALS: readonly (readonly [RegExp, string])[] = [
   [
     /does not support SSL/,
-    'the server has no TLS: switch on `ssl` there, or write sslmode=disable if the network is yours',
+    'the server has no TLS: switch on `ssl` there, or add ?sslmode=disable to the URL if the network is yours, as between the containers of one host',
   ],
   [
     /ERR_TLS_CERT_ALTNAME/,

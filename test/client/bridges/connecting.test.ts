@@ -142,7 +142,8 @@ describe('the URL of a database', () => {
   });
 
   test.each([
-    ['', ['any', 'plain'], ['authority', 'plain']],
+    ['', ['name'], ['name']],
+    ['uselibpqcompat=true', ['name'], ['name']],
     ['sslmode=disable', ['plain'], ['plain']],
     ['sslmode=allow&uselibpqcompat=true', ['plain', 'any'], ['plain', 'authority']],
     ['sslmode=prefer&uselibpqcompat=true', ['any', 'plain'], ['authority', 'plain']],
@@ -151,7 +152,7 @@ describe('the URL of a database', () => {
     ['sslmode=verify-full', ['name'], ['name']],
     ['sslrootcert=system', ['name'], ['name']],
     ['ssl=true', ['name'], ['name']],
-  ])('"%s" checks what libpq checks, without and with a root.crt', (query, ...expected) => {
+  ])('"%s" checks this at another host, without and with a root.crt', (query, ...expected) => {
     const home = temporaryFolder();
     const checks = () =>
       parse(`postgres://h/db?${query}`, { HOME: home }).servers[0].ways.map((way) => {
@@ -166,12 +167,13 @@ describe('the URL of a database', () => {
 
   test.each([
     ['127.0.0.1/db?sslmode=prefer', {}, [[true, false]]],
+    ['localhost,db/db', {}, [[true, false], [true]]],
     ['[::1]/db?sslmode=allow', {}, [[false, true]]],
     ['localhost,h/db', { PGSSLMODE: 'prefer' }, [[true, false], [true]]],
     ['localhost/db?sslmode=prefer&hostaddr=192.0.2.1', {}, [[true]]],
     ['localhost/db?sslmode=prefer&channel_binding=require', {}, [[true]]],
     ['localhost/db?sslmode=require', {}, [[true]]],
-  ])('%s with %j makes TLS optional only on this machine, and only if asked', (url, env, usesTls) => {
+  ])('%s with %j makes TLS optional only on this machine', (url, env, usesTls) => {
     expect(parse(`postgres://${url}`, env).servers.map(({ ways }) => ways.map(Boolean))).toEqual(usesTls);
   });
 
@@ -225,26 +227,24 @@ describe('the URL of a database', () => {
 describe('the pool of the commands', () => {
   /** No socket is opened: `serve` stands for pg, and gets the options of each new connection. */
   function poolFor(url: string, serve, env = {}) {
-    const warnings = [];
     class Pool extends EventEmitter {
       constructor(options) {
         super();
         this.connect = async () => serve(options);
       }
     }
-    return { warnings, pool: new FailoverPool(Pool, parse(url, env), (message) => warnings.push(message)) };
+    return { pool: new FailoverPool(Pool, parse(url, env)) };
   }
 
   test.each([
-    ['postgres://db.invalid/shop', 1],
-    ['postgres://db.invalid/shop?sslmode=disable', 0],
-    ['postgres://127.0.0.1/shop', 0],
-  ])('at %s without TLS it warns %i times', async (url, count) => {
-    const { pool, warnings } = poolFor(url, ({ ssl }) =>
+    ['postgres://db.invalid/shop', false],
+    ['postgres://db.invalid/shop?sslmode=disable', true],
+    ['postgres://127.0.0.1/shop', true],
+  ])('at %s, a server without TLS gets the password: %s', async (url, connects) => {
+    const { pool } = poolFor(url, ({ ssl }) =>
       ssl ? Promise.reject(new Error('The server does not support SSL connections')) : connection(never),
     );
-    for (const _ of ['first', 'again']) (await pool.connect()).release(true);
-    expect(warnings).toHaveLength(count);
+    expect(await pool.connect().then(Boolean, () => false)).toBe(connects);
   });
 
   test.each(['DEPTH_ZERO_SELF_SIGNED_CERT', 'CERT_HAS_EXPIRED', 'ERR_SSL_WRONG_VERSION_NUMBER'])(
@@ -253,7 +253,9 @@ describe('the pool of the commands', () => {
       const PGSSLROOTCERT = join(temporaryFolder(), 'root.crt');
       writeFileSync(PGSSLROOTCERT, 'a certificate');
       const serve = ({ ssl }) => (ssl ? Promise.reject({ code }) : connection(never));
-      const { pool } = poolFor('postgres://db.invalid/shop', serve, { PGSSLROOTCERT });
+      const { pool } = poolFor('postgres://db.invalid/shop?sslmode=prefer&uselibpqcompat=true', serve, {
+        PGSSLROOTCERT,
+      });
       await expect(pool.connect()).rejects.toEqual({ code });
     },
   );
