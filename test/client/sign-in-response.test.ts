@@ -1,6 +1,8 @@
 // Where a provider's response may arrive. The page is a stand-in; test/system/browser/sign-in.test.ts has a real one.
+
 import { afterEach, expect, test, vi } from 'vitest';
 import { leaveForProvider, takeReturned } from '../../src/client/sign-in/login.ts';
+import { currentSession, signIn } from '../../src/client/sign-in/session.ts';
 
 const SITE = 'https://notes.example';
 const ISSUER = 'https://login.globex.example';
@@ -47,7 +49,7 @@ test.each([
   ['/back?org=globex', '/back?org=globex&org=acme'],
   ['/back', `/back/acme?iss=${ISSUER}`],
 ])('a login for %s refuses a response at %s', async (redirectUri, arrival) => {
-  expect(await isTaken({ redirectUri, responseParameters: [] }, arrival)).toBe(false);
+  expect(await isTaken({ redirectUri }, arrival)).toBe(false);
 });
 
 test.each([
@@ -55,31 +57,39 @@ test.each([
   ['of Entra ID', { redirectUri: '/back?org=globex' }, '/back/?org=globex&session_state=1'],
   ['beside `iss`, which is checked later', { redirectUri: '/back' }, `/back?region=eu&iss=${ISSUER}`],
   ['that the page has listed', { redirectUri: '/back', responseParameters: ['region'] }, '/back?region=eu'],
-  [
-    'on a page that does not ask for the check',
-    { responseParameters: undefined, redirectUri: '/back' },
-    '/back?region=eu',
-  ],
 ])('a response may have parameters %s', async (_, options, arrival) => {
-  expect(await isTaken({ responseParameters: [], ...options }, arrival)).toBe(true);
+  expect(await isTaken(options, arrival)).toBe(true);
 });
 
 test.each([
-  [{ redirectUri: '/back.html' }, '/back', true],
-  [{ redirectUri: '/back.html?org=globex' }, '/back/?org=globex', true],
-  [{ redirectUri: '/back/index.html' }, '/back/', true],
-  [{ redirectUri: '/index.html' }, '/', true],
   [{ redirectUri: '/back.html?org=globex' }, '/back?org=acme', false],
   [{ redirectUri: '/back/globex.html' }, '/back', false],
   [{ redirectUri: '/back' }, '/back.html', false],
-  [{ redirectUri: '/back.html', responseParameters: [] }, '/back', false],
-  [{ redirectUri: '/back.html', responseParameters: [], arrivalUri: '/back' }, '/back', true],
-  [{ redirectUri: '/back', responseParameters: [], arrivalUri: 'en/back?v=2' }, '/en/back?v=2', true],
+  [{ redirectUri: '/back.html' }, '/back', false],
+  [{ redirectUri: '/back.html', arrivalUri: '/back' }, '/back', true],
+  [{ redirectUri: '/back', arrivalUri: 'en/back?v=2' }, '/en/back?v=2', true],
   [{ redirectUri: '/back', arrivalUri: '/en/back' }, '/back', true],
   [{ redirectUri: '/back', arrivalUri: '/en/back' }, '/de/back', false],
 ])(
   'with %j, a response that the host has redirected to %s is taken: %s',
   async (options, arrival, isRight) => {
     expect(await isTaken(options, arrival)).toBe(isRight);
+  },
+);
+
+test.each([signIn, currentSession])(
+  'a page must name its redirect URI, before it leaves for a provider',
+  async (call) => {
+    const options = {
+      digest: '0'.repeat(64),
+      urls: [SITE],
+      machine: 'notes',
+      member: 'acme',
+      memberUrl: SITE,
+    };
+    await expect(call(options)).rejects.toMatchObject({
+      code: 'ERR_USAGE',
+      message: expect.stringContaining('redirectUri'),
+    });
   },
 );

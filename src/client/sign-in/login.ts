@@ -19,7 +19,7 @@ export interface Provider {
 
 /** How a page is registered at a provider. */
 export interface Registration extends Pick<Provider, 'issuer' | 'audience'> {
-  readonly redirectUri: string | undefined;
+  readonly redirectUri: string;
 }
 
 /** What a tab asks of the provider. */
@@ -29,7 +29,7 @@ export interface LoginRequest {
   /** The key and the salt of the nonce. */
   readonly client: string;
   readonly salt: string;
-  readonly redirectUri: string | undefined;
+  readonly redirectUri: string;
   /** Where the page's host redirects the redirect URI to, if it does. */
   readonly arrivalUri?: string | undefined;
   readonly prompt: string | undefined;
@@ -40,7 +40,6 @@ export interface LoginRequest {
 /** What the tab keeps in `sessionStorage` while it is away. */
 interface Login extends LoginRequest {
   readonly version: 1;
-  readonly redirectUri: string;
   readonly metadata: oauth.AuthorizationServer;
   readonly state: string;
   readonly verifier: string;
@@ -165,25 +164,16 @@ export function takeReturned(scope: string): Returned | undefined {
 }
 
 /** Returns the addresses at which the response to this login may arrive. */
-function expectedUris({ redirectUri, arrivalUri, responseParameters }: Login): URL[] {
-  const registered = new URL(redirectUri);
-  if (arrivalUri !== undefined) return [registered, new URL(arrivalUri)];
-  // A page that offers several members sets this option, and one of them may have the clean URL.
-  if (responseParameters !== undefined) return [registered];
-  // Hosts with "clean URLs" redirect /back.html to /back, and /back/index.html to /back/ or /back.
-  const cleaned = [/\.html?$/, /\/index\.html?$/].map((ending) =>
-    Object.assign(new URL(registered), { pathname: registered.pathname.replace(ending, '') }),
-  );
-  return [registered, ...cleaned];
+function expectedUris({ redirectUri, arrivalUri }: Login): URL[] {
+  return [redirectUri, ...(arrivalUri === undefined ? [] : [arrivalUri])].map((uri) => new URL(uri));
 }
 
 /** Returns a parameter that may be part of another member's redirect URI, such as `org` in `/back?org=acme` beside `/back`. */
 function unknownParameter({ searchParams }: URL, expected: URL, login: Login): string | undefined {
   // A response with `iss` names its provider (RFC 9207).
-  if (login.responseParameters === undefined || searchParams.get('iss') === login.provider.issuer)
-    return undefined;
+  if (searchParams.get('iss') === login.provider.issuer) return undefined;
   const own = expected.searchParams.keys();
-  const known = new Set([...USUAL_PARAMETERS, ...login.responseParameters, ...own]);
+  const known = new Set([...USUAL_PARAMETERS, ...(login.responseParameters ?? []), ...own]);
   return [...searchParams.keys()].find((name) => !known.has(name));
 }
 
@@ -261,9 +251,8 @@ export function interrupted(): SignInError {
   });
 }
 
-function absoluteRedirectUri(given: string | undefined): string {
-  const here = new URL(currentPage().location.href);
-  return new URL(given ?? here.origin + here.pathname, here).href;
+function absoluteRedirectUri(given: string): string {
+  return new URL(given, currentPage().location.href).href;
 }
 
 function discover(provider: Pick<Provider, 'issuer'>): Promise<oauth.AuthorizationServer> {

@@ -27,7 +27,7 @@ const NOTES = withUsers({
 const pageOf = (
   options,
 ) => `<!doctype html><link rel="icon" href="data:,"><script src="/library.js"></script><script>
-  const chosen = () => ({ ...${JSON.stringify(options)}, ...JSON.parse(sessionStorage.chosen ?? '{}') });
+  const chosen = () => ({ redirectUri: '/', ...${JSON.stringify(options)}, ...JSON.parse(sessionStorage.chosen ?? '{}') });
   const report = (call) => call.then(
     (found) => ((window.session = found), { user: found?.user ?? null, name: found?.name }),
     ({ reason, message }) => ({ reason, message }),

@@ -8,6 +8,7 @@ import { forBrowsers, logIn, newBrowser, newTab, startProvider } from './page.mj
 
 const later = await forBrowsers('sign-in');
 const { options, ...facts } = jsonOf('users/facts.json');
+options.redirectUri = 'http://localhost:26939/';
 const cwd = copyOf('users/acme', 'users');
 const { file } = await buildRules(stored('users/notes-2.mjs'));
 const node = await createNode({ cluster: `${cwd}/cluster.json`, identity: `${cwd}/acme.key`, dataDir: `${cwd}/data` });
