@@ -282,7 +282,7 @@ declare function createNode(options: NodeOptions): Promise<QuorumcastNode & Chan
 
 // cluster/epochs/changing-node
 interface ProposeOptions extends NextClusterOptions {
-    readonly continueNumbers?: boolean;
+    readonly restartNumbers?: boolean;
 }
 interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;

@@ -1,6 +1,9 @@
 import { shellWord } from '../../base/shell-word.ts';
+import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
+import { HOST } from '../../cluster/epochs/internals.ts';
 import { readRecordKeys } from '../../cluster/sync/record-keys.ts';
+import { formerMembersOnDisk, lastSeqsOf } from '../../cluster/votes/former-members.ts';
 import { describeChanges } from '../../host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,
@@ -28,6 +31,7 @@ export interface ClusterNextOptions extends ChangeOptions {
   readonly cluster: string;
   readonly dataDir?: string;
   readonly rulesVersion?: number;
+  readonly restartNumbers?: boolean;
   readonly out?: string;
 }
 
@@ -40,8 +44,11 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
   const node = await memberHere(cli, current, options.dataDir);
   refuseStale(current, node?.present, options);
   const rules = await readAllRules(cli, options.rules);
+  const change = await readChange(cwd, args, options);
+  const former = node ? formerMembersOnDisk(await EpochDirectory.open(node.dataDir, HOST), current) : [];
   const wanted: NextClusterOptions = {
-    ...(await readChange(cwd, args, options)),
+    ...change,
+    lastSeqs: lastSeqsOf(current, former, { ...change, restartNumbers: options.restartNumbers }),
     rules: rulesOption(rules, () => options.rulesVersion),
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
   };

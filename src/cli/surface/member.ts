@@ -185,6 +185,7 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
       'the one after that in force, if the rules before have failed or were functions',
       integer(1, 65_535),
     )
+    .option('--restart-numbers', 'a name that returns numbers its messages from 1 again')
     .option('--yes', 'has no effect: this command asks nothing')
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(

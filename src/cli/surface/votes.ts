@@ -19,7 +19,7 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
   changeOptions(propose)
     .option('--without-machine <name>', 'drop a state machine from the definition; repeatable', collect)
     .option('--name-machines', 'name the state machines although this member may not know all of them')
-    .option('--continue-numbers', 'a name that returns continues its message numbers');
+    .option('--restart-numbers', 'a name that returns numbers its messages from 1 again');
   ballotOptions(propose)
     .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL},"effects":[],"warnings":[]}`)
     .action(lazily(() => import('../commands/cluster-propose.ts')));

@@ -25,10 +25,10 @@ export type {
 /** How a proposed epoch differs from the present one. */
 export interface ProposeOptions extends NextClusterOptions {
   /**
-   * Whether a name that `cards` admits again continues its message numbers.
-   * Default: false, and its numbers begin at 1 again.
+   * Whether a name that `cards` admits again numbers its messages from 1. Readers must then identify messages by their index.
+   * Default: false, so its numbers continue, and a name whose numbers cannot is refused.
    */
-  readonly continueNumbers?: boolean;
+  readonly restartNumbers?: boolean;
 }
 
 /** The part of a node that changes epochs. */

@@ -15,7 +15,7 @@ import {
   type Handover,
   parseHandover,
 } from '../../proof/handover.ts';
-import { CHAIN_FORMAT, handoverFile } from '../epochs/chain-files.ts';
+import { CHAIN_FORMAT, definitionFile, handoverFile } from '../epochs/chain-files.ts';
 import { RECENT_EPOCHS } from '../epochs/epoch-directory.ts';
 
 /**
@@ -295,8 +295,4 @@ export class ChainStore {
     this.#saving = saved.catch(() => undefined);
     return saved;
   }
-}
-
-function definitionFile(epoch: number): string {
-  return `cluster-${epoch}.json`;
 }

@@ -160,7 +160,7 @@ export class Governance implements Votes, EpochListener {
     const made = nextCluster(cluster, {
       recordKeys: node.recordKeys(),
       ...(machines && { machines }),
-      ...(changes?.continueNumbers === true && { lastSeqs: lastSeqsOf(formerMembers(node), changes) }),
+      lastSeqs: changes?.lastSeqs ?? lastSeqsOf(cluster, formerMembers(node), { ...changes }),
       ...changes,
       ...(rules !== undefined && { rules: withVersions(node, rules) }),
     });

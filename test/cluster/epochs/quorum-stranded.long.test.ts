@@ -149,7 +149,7 @@ async function withFormerMember() {
 
 test('a name that is admitted again continues its numbers, at every member', async () => {
   const cluster = await withFormerMember();
-  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')], continueNumbers: true });
+  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
   const admitted = knock(cluster, 'p0', { digest, identity: cluster.key('p3') });
   await vote(cluster, ['p1'], digest);
   const returned = { cluster: await cluster.settle(admitted), dataDir: '/again', history: true };
@@ -165,9 +165,9 @@ test('a name that is admitted again continues its numbers, at every member', asy
   expect(await cluster.verified('p4', 3)).toMatchObject({ from: 'p3', seq: 3 });
 });
 
-test('by default a proposal that admits a name again does not continue its numbers', async () => {
+test('with restartNumbers a proposal that admits a name again does not continue its numbers', async () => {
   const cluster = await withFormerMember();
-  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')] });
+  const digest = await propose(cluster, 'p0', { cards: [cluster.card('p3')], restartNumbers: true });
   expect(JSON.stringify(cluster.node('p0').votes.find(digest).definition)).not.toContain('lastSeqs');
 });
 

@@ -40,24 +40,50 @@ test('the token alone changes nothing: a ballot needs the key of the member', as
   expect((await post(own())).json().proposals).toMatchObject([{ changes: ['p1 leaves'], votes: ['p0'] }]);
 });
 
-test('a name that returns continues its numbers only with the flag that the warning names', async () => {
-  const stage = await EpochCluster.make(['p0', 'p1'], true, undefined, 'quorum');
-  const [node, leaving] = await Promise.all([stage.start('p0'), stage.start('p1')]);
+/** A cluster that p1 has left after one message, and the commands that admit it again, by a vote and by a file. */
+async function left(changes) {
+  const stage = await EpochCluster.make(['p0', 'p1'], true, undefined, changes);
+  const dataDir = join(stage.folder, 'own');
+  const [node, leaving] = await Promise.all([stage.start('p0', { dataDir }), stage.start('p1')]);
   await leaving.broadcast('last', { waitFor: 'ordered' });
   await node.changeEpoch(stage.next({ without: ['p1'] }));
   await until(() => node.cluster.epoch === 2);
   const { port } = await serve(node);
-  const [key, card] = ['p0.key', 'p1.card.json'].map((name) => join(stage.folder, name));
+  const [key, card, present] = ['p0.key', 'p1.card.json', 'present.json'].map((name) =>
+    join(stage.folder, name),
+  );
   await writeIdentity(stage.key('p0'), key);
-  await writeCard(stage.card('p1', stage.before.memberNamed('p1').addresses[0]), card);
-  const command = ['cluster', 'propose', card, '--key', key, '--http', String(port)];
+  const returning = stage.card('p1', stage.before.memberNamed('p1').addresses[0]);
+  await writeCard(returning, card);
+  await quorumcast(['cluster', 'fetch', '--out', present, '--http', String(port)]);
+  const commands = [
+    ['cluster', 'next', card, '--cluster', present, '--data-dir', dataDir],
+    ['cluster', 'propose', card, '--key', key, '--http', String(port)],
+  ];
+  return { node, returning, commands };
+}
 
-  const plain = await quorumcast(command);
-  expect(plain.stderr).toMatch(/from 1 again.*--continue-numbers/s);
-  expect(plain.stdout).not.toContain('continue after');
-  const continued = await quorumcast([...command, '--continue-numbers']);
-  expect(continued.stderr).not.toContain('from 1 again');
-  expect(continued.stdout).toContain('its messages continue after number 1');
+test('a name that returns continues its numbers, unless it is told to restart them', async () => {
+  const { node, returning, commands } = await left('quorum');
+  for (const command of commands) {
+    const [plain, anew] = [await quorumcast(command), await quorumcast([...command, '--restart-numbers'])];
+    expect(plain.stdout + plain.stderr).toContain('its messages continue after number 1');
+    expect([anew.code, (anew.stdout + anew.stderr).includes('continue after')]).toEqual([0, false]);
+  }
+  expect((await node.propose({ cards: [returning] })).changes.join()).toContain('continue after number 1');
+});
+
+test('a name whose numbers cannot continue is refused, and the hint lets it return to its balances', async () => {
+  const { node, returning, commands } = await left('all');
+  await expect(node.propose({ cards: [returning] })).rejects.toMatchObject({ code: 'ERR_USAGE' });
+  for (const command of commands) {
+    expect(await quorumcast(command)).toMatchObject({
+      code: 64,
+      stderr: expect.stringContaining('--restart-numbers'),
+    });
+    expect((await quorumcast([...command, '--restart-numbers'])).code).toBe(0);
+  }
+  await node.propose({ cards: [returning], restartNumbers: true });
 });
 
 test('the command to agree names the whole digest, since a proposer can give two proposals one short digest', async () => {

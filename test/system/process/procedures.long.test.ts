@@ -192,7 +192,7 @@ test.each(
   here.up('p5');
   await here.idle(/left the cluster/, 'p5');
 
-  await change(ALL, () => admit(guide('cluster propose p4.card.json --continue-numbers', { p4: 'p5' })));
+  await change(ALL, () => admit('quorumcast cluster propose p5.card.json'));
 
   // Four disks are lost. No member begins the cluster anew, although three have its first definition and keys.
   await step('p2', `${guide('backup backup')} --timeout 60s`);

@@ -78,7 +78,7 @@ export interface NextClusterOptions {
   /**
    * By name of a former member: the number of its last message. If `cards` admits that name again, its numbers continue there and
    * do not begin at 1. Only for a cluster with `changes: 'quorum'`. Earlier releases cannot read such a definition.
-   * `node.propose` fills this in if it is given `continueNumbers`.
+   * `node.propose` fills this in.
    */
   readonly lastSeqs?: ReadonlyMap<string, number>;
 }
