@@ -27,6 +27,7 @@ import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
 import { requireTrueLastSeqs } from './former-members.ts';
+import { refuseLastHolders } from './last-holders.ts';
 import { requireAllMachines } from './machine-list.ts';
 import { checkAndStoreProposedRules, holdsProposedRules, requireNewMachines } from './proposed-rules.ts';
 import {
@@ -401,6 +402,7 @@ export class Voting {
     }
     const { proposal, winner } = this.#saved;
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
+    if (digest !== winner) refuseLastHolders(this.#options.node, this.cluster, definition);
     requireTrueLastSeqs(this.#options.node, definition);
     const refusal = digest === winner ? undefined : unupgradedError(this.#options.node, definition);
     if (refusal !== undefined) throw refusal;

@@ -34,13 +34,14 @@ export function awaitedCopy(
     (name) => !isRemovedBy(next, name) && (name === self || connected.includes(name)),
   );
   const removed = names.filter((name) => isRemovedBy(next, name));
-  const isDropped = (machine: string): boolean =>
-    next.machines?.includes(machine) !== true &&
-    (next.allMachines || cluster.machines?.includes(machine) === true);
   const needed = own?.fetching ?? [];
   for (const machine of new Set([...removed.flatMap((name) => statesIn(last(name))), ...needed])) {
     const holders = staying.filter((name) => statesIn(now(name)).includes(machine));
-    if (isDropped(machine) || holders.length > Math.min(cluster.committee.f, next.committee.f)) continue;
+    if (
+      isDroppedBy(cluster, next, machine) ||
+      holders.length > Math.min(cluster.committee.f, next.committee.f)
+    )
+      continue;
     // Every member runs a machine with agreed rules, also one that is still joining and has reported nothing.
     const isAgreed = agreedRulesOf(cluster, machine) !== undefined;
     const lacking = staying.filter(
@@ -57,6 +58,17 @@ export function awaitedCopy(
   return undefined;
 }
 
-function statesIn({ running, kept, fetching = [] }: Holdings = { running: [], kept: [] }): readonly string[] {
+/** Whether `next` leaves a machine out on purpose. */
+export function isDroppedBy(cluster: ClusterDefinition, next: ClusterDefinition, machine: string): boolean {
+  return (
+    next.machines?.includes(machine) !== true &&
+    (next.allMachines || cluster.machines?.includes(machine) === true)
+  );
+}
+
+/** The machines whose states a member reports to have. */
+export function statesIn(
+  { running, kept, fetching = [] }: Holdings = { running: [], kept: [] },
+): readonly string[] {
   return [...running, ...kept].filter((machine) => !fetching.includes(machine));
 }
