@@ -28,8 +28,10 @@ export async function withProgress<Value>(
   }
 }
 
-/** What to do about a machine that the definition names, and of which the member has given no state. */
+/** What to do about a machine that the cluster has, and of which the member has given no state. */
 export function absentText(definition: Backup['definition'], name: string): string {
+  if (definition.machines?.includes(name) !== true)
+    return `"${name}" was not backed up: the cluster has it, and this member does not run it. Back up at a member that does`;
   const problem = `"${name}" was not backed up: the definition names it, and this member does not run it.`;
   // The members have voted for agreed rules, so no single member can have invented this name.
   if (agreedRulesOf(definition, name) !== undefined)

@@ -4,6 +4,7 @@ import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts
 import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
 import { makeBackup } from '../../cluster/export/make-backup.ts';
 import { Unanswered } from '../../cluster/export/unanswered.ts';
+import type { KnownMachines } from '../../cluster/votes/machine-list.ts';
 import { absentText, backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import { interrupted, NodeClient } from '../http/http-client.ts';
 import { pathFrom } from '../input/files.ts';
@@ -97,6 +98,8 @@ export async function runningMember(
 ): Promise<BackupSource> {
   const ask = { signal, ...FILE_TIMES };
   const { machines } = await client.json<{ machines: { name: string }[] }>('/v1/machines', { signal });
+  const known = await client.json<{ machines?: KnownMachines }>('/v1/epochs/present', { signal });
+  const { names = [], unconfirmed = [], dropped = [] } = known.machines ?? {};
   const machineOf = ({ name }: { name: string }): MachineSource => {
     const route = `/v1/machines/${encodeURIComponent(name)}`;
     return {
@@ -113,6 +116,7 @@ export async function runningMember(
   return {
     record: nodeSource(client, signal, unanswered),
     machines: machines.map(machineOf),
+    knownMachines: names.filter((name) => !unconfirmed.includes(name) && !dropped.includes(name)),
     isStopped: false,
     close: async () => undefined,
   };

@@ -5,6 +5,8 @@ export interface BackupSource {
   /** The files of the member's record, in the layout of `/v1/record/`. */
   readonly record: FetchPath;
   readonly machines: readonly MachineSource[];
+  /** The machines that the cluster has by more than a faulty member's word, also if this member does not run them. */
+  readonly knownMachines?: readonly string[];
   /**
    * Whether the member is stopped. If so, the signed checkpoint of the record in its files may be older than the last
    * one that the member served while it ran.

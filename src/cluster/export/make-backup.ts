@@ -130,7 +130,9 @@ async function copyAll(
     lastEpoch: newestEpoch(record.report.epochs).number,
     tail: tail && { size: tail.size, root: toHex(tail.root) },
     states: states.sort((a, b) => (a.machine < b.machine ? -1 : 1)),
-    lacking: failures.map(({ machine }) => machine).filter((name) => !has(states, name)),
+    lacking: [
+      ...new Set([...failures.map(({ machine }) => machine), ...(source.knownMachines ?? [])]),
+    ].filter((name) => !has(states, name)),
   };
   // Parse and verify the new manifest first: one that readers would reject must not replace the earlier one.
   const text = formatManifest(manifest);

@@ -24,6 +24,8 @@ export interface KnownMachines {
   readonly unheard: readonly string[];
   /** Those of `names` for which there is only the word of up to f signers of a handover. */
   readonly unconfirmed?: readonly string[];
+  /** Those of `names` that a vote has left out, and of which members only keep what remains. */
+  readonly dropped?: readonly string[];
 }
 
 export function knownMachines(node: Node): KnownMachines {
@@ -31,7 +33,8 @@ export function knownMachines(node: Node): KnownMachines {
   const { definition } = current;
   const { committee } = definition;
   const peers = committee.ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
-  const lists = [inventory.own(), ...peers.map((peer) => inventory.of(peer))].map((holdings) =>
+  const reports = [inventory.own(), ...peers.map((peer) => inventory.of(peer))];
+  const lists = reports.map((holdings) =>
     holdings === undefined ? [] : [...holdings.running, ...holdings.kept],
   );
   const common = agreedItems(committee, lists);
@@ -46,8 +49,16 @@ export function knownMachines(node: Node): KnownMachines {
   const names = [...new Set([...confirmed, ...(handed ?? [])])].sort();
   const signersOf = (machine: string): number => (handed ?? []).filter((one) => one === machine).length;
   const unconfirmed = names.filter((one) => !confirmed.includes(one) && signersOf(one) <= committee.f);
+  const running = agreedItems(
+    committee,
+    reports.map((holdings) => holdings?.running ?? []),
+  );
+  const inUse = [...(definition.machines ?? []), ...recovered, ...own, ...running];
+  const isVoted = definition.allMachines === true && definition.epoch > 1;
+  const dropped = isVoted ? common.filter((one) => !inUse.includes(one)) : [];
   return {
     names,
+    ...(dropped.length > 0 && { dropped }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
     // A member that lacks a handover cannot make a complete list. All peers then count
     // as `unheard`, which keeps `machinesToName` from returning the list.

@@ -531,6 +531,9 @@ export const SCHEMAS = {
         v.array(v.string()),
         v.description('all peers if this member lacks a handover, so that `names` may be incomplete'),
       ),
+      dropped: v.optional(
+        v.pipe(v.array(v.string()), v.description('names that a vote has left out, and that no longer run')),
+      ),
       unconfirmed: v.optional(
         v.pipe(
           v.array(v.string()),

@@ -2,9 +2,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { absentText } from '../../../src/cli/backup/report.ts';
+import { replicate } from '../../../src/cluster/replicate.ts';
 import { makeCard, serializeCard } from '../../../src/host/membership/identity/card.ts';
 import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { Office } from './kit.ts';
+import { serve } from '../../kit/http.ts';
+import { accounts, Office } from './kit.ts';
 
 /** Removes the states and the payloads, which needs no key. */
 function cut(office, from, to) {
@@ -59,4 +61,28 @@ test('a backup without its states and payloads recovers only with a warning, and
   await office.nodes[0].propose({ machines: [] });
   await vi.waitUntil(() => office.nodes[0].cluster.epoch === 3, 60_000);
   expect(await office.json('backup', 'without')).toMatchObject({ exit: 0, lacking: [] });
+});
+
+test('a backup fails without a machine that only the others run, but not on the word of one liar', async () => {
+  const office = new Office(4);
+  const nodes = await office.stage.startAll((id) => ({ dataDir: join(office.cwd, `p${id}`) }));
+  ({ port: office.port } = await serve(nodes[0]));
+  const reportOf = (name) => nodes[0].inventory.of(name);
+  await nodes[0].broadcast('first', { waitFor: 'certified' });
+  const { inventory } = nodes[3];
+  const { own } = inventory;
+  inventory.own = () => ({ running: ['ghost'], kept: ['ghost'] });
+  inventory.update();
+  await vi.waitUntil(() => reportOf(nodes[3].name)?.kept.includes('ghost'), 60_000);
+  expect(await office.json('backup', 'copy')).toMatchObject({ exit: 0, lacking: [] });
+
+  inventory.own = own;
+  const [bank] = await Promise.all(nodes.slice(1).map((node) => replicate(node, accounts)));
+  await bank.submitWithReceipt({ from: 0, count: 1, value: 100 });
+  await vi.waitUntil(
+    () => nodes.slice(1).every(({ name }) => reportOf(name)?.running.includes('bank')),
+    60_000,
+  );
+  expect(await office.json('backup', 'copy')).toMatchObject({ exit: 1, lacking: ['bank'] });
+  expect(JSON.parse(String(office.read('copy/backup.json'))).lacking).toEqual(['bank']);
 });
