@@ -249,11 +249,11 @@ describe('a correct member that has used up its quota', () => {
       if (attempts === 3) node.driver.submit(Uint8Array.of(1));
       checkNew(messages);
     };
-    void spent.group.random('roll').catch(() => {});
+    const own = spent.group.random('roll');
     const [drawn] = await world.wait(Promise.all(all.slice(1).map(({ group }) => group.random('roll'))));
     await world.pass(1_000);
     expect(attempts).toBeLessThan(10);
-    expect(await world.wait(spent.group.random('roll'))).toEqual(drawn);
+    expect(await world.wait(own)).toEqual(drawn);
   });
 
   test('by a burst is told to retry, since messages that share a batch cost less', async () => {
