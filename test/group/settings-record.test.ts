@@ -1,7 +1,7 @@
 // No other setting opens a stored group empty, and `deleteGroup` finds it without its settings.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createMemoryRelay, deleteGroup, joinGroup } from '../../src/group.ts';
 import { keyNamed } from '../../src/keys/key.ts';
@@ -60,6 +60,24 @@ test('a group without a record is found under 1 MiB, and gets its record at its 
   expect(folders()).toEqual(['anna', 'settings']);
 });
 
+test('a group without a record is found under the `payloadBytes` that the guides advise', async () => {
+  const { identity, joinWith, record, folders } = await afterHello({ unanimous: true, payloadBytes: 3_000 });
+  rmSync(record, { recursive: true });
+  await expect(joinWith(STORED)).rejects.toMatchObject({
+    hint: expect.stringContaining('payloadBytes: 3000'),
+  });
+  await deleteGroup(identity);
+  expect(folders()).toEqual(['settings']);
+});
+
+test('a `payloadBytes` of null is no choice', async () => {
+  const { joinWith } = await afterHello({ unanimous: true });
+  await expect(joinWith({ unanimous: true, payloadBytes: null })).rejects.toMatchObject({
+    code: 'ERR_CONFIG',
+    message: expect.stringContaining('`payloadBytes` must be an integer'),
+  });
+});
+
 test('a page that has met nobody can correct its settings, and both of its storages are deleted', async () => {
   const identity = { name: 'duel', members, key: keys.anna, storage: temporaryFolder() };
   for (const payloadBytes of [5_000, 6_000]) {
@@ -106,8 +124,13 @@ test('deleting fails if it finds nothing, and creates nothing', async () => {
 test('a damaged record keeps no stored group from opening, and lets none begin or count as deleted', async () => {
   const { identity, joinWith, firstText, record } = await afterHello();
   writeFileSync(join(record, 'settings'), '\0'.repeat(100));
-  await expect(joinWith({ unanimous: true })).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
-  await expect(deleteGroup(identity)).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
+  const refusal = {
+    code: 'ERR_STORAGE_CORRUPT',
+    message: expect.stringContaining(basename(record)),
+    hint: expect.stringContaining('join with the settings'),
+  };
+  await expect(joinWith({ unanimous: true })).rejects.toMatchObject(refusal);
+  await expect(deleteGroup(identity)).rejects.toMatchObject(refusal);
   expect(await firstText(STORED)).toBe('hello');
   await deleteGroup(identity);
 });
