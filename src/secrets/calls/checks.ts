@@ -31,7 +31,7 @@ export function checkGroup({ members, status, payloadBytes }: JoinedGroup): void
   const { quota, state } = status();
   if (quota === undefined && state !== 'closed')
     throw usage(
-      'withSecrets needs a group with `quotaBytes`, or a liar could make the members drop what a reload needs',
+      'withSecrets needs a group with `quotaBytes` below Infinity, or a liar could make the members drop what a reload needs',
       'pass for example `quotaBytes: 16 * 2 ** 20` to joinGroup at every member. Tables and lobbies do so by themselves',
     );
   if (payloadBytes < PAYLOAD_BYTES_MIN)
