@@ -67,19 +67,17 @@ test('a member that is killed again and again loses no accepted message, and con
   const keys = Array.from({ length: 4 }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const others = await Promise.all(
-    keys
-      .slice(1)
-      .map((key) =>
-        joinGroup({
-          name: 'kill',
-          members,
-          key,
-          transport: webSocketTransport(relay.url),
-          storage: 'memory',
-          quotaBytes: Number.POSITIVE_INFINITY,
-          payloadBytes: 2 ** 20,
-        }),
-      ),
+    keys.slice(1).map((key) =>
+      joinGroup({
+        name: 'kill',
+        members,
+        key,
+        transport: webSocketTransport(relay.url),
+        storage: 'memory',
+        quotaBytes: Number.POSITIVE_INFINITY,
+        payloadBytes: 2 ** 20,
+      }),
+    ),
   );
   onTestFinished(() => Promise.all(others.map((group) => group.close())));
   const readers = others.map((group) => collect(group.ordered()));
