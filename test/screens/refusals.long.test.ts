@@ -213,3 +213,31 @@ test('whoever has found a knock by its code, and refused it, is not told that no
   await anna.type('#code', fred.status.code);
   await anna.reads(/Fred asks to join/);
 });
+
+test('a replay of a knock under an earlier name keeps nobody out, and a No to it takes no vote back', async () => {
+  const evening = new Pages();
+  const pages = await evening.start(['Anna', 'Ben', 'Cleo', 'Dan']);
+  await evening.finishGame(pages);
+  const fred = await evening.page('Fred').open('Fred');
+  await evening.until(() => fred.status.code);
+  const key = await evening.keyOf(fred.device);
+  const names = () => pages[1].status.knocks.map(({ name }) => name).sort();
+  const replay = () => evening.door.greet(key, { kind: 'knock', name: 'Old' });
+
+  await replay();
+  await evening.until(() => names().includes('Old'));
+  await evening.pass(4_000);
+  expect(names()).toEqual(['Fred']);
+
+  const repeat = () => evening.world.after(300, () => replay().then(repeat));
+  repeat();
+  await evening.pass(6_000);
+  expect(names()).toEqual(['Fred', 'Old']);
+  await pages[1].tap(/^Same digits: let Fred/);
+  await evening.until(() => pages[2].status.knocks.some(({ approvedBy }) => approvedBy.length === 1));
+  void pages[1].seat.refuse(pages[1].status.knocks.find(({ name }) => name === 'Old').code);
+  for (const page of pages.slice(2)) await page.tap(/^Same digits: let Fred/);
+  await fred.tap(/^Yes to both/);
+  await evening.until(() => fred.status.member !== undefined);
+  expect(fred.status.seats.map(({ name }) => name)).toContain('Fred');
+});

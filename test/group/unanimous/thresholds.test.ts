@@ -11,7 +11,9 @@ const READERS = {
   // These define the numbers, hash them or show them.
   'base/committee/committee.ts': 2,
   'base/committee/thresholds.ts': 2,
-  'group/member/definition.ts': 2,
+  'group/join.ts': 1,
+  'group/member/definition.ts': 4,
+  'group/settings-record.ts': 7,
   'node/calls/status.ts': 1,
   'node/running-epoch.ts': 1,
   // Timing only. Their f is the number of members that may be absent.
