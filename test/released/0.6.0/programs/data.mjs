@@ -1,6 +1,7 @@
 // Opens the members of `main`, two of them as services, and goes on with them. `data/make.mjs` tells what they are.
-import { readFileSync } from 'node:fs';
-import { createNode, loadCard, openMachine, replicate, servePublic } from 'quorumcast';
+import { rejects } from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { buildRules, createNode, loadCard, openMachine, replicate, servePublic } from 'quorumcast';
 import { createClient, generateKey } from 'quorumcast/client';
 import stamps from '../data/rules/stamps.mjs';
 import { lineOf, stateOf, summaryOf, upTo } from '../data/views.mjs';
@@ -46,8 +47,14 @@ await servePublic(ben, { listen: '127.0.0.1:26912' });
   say(`the later client learns them`, (await createClient({ ...options, urls: ['http://127.0.0.1:26912'] }).query('taken')).result);
 }
 
-// Both services vote, with the keys in their folders. The file of this release still has the `migrate` that has run.
-const { digest } = await anna.propose({ rules: { seats: readFileSync(`${dir}/seats-4.rules`) }, urls: new Map([['anna', null], ['ben', 'http://localhost:26912']]) });
+// Both services vote, with the keys in their folders. The file of this release still has the unnumbered `migrate` that has run, so it
+// is refused, and the operator deletes that.
+await rejects(anna.propose({ rules: { seats: readFileSync(`${dir}/seats-4.rules`) } }), /no `stateVersion`/);
+writeFileSync(`${dir}/seats-4.mjs`, `export default {
+  name: 'seats', clients: true, publicAccess: { values: ['seat'] },
+  transact(tx, seat) { tx.put(['seat', seat], 4); return [4, tx.get(['migrations']) ?? 0]; },
+};`);
+const { digest } = await anna.propose({ rules: { seats: (await buildRules(`${dir}/seats-4.mjs`)).file }, urls: new Map([['anna', null], ['ben', 'http://localhost:26912']]) });
 await Promise.all(Object.entries({ cleo: CLEO, dan: DAN }).map(async ([name, port]) => {
   const headers = { connection: 'close', authorization: `Bearer ${readFileSync(`${dir}/${name}/data/http/token`, 'utf8').trim()}` };
   await until(`${name} knows the proposal`, async () => (await (await fetch(`http://127.0.0.1:${port}/v1/proposals`, { headers })).text()).includes(digest));
