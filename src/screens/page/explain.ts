@@ -21,6 +21,7 @@ const BY_CODE = new Map<unknown, string>([
   ['ERR_STORAGE_CORRUPT', DAMAGED],
   ['ERR_STATE_LOST', DAMAGED],
   ['ERR_STATE_ROLLED_BACK', DAMAGED],
+  ['ERR_UNVERIFIED', 'This game cannot go on, since another page has sent something false.'],
   ['ERR_CLOSED', 'This page has closed its table. Reload it.'],
 ]);
 /** The messages of the other refusals suit players. */

@@ -164,6 +164,7 @@ test('a cheat is named by its typed name, and nothing is dealt again', SLOW, asy
   await start();
   await page.locator('h2', { hasText: /<img src=x> has sent an invalid shuffle/ }).waitFor();
   await page.getByRole('button', { name: 'Open a new table' }).waitFor();
+  await page.getByText('another page has sent something false').waitFor();
   expect(await page.getByRole('button', { name: 'Try again' }).count()).toBe(0);
   expect(await page.evaluate('[...jobs]')).not.toContain('giveShares');
   await inspect(page, 'cheat');
