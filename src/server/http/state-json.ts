@@ -5,6 +5,7 @@ import { types } from 'node:util';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { isError } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { lostKind } from '../../machine/executor/json/exact-json.ts';
 import { writeJson } from './hardened-response.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
@@ -49,15 +50,6 @@ export function boundedJson(value: object, bytesMax = STATE_ANSWER_BYTES_MAX): s
       },
     );
   }
-}
-
-/** Names what `JSON.stringify` would silently turn into something else. */
-function lostKind(part: unknown): string | undefined {
-  if (typeof part === 'number' && !Number.isFinite(part)) return String(part);
-  if (typeof part !== 'object') return undefined;
-  if (types.isMap(part)) return 'a Map';
-  if (types.isSet(part)) return 'a Set';
-  return types.isPromise(part) ? 'a promise' : undefined;
 }
 
 function tooLong(bytesMax: number): HttpProblem {

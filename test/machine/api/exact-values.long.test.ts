@@ -60,7 +60,7 @@ test('HTTP refuses such a result of functions, and a broadcast with the form of 
   for (const name of Object.keys(LOSSY))
     expect(await query(name)).toMatchObject({
       status: 422,
-      text: expect.stringContaining('JSON cannot hold'),
+      text: expect.stringContaining('not valid JSON'),
     });
   expect(JSON.parse((await query('kept')).text).result).toEqual(KEPT);
   const body = JSON.stringify({ text: '{"machine":"bank","command":1}' });

@@ -1,19 +1,20 @@
 // The JSON of a query's arguments and results. The sandbox has the same check: src/machine/sandbox/query-scripts.ts.
 
-function refuseLoss(name: string, value: unknown): unknown {
-  const kind = Object.prototype.toString.call(value).slice(8, -1);
-  const isKept = kind === 'Number' ? Number.isFinite(value) : KEPT.has(kind);
-  if (isKept) return value;
-  const what = kind === 'Number' ? String(value) : `a ${kind}`;
-  throw new TypeError(`JSON cannot hold ${what}${name === '' ? '' : ` at "${name}"`}`);
+const KEPT: ReadonlySet<string> = new Set(['Object', 'Array', 'Null']);
+
+/** Names what `JSON.stringify` would silently turn into something else, such as a `Map` into `{}`. Undefined passes. */
+export function lostKind(part: unknown): string | undefined {
+  if (typeof part === 'number') return Number.isFinite(part) ? undefined : String(part);
+  if (typeof part === 'string' || typeof part === 'boolean' || part === undefined) return undefined;
+  const kind = Object.prototype.toString.call(part).slice('[object '.length, -1);
+  return KEPT.has(kind) ? undefined : `a ${kind}`;
 }
 
-const KEPT: ReadonlySet<string> = new Set(['Object', 'Array', 'String', 'Boolean', 'Null', 'Undefined']);
-
-/**
- * Like `JSON.stringify`, but a `Map` does not become `{}`, nor `NaN` null. Undefined, and what has `toJSON`, are written as usual.
- * @throws TypeError
- */
+/** Like `JSON.stringify`, but refuses what would be lost. What has `toJSON` is written as usual. @throws TypeError */
 export function exactJson(value: unknown): string | undefined {
-  return JSON.stringify(value, refuseLoss);
+  return JSON.stringify(value, (name, part: unknown) => {
+    const lost = lostKind(part);
+    if (lost !== undefined) throw new TypeError(`JSON cannot hold ${lost}${name && ` at "${name}"`}`);
+    return part;
+  });
 }

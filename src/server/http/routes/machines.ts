@@ -3,7 +3,6 @@ import { callOf } from '../../../client/query-call.ts';
 import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import type { QueryService } from '../../../machine/api/query-service.ts';
-import { exactJson } from '../../../machine/executor/json/exact-json.ts';
 import type { RangeOptions, StateEntry } from '../../../machine/executor/rules/rules.ts';
 import type { MachineStatus } from '../../../node/calls/machines.ts';
 import { encodeKey, type Key } from '../../../proof/trie/key.ts';
@@ -76,10 +75,7 @@ const query = route({
       try {
         if (client !== undefined || (!found.queries.includes(name) && queriesOf(found).names.includes(name)))
           return await askAsClient(found, { name, args, client }, signal);
-        const { index } = found;
-        const result = await found.queryAsync(name, ...args);
-        exactJson(result);
-        return { index, result };
+        return { index: found.index, result: await found.queryAsync(name, ...args) };
       } catch (error) {
         throw problemOfRules(error);
       }
