@@ -221,7 +221,10 @@ describe.runIf(postgres.isThere)('the sink', () => {
     expect(await tail('--from', 'o4')).toMatchObject(isVoid);
     expect(await quorumcast(['consumers', 'ack', 'books', 'o4', '--http', member])).toMatchObject(isVoid);
     expect(await tail('--last', '2')).toMatchObject({ stdout: 'same\nmore\n' });
-    expect(await tail('--consumer', 'books', '--limit', '2')).toMatchObject({ stdout: 'other\nsame\n' });
+    expect((await tail('--consumer', 'books')).stderr).toContain('has no position');
+    expect(await tail('--consumer', 'books', '--from', 'start', '--limit', '2')).toMatchObject({
+      stdout: 'other\nsame\n',
+    });
     expect(await tail('--consumer', 'books')).toMatchObject({ stdout: 'more\n' });
 
     // The cursor of a plain object is only its index, which the lost cluster may have reached with other commands.
