@@ -171,6 +171,11 @@ test('a member that reaches no other is told how to learn their new addresses', 
   const { status, doctor } = await outputsOf(reporting(node, () => ({ delivered: 7 })));
   for (const { stdout } of [status, doctor])
     expect(stdout).toMatch(/new addresses.*\n.*cluster fetch --out FILE/);
+  const left = await outputsOf(
+    reporting(node, () => ({ codedReasons: [{ code: 'left', text: 'it left' }] })),
+  );
+  for (const { stdout } of [left.status, left.doctor])
+    expect(stdout, 'after its removal').not.toContain('new addresses');
 });
 
 test('doctor takes a node that answers late for a running one', async () => {

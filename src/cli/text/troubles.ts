@@ -52,7 +52,8 @@ export function progressTroubles(status: NodeStatus): readonly Trouble[] {
   }
   for (const { text } of reasonsWith(status, 'key-used-twice'))
     troubles.push({ message: text, hint: USED_TWICE_HINT });
-  const isAlone = status.peers.total > 0 && status.peers.up === 0 && status.switching !== true;
+  const hasLeft = reasonsWith(status, 'left').length > 0;
+  const isAlone = status.peers.total > 0 && status.peers.up === 0 && status.switching !== true && !hasLeft;
   const hasRun =
     streams.length > 0 &&
     (status.delivered > 0 || status.cluster.epoch > 1 || 'wrong-epoch' in status.refusals);
