@@ -46,7 +46,7 @@ export async function run(
     const source =
       log === undefined
         ? await runningMember(await NodeClient.of(cli, options), signal, timeout, unanswered)
-        : await openStoppedMember(log);
+        : await stoppedMember(log);
     const { backup, copied, failures } = await withProgress(terminal, (onProgress) =>
       makeBackup(pathFrom(cwd, dir), source, { signal, onProgress, isRepair: options.repair, unanswered }),
     ).finally(() => source.close());
@@ -86,6 +86,16 @@ export async function run(
   } catch (error) {
     if (signal.aborted) throw interrupted();
     return refuseRecord(cli, error);
+  }
+}
+
+async function stoppedMember(log: string): Promise<BackupSource> {
+  const source = await openStoppedMember(log);
+  try {
+    return { ...source, knownMachines: await source.usedMachines() };
+  } catch (error) {
+    await source.close();
+    throw error;
   }
 }
 

@@ -3,7 +3,6 @@
 
 import { toBase64 } from '../../base/base64.ts';
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import { agreedItems } from '../../base/committee/agreed-answers.ts';
 import type { Committee } from '../../base/committee/committee.ts';
 import {
   type ClusterDefinition,
@@ -14,7 +13,6 @@ import { nextCluster } from '../../host/membership/definition/next.ts';
 import type { Card } from '../../host/membership/identity/card.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { machineNamedIn } from '../../machine/executor/describe.ts';
 import type { MachineEntry } from '../../proof/agreed-rules.ts';
 import { checkedBundles } from '../../proof/audit.ts';
 import { decodeEntry } from '../../proof/entry.ts';
@@ -24,12 +22,7 @@ import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
 import { edgeSubtrees } from '../../proof/tree.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';
-
-/**
- * The most machines that are counted for one sender. This bounds memory, because a faulty sender can name any number of
- * machines.
- */
-const MACHINES_PER_SENDER_MAX = 256;
+import { MachineUse } from './machine-use.ts';
 
 /** Options of `recoverCluster`. */
 export interface RecoverOptions extends BackupWork {
@@ -347,7 +340,7 @@ interface Kept {
 async function readKept(backup: Backup, size: number, committee: Committee, work: BackupWork): Promise<Kept> {
   const { reader, end, firstIndex } = backup;
   const streams = new Map<string, number>();
-  const named = new Map<string, Set<string>>();
+  const use = new MachineUse();
   let missingPayloads = 0;
   for await (const { tile, entries, digests, payloads } of checkedBundles(
     { reader, checkpoint: end },
@@ -363,15 +356,12 @@ async function readKept(backup: Backup, size: number, committee: Committee, work
       const bundled = payloads[at];
       const payload =
         bundled === 'long' ? await reader.longPayload(first + at, digests[at] as Uint8Array) : bundled;
-      if (typeof payload !== 'object') missingPayloads += 1;
-      const machine = typeof payload === 'object' ? machineNamedIn(payload) : undefined;
-      if (machine === undefined) continue;
-      const names = named.get(from) ?? new Set();
-      if (names.size < MACHINES_PER_SENDER_MAX) named.set(from, names.add(machine));
+      if (typeof payload === 'object') use.add(from, payload);
+      else missingPayloads += 1;
     }
     reportProgress(work, 'messages', first + tile.width, end.size);
   }
-  const machines = agreedItems(committee, named.values());
+  const machines = use.confirmed(committee);
   return { streams, machines, missingPayloads, isWhole: firstIndex === 1 && missingPayloads === 0 };
 }
 

@@ -24,6 +24,7 @@ import { type Folder, MemoryFolder } from '../../node/record/folder.ts';
 import { MerkleLog } from '../../node/record/merkle-log.ts';
 import { decodeNote } from '../../node/record/record-note.ts';
 import { formatCheckpoint, signedCheckpoint } from '../../proof/checkpoint.ts';
+import { parseHandover } from '../../proof/handover.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -46,6 +47,7 @@ import { PastLogStore } from '../epochs/past-log-store.ts';
 import { startPointOf } from '../epochs/start-point.ts';
 import { isLack } from '../sync/record-download.ts';
 import { chainIn, linksIn } from '../sync/record-sync.ts';
+import { MachineUse } from './machine-use.ts';
 import type { BackupSource, MachineSource } from './source.ts';
 
 const PAGE_MESSAGES = 4_096;
@@ -53,11 +55,17 @@ const PAGE_BYTES = 4_194_304;
 
 type Closer = () => Promise<void>;
 
+/** The data directory of a stopped member. */
+export interface StoppedMember extends BackupSource {
+  /** Reads the log for the machines that f+1 members have used, and that no vote has dropped. */
+  usedMachines(): Promise<readonly string[]>;
+}
+
 /**
  * Opens the data directory, and keeps it locked until the returned source is closed.
  * @throws QuorumcastError ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT
  */
-export async function openStoppedMember(dir: string, host: Host = HOST): Promise<BackupSource> {
+export async function openStoppedMember(dir: string, host: Host = HOST): Promise<StoppedMember> {
   const closers: Closer[] = [];
   const close = async (): Promise<void> => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -70,7 +78,8 @@ export async function openStoppedMember(dir: string, host: Host = HOST): Promise
     const machines = (await storedMachines(dir, host.disk)).map((name) =>
       machineIn(directory, name, { cluster, first }, closers),
     );
-    return { record, machines, isStopped: true, close };
+    const usedMachines = (): Promise<readonly string[]> => machinesUsedIn(directory, cluster, order, first);
+    return { record, machines, usedMachines, isStopped: true, close };
   } catch (error) {
     await close();
     throw error;
@@ -150,7 +159,7 @@ async function openRecordFiles(
   const checkpoint = signedCheckpoint(nativeCrypto, { origin, size, root }, cosignatures);
   const texts = epochFiles(directory, cluster);
   texts.set(CHECKPOINT_PATH, formatCheckpoint(checkpoint));
-  const payloads = (leaf: number, count: number): AsyncIterable<[number, Uint8Array]> =>
+  const payloads = (leaf: number, count: number): AsyncIterable<[number, Uint8Array, string]> =>
     payloadsIn(order, Math.max(first, before + leaf + 1), before + leaf + count);
   return async (path) => {
     const [text, tile, bundle, leaf] = [
@@ -170,10 +179,32 @@ async function openRecordFiles(
   };
 }
 
-function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
+function linksUpTo(directory: EpochDirectory, cluster: ClusterDefinition): ReturnType<typeof linksIn> {
   const chain = chainIn(directory, directory.host, undefined);
   chain.beginEpoch(cluster);
-  const links = linksIn(chain, cluster.epoch);
+  return linksIn(chain, cluster.epoch);
+}
+
+async function machinesUsedIn(
+  directory: EpochDirectory,
+  cluster: ClusterDefinition,
+  order: OrderedStore,
+  first: number,
+): Promise<readonly string[]> {
+  const links = linksUpTo(directory, cluster);
+  // A definition that lists all machines overrides what came before it.
+  const listing = links.findLastIndex(({ definition }) => definition.allMachines === true);
+  const before = links[listing - 1];
+  const start = before?.handover === undefined ? 1 : parseHandover(before.handover).ordered + 1;
+  const use = new MachineUse();
+  for await (const [, payload, sender] of payloadsIn(order, Math.max(first, start), order.deliveredCount))
+    use.add(sender, payload);
+  // The last messages of a dropped machine can be ordered in the next epoch.
+  return use.confirmed(cluster.committee).filter((name) => !before?.definition.machines?.includes(name));
+}
+
+function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
+  const links = linksUpTo(directory, cluster);
   const before = links.at(-2);
   if (
     before?.definition.record !== undefined &&
@@ -207,18 +238,18 @@ async function firstKept(order: OrderedStore): Promise<number> {
   return low;
 }
 
-/** Yields indexes with their payloads, as far as the log has them. */
+/** Yields indexes with their payloads and senders, as far as the log has them. */
 async function* payloadsIn(
   order: OrderedStore,
   first: number,
   last: number,
-): AsyncGenerator<[number, Uint8Array]> {
+): AsyncGenerator<[number, Uint8Array, string]> {
   for (let next = first; next <= Math.min(last, order.deliveredCount); ) {
     const page = (await order.deliveries(next, last - next + 1, PAGE_BYTES).catch(ifLacking)) ?? [];
     if (page.length === 0) next += 1;
-    for (const { payload: batch, firstNumber } of page)
+    for (const { payload: batch, firstNumber, senderName = '' } of page)
       for (const payload of deliveredMessages(batch).slice(next - firstNumber, last - firstNumber + 1))
-        yield [next++, payload];
+        yield [next++, payload, senderName];
   }
 }
 

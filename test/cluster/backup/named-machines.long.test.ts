@@ -2,9 +2,12 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { absentText } from '../../../src/cli/backup/report.ts';
+import { openStoppedMember } from '../../../src/cluster/backup/stopped-member.ts';
 import { replicate } from '../../../src/cluster/replicate.ts';
 import { makeCard, serializeCard } from '../../../src/host/membership/identity/card.ts';
 import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { machineNamedIn } from '../../../src/machine/executor/describe.ts';
+import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { serve } from '../../kit/http.ts';
 import { accounts, Office } from './kit.ts';
 
@@ -85,4 +88,40 @@ test('a backup fails without a machine that only the others run, but not on the 
   );
   expect(await office.json('backup', 'copy')).toMatchObject({ exit: 1, lacking: ['bank'] });
   expect(JSON.parse(String(office.read('copy/backup.json'))).lacking).toEqual(['bank']);
+});
+
+test('a backup of a stopped member fails without a machine that f+1 others use', async () => {
+  const office = new Office(4);
+  const nodes = await office.stage.startAll((id) => ({ dataDir: join(office.cwd, `p${id}`) }));
+  const banks = await Promise.all(nodes.slice(1).map((node) => replicate(node, accounts)));
+  await banks[0].submitWithReceipt({ from: 0, count: 1, value: 100 });
+  const bySender = new Map();
+  for await (const { senderName, payload } of nodes[0].ordered()) {
+    if (machineNamedIn(payload) === 'bank') bySender.set(senderName, payload);
+    if (bySender.size === 2) break;
+  }
+  // One member alone speaks of another machine.
+  const [real] = bySender.values();
+  const forged = Buffer.from(Buffer.from(real).toString('latin1').replace('bank', 'fake'), 'latin1');
+  expect(machineNamedIn(forged)).toBe('fake');
+  await nodes[3].broadcast(allowReserved(forged), { waitFor: 'ordered' });
+  await nodes[0].broadcast('last', { waitFor: 'certified' });
+  await nodes[0].close();
+  expect(await office.json('backup', 'copy', '--data-dir', 'p0')).toMatchObject({
+    exit: 1,
+    lacking: ['bank'],
+  });
+});
+
+test('the messages of a machine that a vote has dropped do not count at a stopped member', async () => {
+  const office = await Office.open(1);
+  const [node] = office.nodes;
+  await office.set(0, 1, 100);
+  await office.banks[0].close();
+  await node.propose({ machines: [] });
+  await vi.waitUntil(() => node.cluster.epoch === 2, 60_000);
+  await node.broadcast('last', { waitFor: 'certified' });
+  await node.close();
+  const stopped = await openStoppedMember(join(office.cwd, 'p0'));
+  expect(await stopped.usedMachines().finally(() => stopped.close())).toEqual([]);
 });
