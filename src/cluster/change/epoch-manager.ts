@@ -69,6 +69,8 @@ export interface EpochListener {
   beginEpoch(): Promise<void>;
   /** `EpochManager.accepted` has changed within an epoch. */
   onAccepted(): void;
+  /** Checks a successor that the operator hands in. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
+  checkFile(next: ClusterDefinition): void;
 }
 
 /**
@@ -316,6 +318,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       // The definition in force may be handed in again, so that this member stores the files of its rules.
       if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);
       await rulesStoreOf(this.#node).keep(file.rulesFiles);
+    }
+    // A node that is starting has no reports of its peers yet, and a change that has begun goes on.
+    const isNew = this.#listener !== undefined && this.accepted === undefined;
+    if (handed && isNew && !isSameDefinition(next, this.#cluster)) {
+      requireSuccessor(this.#cluster, next);
+      this.#listener?.checkFile(next);
     }
     await this.#change.accept(next, handed);
   }

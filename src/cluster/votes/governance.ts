@@ -19,6 +19,7 @@ import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
 import { formerMembers, lastSeqsOf } from './former-members.ts';
 import { JoinRequests } from './join-requests.ts';
+import { refuseLastHolders } from './last-holders.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
 import { withVersions } from './proposed-rules.ts';
 import { proposalNamed } from './short-digests.ts';
@@ -99,6 +100,10 @@ export class Governance implements Votes, EpochListener {
     this.#opening = opened.catch(() => undefined);
     this.#changed.notify();
     return opened;
+  }
+
+  checkFile(next: ClusterDefinition): void {
+    refuseLastHolders(this.#options.node, this.#options.epochs.cluster, next);
   }
 
   onAccepted(): void {

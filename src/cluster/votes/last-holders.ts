@@ -1,4 +1,4 @@
-// Only members serve states, so a vote must not remove the last ones that have a state: src/cluster/change/README.md#states-are-copied-first.
+// Only members serve states, so a change must not remove the last ones that have a state: src/cluster/change/README.md#states-are-copied-first.
 import { shellWord } from '../../base/shell-word.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
@@ -39,7 +39,7 @@ export function refuseLastHolders(node: Node, cluster: ClusterDefinition, next: 
       'ERR_CLUSTER_MISMATCH',
       `${next.shortDigest} removes ${leaving.join(', ')}, and no member that stays is known to have the state of "${machine}": it would be lost`,
       {
-        hint: `run the machine at a member that stays, and repeat this once \`quorumcast status\` there shows it running. To drop the state, stop the machine everywhere, and propose with --without-machine ${shellWord(machine)}. To evict a faulty member whatever it claims, propose with --give-up`,
+        hint: `run the machine at a member that stays, and repeat this once \`quorumcast status\` there shows it running. To drop the state, stop the machine everywhere, and run \`quorumcast cluster propose\` with --without-machine ${shellWord(machine)}. To evict a faulty member whatever it claims, propose with --give-up`,
       },
     );
   }

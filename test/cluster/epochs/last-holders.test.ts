@@ -28,6 +28,23 @@ test.each(['all', 'quorum'])(
   },
 );
 
+test.each(['all', 'quorum'])(
+  'with changes by %s, a file removes the last holder only once another member has the state',
+  async (changes) => {
+    const cluster = await withHeir(changes);
+    const file = cluster.signed({ without: ['p0'] });
+    for (const name of ['p0', 'p1'])
+      await expect(cluster.settle(cluster.node(name).changeEpoch(file))).rejects.toMatchObject({
+        code: 'ERR_CLUSTER_MISMATCH',
+        hint: expect.stringContaining('run the machine at a member that stays'),
+      });
+    cluster.idle.delete('p1');
+    await cluster.running();
+    await cluster.settle(cluster.node('p1').changeEpoch(file));
+    await cluster.until(() => cluster.node('p1').cluster.epoch === file.epoch);
+  },
+);
+
 test('nobody votes for such a proposal of another member', async () => {
   const cluster = await withHeir('all');
   // p1 takes itself for a holder, and tells nobody.

@@ -67,6 +67,7 @@ async function withSlowCopy() {
   );
   for (const name of ['p4', 'p5']) cluster.start(name);
   await cluster.ready();
+  await cluster.until(() => cluster.node('p2').inventory.of('p4')?.fetching?.includes('state'));
   await cluster.propose(
     { cards: ['p6', 'p7'].map((name) => cluster.card(name)), without: ['p2', 'p3'] },
     'p2',
