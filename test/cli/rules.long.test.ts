@@ -9,7 +9,7 @@ import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { jsonLines, quorumcast, temporaryFolder, until } from '../kit/cli.ts';
-import { bankRules, digestOf, toCents } from '../kit/deployment.ts';
+import { bankRules, digestOf, toCents, unnumberedToCents } from '../kit/deployment.ts';
 import { EpochCluster } from '../kit/epochs.ts';
 import { ask, serve } from '../kit/http.ts';
 import { fileOf } from '../kit/sandbox.ts';
@@ -187,7 +187,7 @@ describe('at a node', () => {
 
   test('a `migrate` without `stateVersion` is neither proposed nor put into a file nor signed', async () => {
     const stage = await EpochCluster.make(['p0'], true);
-    const unnumbered = bankRules(100, toCents().replace('stateVersion: 2,', ''));
+    const unnumbered = bankRules(100, unnumberedToCents());
     const { node, typed } = await member(stage, 'p0', {
       'cents.rules': unnumbered,
       'cluster.json': serializeClusterDefinition(stage.before),

@@ -26,15 +26,17 @@ export function bankRules(factor = 1, more = '', padding = 0): Uint8Array {
   return rulesFile(literal, padding);
 }
 
-/** The migration to `stateVersion` 2, which multiplies one balance in each step by 100. `before` runs first in each step. */
-export const toCents = (before = ''): string => `
-  stateVersion: 2,
+/** A migration that multiplies one balance in each step by 100. `before` runs first in each step. */
+export const unnumberedToCents = (before = ''): string => `
   migrate(tx, after) {
     const [entry] = tx.range({ prefix: ['balance'], after, limit: 1 });
     ${before};
     if (entry) tx.put(entry.key, 100 * entry.value);
     return entry?.key;
   },`;
+
+/** The same, with the number without which members refuse it. */
+export const toCents = (before = ''): string => `stateVersion: 2, ${unnumberedToCents(before)}`;
 
 /** Whole nodes in virtual time. The members in `withFunctions` run the machine `state` with functions; the others start nothing. */
 export class AgreedBank extends Bank {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { replicate } from '../../src/cluster/replicate.ts';
 import type { StateMachine } from '../../src/machine/executor/rules/rules.ts';
+import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { errorOf, TestCluster, turns, until, watchProcess } from '../kit/node.ts';
 
 interface Transfer {
@@ -237,7 +238,9 @@ test('a false digest does not hide a divergence, whose command is found after a 
   const wrong = await replicate(node, rules);
   const commands = Array.from({ length: 4_095 }, (_, i) => ({ command: i + 2 === 3_000 ? 7 : 1 }));
   const messages = [...commands, { at: 4_096, digest: 'false', trace: '' }];
-  await liar.broadcastMany(messages.map((message) => JSON.stringify({ machine: 'state', ...message })));
+  await liar.broadcastMany(
+    messages.map((message) => allowReserved(Buffer.from(JSON.stringify({ machine: 'state', ...message })))),
+  );
   await until(() => wrong.status().divergence?.index !== undefined);
   const index = wrong.status().divergence?.index;
   const { value } = await liar.ordered({ from: `o${index - 1}` }).next();

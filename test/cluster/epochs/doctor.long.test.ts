@@ -78,6 +78,6 @@ test('doctor asks for the token of a running node, and does not take it for anot
   const { stage, nodes } = await scene();
   const { address } = await serveHttp(nodes[0], { listen: '127.0.0.1:0', token: 'a-token-of-this-node' });
   const found = await doctor(stage, 'p0', stage.before, address);
-  expect(found).toMatch(/^ FAIL +node +the token is missing or wrong\n +-> name the token file/m);
+  expect(found).toMatch(/^ FAIL +node +the token is missing or wrong\n +-> .*with --token-file/m);
   expect(found).not.toContain('in use');
 });

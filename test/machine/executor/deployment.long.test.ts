@@ -10,7 +10,7 @@ import { checkRules, noRules } from '../../../src/machine/executor/rules/check-r
 import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
 import { decodeKey, MACHINE_SPACE } from '../../../src/proof/trie/key.ts';
 import { MemoryStates } from '../../../src/proof/trie/memory.ts';
-import { bankRules, digestOf, toCents } from '../../kit/deployment.ts';
+import { bankRules, digestOf, unnumberedToCents as toCents } from '../../kit/deployment.ts';
 import { entryOf, epochOf, ID, thrownBy } from '../../kit/executor.ts';
 
 const messages = new BinaryMessages('state', MACHINE_PLATFORM);
