@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { replicate } from '../../../src/cluster/replicate.ts';
+import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { TestCluster } from '../../kit/node.ts';
 import { counter, Scene } from '../../kit/scene.ts';
 
@@ -20,7 +21,9 @@ test('without data directories a burst far beyond the backlog takes no replica i
   await machines[0].submit(1);
   const empty = Array.from({ length: 4_096 }, () => new Uint8Array(0));
   await Promise.all(Array.from({ length: 8 }, () => flooder.broadcastMany(empty)));
-  await flooder.broadcast('{"machine":"state","command":1}', { waitFor: 'ordered' });
+  await flooder.broadcast(allowReserved(Buffer.from('{"machine":"state","command":1}')), {
+    waitFor: 'ordered',
+  });
   await Promise.all(machines.map((machine) => machine.sync()));
   expect([machines.map(({ state }) => state.total), [...states]]).toEqual([[2, 2, 2], ['running']]);
 });
