@@ -276,7 +276,7 @@ test('`npm start` serves only the page, warns of a link with %23, and tells its 
   const page = await (await launch())();
   await page.goto(`${url}%23${await createInvitation({ storage: 'memory' })}`);
   await page.waitForSelector('[role=alert]:has-text("new invitation")');
-  await page.click('a');
+  await page.getByRole('button', { name: 'Begin a new game' }).click();
   await openTable(page);
   expect(await page.innerText('.frame')).toContain('works only on this computer');
 
