@@ -2,6 +2,7 @@ import { onTestFinished } from 'vitest';
 import { replicate } from '../../src/cluster/replicate.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { Refusal } from '../../src/machine/executor/model/refusal.ts';
+import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { Servers } from './virtual-servers.ts';
 
 /** `wrong` is what a broken member adds to an amount of 7. */
@@ -82,8 +83,8 @@ export class Scene extends Servers {
 
   /** Broadcasts a message of the plain machine `state`, as a liar or an earlier release would. */
   async say(id, fields) {
-    const text = JSON.stringify({ machine: 'state', ...fields });
-    const sent = await this.settle(this.node(id).broadcast(text, { waitFor: 'ordered' }));
+    const message = allowReserved(Buffer.from(JSON.stringify({ machine: 'state', ...fields })));
+    const sent = await this.settle(this.node(id).broadcast(message, { waitFor: 'ordered' }));
     return (await this.settle(sent.ordered())).index;
   }
 

@@ -171,13 +171,15 @@ test('an auction in the lobby of the guide draws a tie, and survives a reload an
       }
       await auction(group, onChange, (lot, buyer, price) => sales.append(lobby.nameOf(buyer), ' buys ', lot, ' for ', price, '\\n'));`,
     'index.html': `<!doctype html><input id="nameInput"><button id="nameButton">Join</button><button id="startButton">Start</button>
-      <input id="bidInput" type="number"><button id="bidButton"></button><pre id="output"></pre><pre id="sales"></pre>
+      <button id="acceptButton">Accept</button><input id="bidInput" type="number"><button id="bidButton"></button><pre id="output"></pre><pre id="sales"></pre>
       <script>alert = () => {}; prompt = () => nameInput.value</script><script type="module" src="./main.js"></script>`,
   });
   await tab.fill('#nameInput', 'Anna');
   await tab.click('#nameButton');
   const guests = await seatGuests(tab, relay);
   await tab.click('#startButton');
+  await tab.waitFor('!acceptButton.hidden');
+  await tab.click('#acceptButton');
   let winnerOfTie = '';
   for (const [lot, own] of [
     ['a lamp', 9],

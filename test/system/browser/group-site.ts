@@ -47,7 +47,13 @@ export async function groupSite(n: number) {
   const common = { name: 'site', members, f: Math.floor((n - 1) / 3) };
   /** Starts a member in this process, with the `joinGroup` of any release. */
   async function joinWith(join: typeof joinGroup, id: number) {
-    const group = await join({ ...common, key: keys[id], transport: webSocketTransport(relay.url) });
+    const chosen = { storage: 'memory', quotaBytes: Number.POSITIVE_INFINITY, payloadBytes: 2 ** 20 };
+    const group = await join({
+      ...common,
+      ...chosen,
+      key: keys[id],
+      transport: webSocketTransport(relay.url),
+    });
     onTestFinished(() => group.close({ timeoutMs: 0 }));
     return group;
   }
