@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { counter, Scene } from '../../kit/scene.ts';
 
 const HAS_NONE = { kind: 'hello', runtime: '0.0.0', isNew: true };
@@ -49,7 +50,8 @@ async function afterCrashOfVoter() {
   let isHelping = false;
   const text = (vote) =>
     JSON.stringify({ machine: 'state', format: 1, control: { kind: 'note', text: `{"vote":${vote}}` } });
-  const votes = votesIn(scene, (vote) => isHelping && scene.node(3).broadcast(text(vote)));
+  const help = (vote) => scene.node(3).broadcast(allowReserved(Buffer.from(text(vote))));
+  const votes = votesIn(scene, (vote) => isHelping && help(vote));
   const begun = scene.begin(0, counter());
   scene.begin(1, counter()).catch(() => undefined);
   await scene.pass(5_000);
