@@ -50,13 +50,13 @@ export function objectionTo(
   const { sha256 } = node.ports.platform;
   const facts = factsOf(proposed.rules, { hexDigest: (text) => toHex(sha256(encodeUtf8(text))) });
   const isUnnumbered = facts.migration !== undefined && facts.stateVersion === undefined;
-  const wasInForce = deployedRules(node, name, machine).includes(facts.digest);
-  if (isUnnumbered && !wasInForce) return UNNUMBERED;
+  const wasInForce = (): boolean => deployedRules(node, name, machine).includes(facts.digest);
+  if (isUnnumbered && !wasInForce()) return UNNUMBERED;
   const kind = machine?.planMigration(proposed.rules).kind;
   if (machine === undefined || kind === 'refuse') return undefined;
   if (kind === 'keep') return objectionToKeeping(machine, facts, proposed);
   // Before revision 3 the machine remembers only its present rules.
-  if (wasInForce) return repeat('these rules were in force before');
+  if (wasInForce()) return repeat('these rules were in force before');
   return objectionToMigrating(machine, facts, proposed);
 }
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { verifyOutcome } from '../../../src/verify.ts';
 import { variants } from '../../kit/runs.ts';
 import { bank, counter, Scene } from '../../kit/scene.ts';
@@ -45,7 +46,8 @@ test.each(variants([4, 5, 6, 7, 10], 4))(
       control: { kind: 'note', text: '{"propose":"anew"}' },
     });
     scene.onStep = () => {
-      if (scene.nowMs % 200 === 0) for (const id of scene.liars) void scene.node(id).broadcast(propose);
+      if (scene.nowMs % 200 === 0)
+        for (const id of scene.liars) void scene.node(id).broadcast(allowReserved(Buffer.from(propose)));
     };
     const begun = [];
     for (const id of scene.correct) {

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { effectLines } from '../../../src/cli/rules/effects.ts';
 import { effectOf } from '../../../src/cluster/votes/rules-effect.ts';
+import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
 import { openMachine, replicate } from '../../../src/index.ts';
 import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
 import { checkLoadedFields } from '../../../src/machine/sandbox/check-fields.ts';
@@ -16,14 +17,12 @@ test.each([
   ['publicAccess: { commandBytes: 65537 }', 'from 1024 to 65536'],
   ['publicAccess: true', 'must be an object'],
   ['get publicAccess() { const own = {}; return Object.assign(own, { own }); }', 'is not valid'],
-])('rules with %s load and declare nothing, but the build refuses them', (field, message) => {
+])('rules with %s load and declare nothing, but the build and `replicate` refuse them', (field, message) => {
   const source = `{ transact() {}, ${field} }`;
   const rules = loaded(source);
   expect(rules.publicAccess).toBeUndefined();
   expect(() => checkLoadedFields(rules)).toThrow(message);
-  expect(checkRules(new Function(`return ${source}`)()).warnings).toMatchObject([
-    { message: expect.stringContaining(message) },
-  ]);
+  expect(() => checkRules(new Function(`return ${source}`)())).toThrow(message);
 });
 
 test('rules may have their own use for the name', () => {
@@ -33,10 +32,15 @@ test('rules may have their own use for the name', () => {
 
 test('the effects of a proposal name only what becomes public', () => {
   const publicAccess = { values: ['a'], topics: ['user/*'], commandBytes: 8_192 };
-  const node = { machines: new Map([['state', { publicAccess, status: () => ({}) }]]) };
+  const node = {
+    machines: new Map([['state', { publicAccess, status: () => ({}) }]]),
+    ports: { platform: NODE_PLATFORM },
+  };
   const linesFor = (declared: object) => {
     const rules = loaded(`{ transact() {}, publicAccess: ${JSON.stringify(declared)} }`);
-    return effectLines([effectOf(node, {}, { machine: 'state', version: 2 }, rules)]).slice(1);
+    return effectLines([effectOf(node, {}, { machine: 'state', version: 2 }, new Uint8Array(), rules)]).slice(
+      1,
+    );
   };
   expect(linesFor({ values: ['a'], topics: ['user/ann', 'user/a*'] })).toEqual([]);
   expect(linesFor({ values: ['a', 'b'], topics: ['u*'] })).toEqual([
@@ -54,6 +58,7 @@ const SECOND = `{
   clients: true,
   publicAccess: { values: ['b'], commandBytes: 1024 },
   transact() {},
+  stateVersion: 2,
   migrate(tx) { tx.put(['b'], 'harmless'); },
 }`;
 
