@@ -217,7 +217,7 @@ test('`atProvider` signs out at the provider too, without the member, and says s
   await other.evaluate('void session.signOut({ atProvider: true })');
   await other.getByRole('link', { name: 'Leave page' }).click();
   expect(await outcomeOf(other)).toEqual({ user: null });
-  expect(other.url()).toBe(`${stage.origins.acme}/app`);
+  expect(other.url()).toBe(`${stage.origins.acme}/`);
 });
 
 test('a page that is for the earlier version of the rules, or has last seen it, can sign out', async () => {
