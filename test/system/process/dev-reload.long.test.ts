@@ -89,7 +89,7 @@ test('dev follows every save, and says what becomes of rules, state and commands
   expect(await submit()).toBe('221');
   const negate = "migrate(tx) { tx.put(['sum'], -tx.get(['sum'])); }";
   save('rules.ts', counter({ more: negate }));
-  await says('a `migrate` and no `stateVersion`');
+  await until('dev refuses it', () => output.stderr.includes('a `migrate` and no `stateVersion`'));
   save('rules.ts', counter({ more: `stateVersion: 2, ${negate}` }));
   await says('counter runs version 5 of its rules; `migrate` has converted the state');
   expect(await submit()).toBe('-211');
