@@ -19,7 +19,7 @@ ${blockOf('function useTable', TABLE_GUIDE)}
 const storage = 'indexeddb';
 if (!location.hash) location.hash = await createInvitation({ storage });
 const relay = 'ws://' + location.host + '/relay/';
-const options = { invitation: location.href, relay, storage, name: location.search.slice(1) };
+const options = { invitation: location.href, relay, storage, group: { payloadBytes: 3_000 }, name: location.search.slice(1) };
 function Page() {
   const { table, status, accept, question, error } = useTable(options);
   return <>
