@@ -99,7 +99,7 @@ test('dev follows every save, and says what becomes of rules, state and commands
   await until('the companion has ended', () => !alive(Number(/companion (\d+)/.exec(output.stdout)[1])));
 
   // Rules that changed meanwhile are voted on at the start, and a companion that fails ends the cluster.
-  save('rules.ts', counter());
+  save('rules.ts', counter({ more: 'stateVersion: 2' }));
   const again = await start('--json', '--exec', 'echo $CLUSTER_DIGEST; exit 3').result;
   const digestAndWarning = /^[0-9a-f]{64}\n\{"event":"warning".*ended \(code 3\).*\}\n$/;
   expect(again).toMatchObject({ code: 1, stderr: expect.stringMatching(digestAndWarning) });
