@@ -34,7 +34,7 @@ export function booksRules(version: number): Uint8Array {
       tx.emit('done', ${version});
       return tx.get(key);
     },
-    ${version > 1 ? `migrate(tx) { tx.put(['version'], ${version}); },` : ''}
+    ${version > 1 ? `stateVersion: ${version}, migrate(tx) { tx.put(['version'], ${version}); },` : ''}
   } };`;
   return encodeRulesFile({ code }, nativeSha256);
 }

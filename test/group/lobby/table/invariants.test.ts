@@ -534,7 +534,8 @@ describe('a flood at the door', () => {
     let wanted = '';
     const knocks = new Knocks(
       { invitation: INVITATION, clock: { nowMs: () => 0 } },
-      (_, { name }) => name === wanted,
+      () => false,
+      (publicKey) => publicKey === holder(wanted).publicKey,
     );
     for (let at = 0; at < 100; at += 1) {
       wanted = `Zoe ${at}`;

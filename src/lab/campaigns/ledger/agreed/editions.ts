@@ -112,7 +112,7 @@ function migrate(version: number, flaw: Flaw | 'none'): string {
     tx.put([KIND, 'nobody' + step], UNIT);
     const [first] = tx.range({ prefix: ['${former}'], limit: 1 });
     tx.put(first.key, first.value + ${unit});`;
-  return `migrate(tx, step = 0, context) {
+  return `stateVersion: ${version}, migrate(tx, step = 0, context) {
     context.log('step ' + step);
     ${flaw === 'none' || flaw === 'load' ? '' : flawed(FAILURES[flaw])}
     const [account] = tx.range({ prefix: ['${former}'], limit: 1 });
