@@ -17,7 +17,10 @@ const INTERNALS = ['startGroup', 'logStorage', 'PLATFORM'];
  * @returns {import('../../src/lab/virtual/group-world.ts').GroupCode}
  */
 export function loadBrowserCode(change = (text) => text) {
-  const bundle = change(readFileSync(join(ROOT, 'dist/bundled/group-shared.mjs'), 'utf8'));
+  const built = readFileSync(join(ROOT, 'dist/bundled/group-shared.mjs'), 'utf8');
+  // The copy lies outside the package, whose `imports` give Node this module.
+  const crypto = new URL('../../dist/host/platform/node-crypto.js', import.meta.url).href;
+  const bundle = change(built.replaceAll('#runtime-crypto', crypto));
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-browser-code-'));
   try {
     const copy = join(folder, 'group-shared.mjs');
