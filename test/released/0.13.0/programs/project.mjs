@@ -15,7 +15,7 @@ await playDice(tabs);
 await until('the game is counted', async () => (await callAll(tabs, 'items')).every((items) => Object.keys(items).some((key) => key.startsWith('quorumcast/standings/'))));
 
 // The project keeps its board to itself, so another page reads the standings.
-const [ended, library] = [await saveAll(tabs), await bundleScreens('screens.mjs')];
+const [ended, library] = [await saveAll(tabs), await bundleScreens('project-screens.mjs')];
 await closeAll(tabs);
 const readers = ended.map((browser) => openTab(relay, fragment, { browser, library, version: VERSION }));
 const boards = await untilBoards(readers, 'they have the standings', ({ standings }) => standings[0]?.last);

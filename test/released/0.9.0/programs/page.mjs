@@ -41,11 +41,14 @@ export async function saveBrowser() {
   const saved = [];
   for (const { name, version } of await indexedDB.databases()) {
     const [database, stores] = [await resultOf(indexedDB.open(name)), {}];
-    for (const each of Array.from(database.objectStoreNames)) {
-      const store = database.transaction(each).objectStore(each);
+    // The page goes on writing, so only one transaction gives stores that fit each other.
+    const names = Array.from(database.objectStoreNames);
+    const transaction = names.length > 0 ? database.transaction(names) : undefined;
+    await Promise.all(names.map(async (each) => {
+      const store = transaction.objectStore(each);
       const [keys, values] = await Promise.all([store.getAllKeys(), store.getAll()].map(resultOf));
       stores[each] = keys.map((key, i) => [key, values[i]]);
-    }
+    }));
     database.close();
     saved.push({ name, version, stores });
   }
