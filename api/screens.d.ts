@@ -2,7 +2,9 @@
 
 export {
   Board,
+  Carry,
   Game,
+  GameBoard,
   GameResult,
   ScreensOptions,
   mountTable,
@@ -462,7 +464,9 @@ declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-
 type FaultCode = (typeof FAULT_CODES)[number];
 
 // screens/game/run-game
-declare function runGame<View = unknown, Move = unknown>(group: JoinedGroup, about: Pick<Game, 'number' | 'players'>, play: Play<View, Move>, onChange: (board: GameBoard<View, Move>) => unknown): Promise<GameResult>;
+declare function runGame<View = unknown, Move = unknown>(group: JoinedGroup, about: Pick<Game, 'number' | 'players'> & {
+    readonly carried?: Carry | undefined;
+}, play: Play<View, Move>, onChange: (board: GameBoard<View, Move>) => unknown): Promise<GameResult>;
 
 // screens/game/types
 type Schema<Value> = NonNullable<AskOptions<Value>['schema']>;
@@ -470,6 +474,11 @@ type Play<View = unknown, Move = unknown> = (group: JoinedGroup, game: Game<View
 interface GameResult {
     readonly winners?: readonly string[] | undefined;
     readonly scores?: ReadonlyMap<string, number> | undefined;
+    readonly carry?: Carry | undefined;
+}
+interface Carry {
+    readonly table?: unknown;
+    readonly members?: ReadonlyMap<string, unknown> | undefined;
 }
 interface MoveOptions<Move> {
     readonly schema: Schema<Move>;
@@ -497,6 +506,7 @@ interface MovesResult<Move, Random = Uint8Array | undefined> {
 interface Game<View = unknown, Move = unknown> {
     readonly number: number;
     readonly players: readonly string[];
+    readonly carried: Carry | undefined;
     show(view: View): void;
     compare(topic: string, state: unknown): Promise<void>;
     askMove<Asked extends Move = Move>(topic: string, player: string, options: MoveOptions<Asked> & {

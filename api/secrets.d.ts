@@ -393,6 +393,11 @@ type Schema<Value> = NonNullable<AskOptions<Value>['schema']>;
 interface GameResult {
     readonly winners?: readonly string[] | undefined;
     readonly scores?: ReadonlyMap<string, number> | undefined;
+    readonly carry?: Carry | undefined;
+}
+interface Carry {
+    readonly table?: unknown;
+    readonly members?: ReadonlyMap<string, unknown> | undefined;
 }
 interface MoveOptions<Move> {
     readonly schema: Schema<Move>;
@@ -420,6 +425,7 @@ interface MovesResult<Move, Random = Uint8Array | undefined> {
 interface Game<View = unknown, Move = unknown> {
     readonly number: number;
     readonly players: readonly string[];
+    readonly carried: Carry | undefined;
     show(view: View): void;
     compare(topic: string, state: unknown): Promise<void>;
     askMove<Asked extends Move = Move>(topic: string, player: string, options: MoveOptions<Asked> & {

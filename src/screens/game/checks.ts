@@ -8,18 +8,19 @@ import type { Game, GameResult, MovesOptions } from './types.ts';
 const UNANIMOUS_PLAYERS_MAX = 31;
 const MOVE_OPTIONS = ['schema', 'timeoutMs', 'random', 'whenLeaving'];
 const OPTIONS = { askMove: MOVE_OPTIONS, askMoves: [...MOVE_OPTIONS, 'sealed'] };
-const RESULT_HINT = 'return { winners: [player], scores: new Map([[player, 3]]) }. Both fields are optional';
+const RESULT_HINT =
+  'return { winners: [player], scores: new Map([[player, 3]]), carry: { table: 5 } }. All fields are optional';
 
 export function usage(message: string, hint = ''): QuorumcastError {
   return new QuorumcastError('ERR_USAGE', message, { hint });
 }
 
 /** Also right for objects of another realm, as under Jest. */
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
 
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.slice(0, 40));
   return typeof value === 'object' && value !== null ? `a value of the type ${kindOf(value)}` : String(value);
 }
@@ -43,6 +44,7 @@ export function checkGame(
       '`number` of runGame must be an integer from 1',
       'pass { number: 1, players: group.members }',
     );
+  if ('carry' in about) throw usage('runGame takes the `carry` of the last game as `carried`');
   const { players } = about;
   if (!Array.isArray(players) || players.length === 0 || new Set(players).size < players.length)
     throw usage('`players` of runGame must be an array of different members, with at least one');
@@ -101,7 +103,7 @@ export function checkQuestion(
       throw usage(`\`${name}\` of ${call} must be true or false`);
 }
 
-/** Returns a copy of what `play` has returned, in which `winners` names nobody twice, and nobody of `gaveUp`. */
+/** Returns a copy of what `play` has returned, in which `winners` names nobody twice, and nobody of `gaveUp`. It lacks `carry`. */
 export function readResult(
   returned: unknown,
   players: readonly string[],
@@ -109,7 +111,7 @@ export function readResult(
 ): GameResult {
   if (kindOf(returned) !== 'Object')
     throw usage(`\`play\` must return a plain object, not ${shown(returned)}`, RESULT_HINT);
-  const { winners, scores, ...others } = returned as GameResult;
+  const { winners, scores, carry: _, ...others } = returned as GameResult;
   for (const name of Object.keys(others))
     throw usage(`the result of \`play\` has the unknown field ${shown(name)}`, RESULT_HINT);
   if (winners !== undefined && !Array.isArray(winners))

@@ -20,6 +20,19 @@ export interface GameResult {
   readonly winners?: readonly string[] | undefined;
   /** A finite number for some or all players, which the standings show. It decides nothing. */
   readonly scores?: ReadonlyMap<string, number> | undefined;
+  /**
+   * What the next game gets as `carried`. Without it, that game gets the same as this one. If it has `members`, a member that has not
+   * played and has no value there keeps its old one.
+   */
+  readonly carry?: Carry | undefined;
+}
+
+/** What one game hands to the next. Each value is plain JSON, and all together have up to 1 KiB. Anybody with the link can read them. */
+export interface Carry {
+  /** What belongs to the table, such as its options. */
+  readonly table?: unknown;
+  /** What belongs to each of `group.members`, such as chips or a team. */
+  readonly members?: ReadonlyMap<string, unknown> | undefined;
 }
 
 /** Options of `askMove`. `schema` and `random` must be the same at every member. */
@@ -82,6 +95,8 @@ export interface Game<View = unknown, Move = unknown> {
   readonly number: number;
   /** The members that play. The others run the rules too. A liar can choose its place in this list, so draw the order of play. */
   readonly players: readonly string[];
+  /** The last `carry` of this table, without those who have no seat now. Undefined until a game of this table has returned one. */
+  readonly carried: Carry | undefined;
   /** Replaces `view` on this page's board. Nobody else gets it, so it may hold this player's secrets. */
   show(view: View): void;
   /**

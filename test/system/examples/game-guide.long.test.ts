@@ -49,3 +49,16 @@ test.each([
   const { result } = await rehearse(playing(person), table);
   expect(result).toEqual({ winners, scores: new Map(Object.entries(scores)) });
 });
+
+test('the raffle asks for its stake once, and keeps the chips of whoever sits out', async () => {
+  const { play } = await importSample('game', "'raffle 1'");
+  async function evening(group) {
+    const first = await runGame(group, { number: 1, players: group.members }, play, ({ move }) =>
+      move?.answer?.(5),
+    );
+    const about = { number: 2, players: ['ben', 'cleo'], carried: first.carry };
+    return (await runGame(group, about, play, ({ move }) => expect(move).toBeUndefined())).carry;
+  }
+  const { result } = await rehearse(evening, { ...THREE, random: () => 0 });
+  expect(result).toEqual({ table: 5, members: new Map(Object.entries({ anna: 110, ben: 100, cleo: 90 })) });
+});

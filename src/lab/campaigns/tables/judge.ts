@@ -48,6 +48,7 @@ export class Judge {
   readonly history: Map<number, Sitting> = new Map();
   readonly #people: readonly Person[];
   readonly #nowMs: () => number;
+  readonly #trailOf: (result: unknown) => Trail;
   readonly #violations = new Set<string>();
   /** By key and the number of a sitting: the signature of its successor. */
   readonly #signatures = new Map<string, string>();
@@ -56,7 +57,8 @@ export class Judge {
   /** When somebody has first stored a sitting without seats. */
   #endedAtMs: number | undefined;
 
-  constructor(people: readonly Person[], nowMs: () => number) {
+  constructor(people: readonly Person[], nowMs: () => number, trailOf: (result: unknown) => Trail) {
+    this.#trailOf = (result) => (result === undefined ? [] : trailOf(result));
     this.#people = people;
     this.#nowMs = nowMs;
   }
@@ -151,7 +153,7 @@ export class Judge {
         this.history.get(sitting.number + 1)?.isChange !== true,
         `result: a change has cancelled game ${number}`,
       );
-      this.#check(((last ?? []) as Trail).length === number - 1, `result: game ${number} has another past`);
+      this.#check(this.#trailOf(last).length === number - 1, `result: game ${number} has another past`);
       this.#check(players.length >= SEATS_MIN, `players: game ${number} has too few`);
       const keys = seats.flatMap(({ member, publicKey }) => (players.includes(member) ? publicKey : []));
       const isUnasked = (one: Person): boolean =>
@@ -170,9 +172,7 @@ export class Judge {
   }
 
   #checkResult(last: Sitting, next: Sitting): void {
-    const [before = [], after = []] = [last, next].map(
-      ({ result }) => decodeResult(result) as Trail | undefined,
-    );
+    const [before = [], after = []] = [last, next].map(({ result }) => this.#trailOf(decodeResult(result)));
     const isKept = next.isChange
       ? next.games === last.games && next.result === last.result
       : next.games === last.games + 1 &&

@@ -19,7 +19,7 @@ const LURKS = 6;
 /** How long people take to compare a fingerprint. */
 const READING_MS = [0, 0, 2_000, 15_000];
 
-const rules: Rules = async (group, last, { number, players }, think): Promise<Trail> => {
+export const addToTrail: Rules = async (group, last, { number, players }, think): Promise<Trail> => {
   const { answers } = await ask(group, 'move', {
     timeoutMs: 2_000,
     onChange: ({ answer }) => answer && think(() => answer(true).catch(() => undefined)),
@@ -27,10 +27,18 @@ const rules: Rules = async (group, last, { number, players }, think): Promise<Tr
   return [...((last ?? []) as Trail), `${number}:${answers.size}/${players.length}`];
 };
 
+/** What the people play. The judge follows a trail, which other rules must keep somewhere in their result. */
+export interface Pastime {
+  readonly rules: Rules;
+  trailOf(result: unknown): Trail;
+}
+
+const ONLY_TRAIL: Pastime = { rules: addToTrail, trailOf: (result) => result as Trail };
+
 export class Party {
   readonly evening: Evening;
   readonly people: Person[] = [];
-  readonly judge: Judge = new Judge(this.people, () => this.evening.world.nowMs);
+  readonly judge: Judge;
   /** Once this is set, liars say no more lies, and a single relay is honest. */
   isCalm = false;
   readonly #plan: EveningPlan;
@@ -39,10 +47,11 @@ export class Party {
   /** Those who have left with `force`, which also ends their earlier calls. */
   readonly #forced = new Set<Person>();
 
-  constructor(plan: EveningPlan) {
+  constructor(plan: EveningPlan, { rules, trailOf }: Pastime = ONLY_TRAIL) {
     const relays = plan.badRelay === 'second' ? { relays: ['bad', 'good'] } : {};
     const options = { seatsMin: SEATS_MIN, [CHECKS]: plan.hasShortCodes === true };
     this.#plan = plan;
+    this.judge = new Judge(this.people, () => this.evening.world.nowMs, trailOf);
     this.evening = new Evening({ seed: plan.seed, rules, thinkMs: 500, isIdle: true, options, ...relays });
   }
 

@@ -7,7 +7,7 @@ import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { thresholdsAt } from '../../../group/lobby/table/sitting.ts';
 import { type Person, SEATS_MIN } from './judge.ts';
-import { Party } from './party.ts';
+import { Party, type Pastime } from './party.ts';
 import { type EveningPlan, type EveningScenario, planOfEvening } from './plan.ts';
 
 const ROUND_MS = 4_000;
@@ -23,9 +23,9 @@ export interface EveningReport extends Omit<EveningPlan, 'steps'> {
   readonly violations: readonly string[];
 }
 
-export async function runEvening(scenario: EveningScenario): Promise<EveningReport> {
+export async function runEvening(scenario: EveningScenario, pastime?: Pastime): Promise<EveningReport> {
   const { steps, ...plan } = planOfEvening(scenario);
-  const party = new Party({ ...plan, steps });
+  const party = new Party({ ...plan, steps }, pastime);
   const { evening, judge } = party;
   const stalls: string[] = [];
   let hadQuorum = false;
