@@ -28,7 +28,7 @@ test('the judge sees the last sitting, and lets only somebody who has missed it 
   await evening.until(() => others.every(({ device }) => !device.isOpen));
   party.unlockAll();
   expect(judge.latest().seats).toEqual([]);
-  expect(people.map((person) => judge.hasMissedEnd(person))).toEqual([true, false, false, false]);
+  expect(people.map((person) => judge.mayNeedForce(person))).toEqual([true, false, false, false]);
   await end(party);
   expect([absent.device.status.state, absent.device.disk.names.size]).toEqual(['ended', 0]);
 });

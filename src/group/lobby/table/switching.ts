@@ -21,7 +21,7 @@ import type { TableChange } from './table-store.ts';
 import { votesAfter } from './voting.ts';
 
 /** A member that has missed more changes of seats than this must leave, and knock. */
-const CHANGES_MAX = 8;
+export const CHANGES_MAX = 8;
 
 /** The certificates that a member keeps once it has stored `next`. */
 export function keptAfter(kept: readonly Certificate[], next: Certificate): Certificate[] {

@@ -12,6 +12,7 @@ import {
   seatOf,
   thresholdsAt,
 } from '../../../group/lobby/table/sitting.ts';
+import { CHANGES_MAX } from '../../../group/lobby/table/switching.ts';
 import type { Device } from './device.ts';
 
 export const SEATS_MIN = 2;
@@ -56,6 +57,8 @@ export class Judge {
   readonly #digits = new Map<string, string>();
   /** When somebody has first stored a sitting without seats. */
   #endedAtMs: number | undefined;
+  /** By number: when somebody has first stored each change of seats. */
+  readonly #changedAtMs = new Map<number, number>();
 
   constructor(people: readonly Person[], nowMs: () => number, trailOf: (result: unknown) => Trail) {
     this.#trailOf = (result) => (result === undefined ? [] : trailOf(result));
@@ -83,8 +86,20 @@ export class Judge {
     return returnedAtMs + (hadSeat ? 0 : RETURN_MS) > this.#endedAtMs;
   }
 
+  /** Whether this person has missed the end, or more changes of seats than the others keep. */
+  mayNeedForce(person: Person): boolean {
+    const { device, returnedAtMs = Number.NEGATIVE_INFINITY } = person;
+    const own = device.storedSitting?.number ?? Number.POSITIVE_INFINITY;
+    const missed = [...this.#changedAtMs].filter(
+      ([number, atMs]) => number > own && atMs < returnedAtMs + RETURN_MS,
+    );
+    return missed.length > CHANGES_MAX || this.hasMissedEnd(person);
+  }
+
   noteSitting(sitting: Sitting | undefined): void {
     if (sitting === undefined) return;
+    if (sitting.isChange && !this.history.has(sitting.number))
+      this.#changedAtMs.set(sitting.number, this.#nowMs());
     if (sitting.seats.length === 0) this.#endedAtMs ??= this.#nowMs();
     const last = this.history.get(sitting.number - 1);
     if (last !== undefined && !this.history.has(sitting.number)) this.#checkRest(last, sitting);

@@ -60,7 +60,7 @@ async function goOn(party: Party): Promise<boolean> {
   const { evening, judge, people } = party;
   const good = (): Person[] => judge.ownersOf(judge.latest()).filter(isGood);
   const hasQuorum = (): boolean => good().length >= thresholdsAt(judge.latest()).quorum;
-  const isWaiting = (person: Person): boolean => isLeaving(person) && !judge.hasMissedEnd(person);
+  const isWaiting = (person: Person): boolean => isLeaving(person) && !judge.mayNeedForce(person);
   party.isCalm = true;
   for (const person of people) person.isMute = person.isLiar;
   await evening.world.pass(2 * ROUND_MS);
@@ -130,13 +130,13 @@ export async function end(party: Party): Promise<void> {
   } while (remaining().length > 0);
 }
 
-/** Only somebody who has missed the end may need `force`. */
+/** Only somebody who has missed the end, or too many changes of seats, may need `force`. */
 async function awaitLeavers(party: Party, leavers: readonly Person[]): Promise<void> {
   const { evening, judge, people } = party;
   const haveGone = (): Promise<boolean> => evening.world.until(() => !people.some(isLeaving), END_MS);
   await haveGone();
   const stranded = people.filter(isLeaving);
-  if (!stranded.every((person) => judge.hasMissedEnd(person)))
+  if (!stranded.every((person) => judge.mayNeedForce(person)))
     throw new Error('not every `leave` ends the evening');
   for (const person of stranded) party.leave(person, { force: true });
   if (!(await haveGone())) throw new Error('`force` does not end a farewell');
