@@ -95,13 +95,41 @@ test('a page that has met nobody can correct its settings, and both of its stora
   expect(readdirSync(identity.storage)).toEqual([expect.stringMatching(/^settings-/)]);
 });
 
+test('settings under which nothing was delivered do not hide the group that came after them', async () => {
+  const storage = temporaryFolder();
+  const identity = { name: 'notes', members: { anna: members.anna }, key: keys.anna, storage };
+  const joinWith = (payloadBytes) =>
+    joinGroup({ ...identity, transport: createMemoryRelay(), unanimous: true, payloadBytes });
+  await (await joinWith(5_000)).close();
+  const played = await joinWith(6_000);
+  await played.broadcast('hello', { waitFor: 'ordered' });
+  await played.close();
+  await expect(joinWith(5_000)).rejects.toMatchObject({
+    hint: expect.stringContaining('payloadBytes: 6000'),
+  });
+  await (await joinWith(6_000)).close();
+});
+
+test('a member cannot return to a group that it has deleted, whatever the settings', async () => {
+  const { identity, joinWith, folders } = await afterHello();
+  await deleteGroup(identity);
+  for (const settings of [STORED, { f: 0, payloadBytes: 5_000 }])
+    await expect(joinWith(settings)).rejects.toMatchObject({
+      code: 'ERR_STATE_LOST',
+      message: expect.stringContaining('has deleted'),
+    });
+  expect(folders()).toEqual(['settings']);
+  await (await joinWith({ ...STORED, name: 'duel 2' })).close({ timeoutMs: 0 });
+});
+
 test('deleting needs no settings, succeeds twice, and leaves only a marker of version 1', async () => {
   const { identity, record, folders } = await afterHello();
   for (const _ of [1, 2]) await deleteGroup(identity);
   expect(folders()).toEqual(['settings']);
   const named = JSON.stringify(['duel', Object.entries(members), 0]);
   const hash = createHash('sha256').update(`quorumcast/group-settings/1\0${named}`).digest();
-  const body = 'quorumcast settings 1\n[{"f":"unanimous","payloadBytes":4000}]\n';
+  const body =
+    'quorumcast settings 1\n{"settings":[{"f":"unanimous","payloadBytes":4000}],"isDeleted":true}\n';
   expect(record).toBe(join(identity.storage, `settings-${hash.toString('hex', 0, 16)}`));
   expect(readFileSync(join(record, 'settings'), 'utf8')).toBe(
     `${body}${createHash('sha256').update(hash).update(body).digest('hex')}\n`,

@@ -112,6 +112,9 @@ test('a page survives reloads, keeps a second tab out, and stops once it has los
   expect(await page.evaluate('indexedDB.databases()')).toMatchObject([
     { name: expect.stringContaining('/settings-') },
   ]);
+  expect(await start(second)).toBe('ERR_STATE_LOST');
+  // Without the marker, as after the browser has cleared the site's data, the others tell it.
+  await page.evaluate('indexedDB.databases().then(([{ name }]) => void indexedDB.deleteDatabase(name))');
   expect(await start(second)).toBeUndefined();
   expect(await second.evaluate('group.closed.then(({ error }) => error.code)')).toBe('ERR_STATE_LOST');
   expect(others.flatMap((group) => group.evidence())).toEqual([]);

@@ -1,4 +1,5 @@
 // Opens the stored members of two groups, from directories and from IndexedDB, and goes on with them. `data/make.mjs` tells what they are.
+import { readdirSync, rmSync } from 'node:fs';
 import * as inNode from 'quorumcast/group';
 import { lineOf, shown, summaryOf, upTo } from '../data/views.mjs';
 import { alike, closeAll, copyOf, ends, jsonOf, say, take, textOf } from './kit.mjs';
@@ -13,6 +14,11 @@ async function open(folder) {
   await newBrowser(textOf(`${folder}/browser.json`));
   const optionsOf = (library, name) => ({ ...facts.options, key: library.loadKey(textOf(`${folder}/${name}.key`)), storage: library === inNode ? dir : 'indexeddb' });
   return { facts, optionsOf, join: (library, name, transport = library.createMemoryRelay()) => library.joinGroup({ ...optionsOf(library, name), transport }) };
+}
+/** With its marker, a deleted group cannot be joined again. */
+async function removeMarkers(storage) {
+  if (storage !== 'indexeddb') for (const name of readdirSync(storage).filter((each) => each.startsWith('settings-'))) rmSync(`${storage}/${name}`, { recursive: true });
+  else for (const { name } of await indexedDB.databases()) if (name.includes('/settings-')) indexedDB.deleteDatabase(name);
 }
 /** A reader of a member that is alone would wait for ever for what is not stored. */
 const bounded = () => ({ signal: AbortSignal.timeout(120_000) });
@@ -39,6 +45,7 @@ const bounded = () => ({ signal: AbortSignal.timeout(120_000) });
     say(`${name} alone, decisions`, [(await member.agree('again?', true, bounded())).value, (await member.agree('stop?', 0, bounded())).value, textIn(await member.agree('colour', `that of ${name}`, bounded()))]);
     await member.close({ timeoutMs: 100 });
     await library.deleteGroup(optionsOf(library, name));
+    await removeMarkers(optionsOf(library, name).storage);
     const empty = await join(library, name);
     say(`${name}, deleted`, (await empty.broadcast('other', { idempotencyKey: 'once' })).seq);
     await empty.close({ timeoutMs: 100 });
