@@ -16,6 +16,7 @@ import { isShort, requireDigest } from '../input/digest-check.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { requireConsentToBeginAnew } from '../member/begin-anew.ts';
 import { remarkIfSuperseded } from '../member/member-here.ts';
+import { requireTrueNumbers } from '../member/returning-names.ts';
 import { warnOfVoidedMessages } from '../member/voided-messages.ts';
 import { refuseUnnumberedIn } from '../rules/unnumbered.ts';
 import { ownKeys } from '../service/own-keys.ts';
@@ -33,6 +34,7 @@ export interface ClusterSignOptions {
   readonly instead?: boolean;
   readonly digest?: string;
   readonly beginAnew?: boolean;
+  readonly restartNumbers?: boolean;
   readonly out?: string;
 }
 
@@ -64,6 +66,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
       `You also sign for its rules: \`quorumcast rules show ${shellWord(args[0] ?? 'cluster.json')}\` prints them.\n`,
     );
   await refuseUnnumberedIn(definition);
+  if (approves) await requireTrueNumbers(cli, before, definition, options.restartNumbers === true);
   tellReaders(terminal, name, definition, before);
   const ownIndex = await warnOfVoidedMessages(cli, definition);
   if (signs && before === undefined)

@@ -27,7 +27,7 @@ export const DEFAULT_URL = 'http://127.0.0.1:7480';
 const ANSWER_MS = 10_000;
 
 const TOKEN_HINT =
-  "run this as the member's user, in its folder or with its QUORUMCAST_CONFIG or QUORUMCAST_DATA_DIR; or name its http.tokenFile with --token-file. A member without that setting is reached only at the address on which it listens";
+  "run this as the member's user, in its folder or with its QUORUMCAST_CONFIG or QUORUMCAST_DATA_DIR. Under the systemd unit, `sudo -u quorumcast env -C /srv/quorumcast QUORUMCAST_CONFIG=/etc/quorumcast/quorumcast.json bash` opens that shell. Or name its http.tokenFile with --token-file. A member without that setting is reached only at the address on which it listens";
 
 /** One request. */
 export type Ask = HttpRequest;

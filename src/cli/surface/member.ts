@@ -250,6 +250,7 @@ function clusterSign(group: Command, lazily: LoadCommand): void {
       'the definition before it, to approve this one; default: the cluster.json in the same folder',
     )
     .option('--begin-anew', BEGIN_ANEW)
+    .option('--restart-numbers', 'accept that a name that returns numbers its messages from 1 again')
     .option('--instead', 'approve it in place of another one, which no node has received')
     .option('-o, --out <file>', 'default: the file itself')
     .addHelpText(

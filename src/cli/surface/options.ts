@@ -19,7 +19,7 @@ export function reach(command: Command): Command {
   return command
     .option(
       '--http <url>',
-      'the node; default QUORUMCAST_HTTP, else quorumcast.json here, else http://127.0.0.1:7480',
+      'the node; default QUORUMCAST_HTTP, else that of the member here, else http://127.0.0.1:7480',
     )
     .option(
       '--token-file <file>',

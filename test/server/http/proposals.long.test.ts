@@ -60,7 +60,7 @@ async function left(changes) {
     ['cluster', 'next', card, '--cluster', present, '--data-dir', dataDir],
     ['cluster', 'propose', card, '--key', key, '--http', String(port)],
   ];
-  return { node, returning, commands };
+  return { node, returning, commands, stage, files: { key, card, present, dataDir } };
 }
 
 test('a name that returns continues its numbers, unless it is told to restart them', async () => {
@@ -84,6 +84,19 @@ test('a name whose numbers cannot continue is refused, and the hint lets it retu
     expect((await quorumcast([...command, '--restart-numbers'])).code).toBe(0);
   }
   await node.propose({ cards: [returning], restartNumbers: true });
+});
+
+test('a signer refuses a file that was made where nobody knows the former name', async () => {
+  const { stage, commands, files } = await left('quorum');
+  const env = { QUORUMCAST_CLUSTER: files.present, QUORUMCAST_DATA_DIR: files.dataDir };
+  const [blind, right] = ['blind.json', 'right.json'].map((name) => join(stage.folder, name));
+  await quorumcast(['cluster', 'next', files.card, '--cluster', files.present, '--out', blind]);
+  await quorumcast([...commands[0], '--out', right]);
+  const sign = (...args) =>
+    quorumcast(['cluster', 'sign', ...args, '--key', files.key, '--previous', files.present], { env });
+  expect((await sign(blind)).stderr).toContain('p1 was a member before');
+  expect((await sign(right)).code).toBe(0);
+  expect((await sign(blind, '--restart-numbers', '--instead')).code).toBe(0);
 });
 
 test('the command to agree names the whole digest, since a proposer can give two proposals one short digest', async () => {
