@@ -475,6 +475,7 @@ interface Secrets {
     shuffle<Value extends Plain>(items: Iterable<Value | Secret<Value>>): Promise<Secret<Value>[]>;
     showTo(hands: Iterable<readonly [player: string, secrets: Secret | readonly Secret[]]>): Promise<void>;
     reveal<Value extends Plain>(secrets: Iterable<Secret<Value>>): Promise<Value[]>;
+    revealOnly<Value extends Plain, Result extends Plain>(items: Iterable<Secret<Value> | readonly Secret<Value>[]>, rule: (...values: Value[]) => Result): Promise<Result[]>;
     count<Value extends Plain>(secrets: Iterable<Secret<Value>>): Promise<Map<Value, number>>;
     dealRoles<const Role extends string>(players: readonly string[], roles: readonly Role[], options?: RolesOptions<NoInfer<Role>>): Promise<Roles<Role>>;
     askSecretly<const Value extends Plain, const Otherwise extends Plain>(topic: string, players: readonly string[], options: SecretMovesOptions<readonly Value[] | ReadonlyMap<Plain, Secret<Value>>, Otherwise>): Promise<SecretMovesResult<Value | Otherwise>>;

@@ -104,6 +104,10 @@ try {
   for (const [name, ...run] of [
     ['the opening and five roles', 5, 'roles', false],
     ['a shuffle of 52 cards among four', 4, 'shuffle', false],
+    ['revealOnly among four: a guess', 4, 'guess', false],
+    ['the same: 10 cards of 52, each the card or null', 4, 'suit', false],
+    ['the same: those as booleans', 4, 'booleans', false],
+    ['the same: comparing two of 13 ranks', 4, 'comparison', false],
     ['the longest task among five, in ms', 5, 'roles', true],
   ])
     await printRow(name, async () => measureSecrets(await pageWith(browser, scripts), ...run));

@@ -15,6 +15,13 @@ function barrierOf(count) {
   };
 }
 
+/** A call of `revealOnly` on a deck of this size. */
+const testing = (size, argumentsOf) => async (_, secrets, mark) => {
+  const deck = await secrets.shuffle(Array(size).keys());
+  await mark('start');
+  await secrets.revealOnly(...argumentsOf(deck));
+};
+
 const WORK = {
   async roles({ players }, secrets) {
     const roles = players.map((_, at) => ['seer', 'spy', 'spy'][at] ?? 'loyal');
@@ -24,6 +31,10 @@ const WORK = {
     await mark('start');
     await secrets.shuffle(Array(52).keys());
   },
+  guess: testing(52, (deck) => [deck.slice(0, 1), (card) => card === 7]),
+  suit: testing(52, (deck) => [deck.slice(0, 10), (card) => (card < 13 ? card : null)]),
+  booleans: testing(52, (deck) => [deck.slice(0, 10), (card) => card < 13]),
+  comparison: testing(13, (deck) => [[deck.slice(0, 2)], (a, b) => Math.sign(a - b)]),
 };
 
 /** Each member has a copy of the library, as on a device of its own, so that none profits from another's decoded points. */

@@ -11,6 +11,9 @@ test.each(names)('%s is refused between two', (name) => playLie(code, name, 2));
 
 test.each(variants(names))('%s is refused among four', (name) => playLie(code, name, 4));
 
+// CI runs the same among two and four.
+test.each(names)('%s is refused among seven', { skip: !FULL_SIZE }, (name) => playLie(code, name, 7));
+
 test('games with liars, a delaying relay and power losses end alike at all correct members', async () => {
   const runs = [];
   for (const seed of seeds(20))

@@ -10,8 +10,11 @@ import { saboteur, table, tour, withoutPauses } from './kit.ts';
 
 const hex = (bytes) => Buffer.from(bytes).toString('hex');
 
-/** The secret of anna's key is 32 bytes of 1, and ben's of 2. Their seeds have 3 and 4. With `spoils`, ben deals anna a wrong share. */
-export async function transcriptOf({ spoils }) {
+/**
+ * The secret of anna's key is 32 bytes of 1, and ben's of 2. Their seeds have 3 and 4. With `spoils`, ben deals anna a wrong share.
+ * `game` can replace the tour.
+ */
+export async function transcriptOf({ spoils, game: played = tour }) {
   const { members: names, group: options } = table(2);
   const world = new GroupWorld(2, 1, names);
   const keys = [1, 2].map((byte) => nativeCrypto.keyPair(new Uint8Array(32).fill(byte)));
@@ -28,7 +31,7 @@ export async function transcriptOf({ spoils }) {
     }
   }
   async function rules(_, game, secrets) {
-    transcript.opened = (await tour(secrets, game)).opened;
+    transcript.opened = (await played(secrets, game)).opened;
     return {};
   }
   async function run(name, id) {

@@ -5,12 +5,17 @@ import { G } from '../../src/secrets/crypto/curve.ts';
 import { checkRing } from '../../src/secrets/crypto/ring.ts';
 import { Invalid } from '../../src/secrets/crypto/words.ts';
 import { read } from '../kit/tree.ts';
+import { testCards } from './kit.ts';
 import { transcriptOf } from './transcript.ts';
 
 const VECTORS = JSON.parse(read('test/secrets/version-1.json'));
 
-test('a game with every call has the messages of version 1', async () => {
+test('the tour has the messages of version 1', async () => {
   expect(await transcriptOf({ spoils: false })).toEqual(VECTORS.tour);
+});
+
+test('each method of revealOnly has the messages of version 1', async () => {
+  expect(await transcriptOf({ spoils: false, game: testCards })).toEqual(VECTORS.revealOnly);
 });
 
 test('a complaint has the message of version 1', async () => {

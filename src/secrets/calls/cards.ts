@@ -34,6 +34,7 @@ function toJSON(): never {
 export class Cards {
   readonly #behind = new Map<unknown, { readonly card: Card; readonly number: number }>();
   readonly #faces = new Map<Plain, Point>();
+  #isInRule = false;
 
   /** The point that stands for a value. */
   faceOf(value: Plain): Point {
@@ -55,8 +56,27 @@ export class Cards {
     return value;
   }
 
+  /** Runs a rule. If it depended on what this page has seen, so would the page's messages, which all can read. */
+  withoutPeeking<Result>(run: () => Result): Result {
+    this.#isInRule = true;
+    try {
+      return run();
+    } finally {
+      this.#isInRule = false;
+    }
+  }
+
+  /** What a `peek` returns. @throws QuorumcastError ERR_USAGE */
+  peeked<Seen>(seen: Seen): Seen {
+    if (!this.#isInRule) return seen;
+    throw usage(
+      'the rule of revealOnly has called `peek`, which differs between members',
+      'pass that secret too: revealOnly([[own, other]], (a, b) => a > b)',
+    );
+  }
+
   secretOf(card: Card): Secret {
-    const secret = Object.freeze({ peek: () => card.seen, toJSON });
+    const secret = Object.freeze({ peek: () => this.peeked(card.seen), toJSON });
     everySecret.add(secret);
     this.#behind.set(secret, { card, number: this.#behind.size + 1 });
     return secret;

@@ -83,7 +83,10 @@ export class RoleCalls {
     const cards = (face: unknown = (role: string) => role): Promise<Map<string, Secret>> =>
       this.#context.sequence.call('roles.cards', () => this.#cards(roles, dealt, face));
     return {
-      peek: () => dealt.own && { role: at(roles, dealt.own.row), knows: [...dealt.own.knows] },
+      peek: () =>
+        this.#context.cards.peeked(
+          dealt.own && { role: at(roles, dealt.own.row), knows: [...dealt.own.knows] },
+        ),
       cards: cards as Roles['cards'],
       anyOf: (...wanted) => {
         if (wanted.some((role) => typeof role !== 'string'))

@@ -96,12 +96,23 @@ export class Turns {
     }
   }
 
-  async #ask(message: Message, from: readonly string[], patience: number, isNeeded: boolean): Promise<Valid> {
+  /** The first t valid messages in the order, of any members. There is no deadline. @throws Blocked */
+  first(message: Message): Promise<Valid> {
+    this.#allowFor(message);
+    return this.steps.first(message, this.steps.session.group.members, this.t);
+  }
+
+  /** How long a slow page may compute for this message. The screens learn of it. */
+  #allowFor(message: Message): number {
     const computingMs = WORD_MS * message.words;
     // A slow page may still check this message while the others wait for it in a later step.
     if (computingMs > this.#computingMsMax) this.steps.session.host.show({ computingMs });
     this.#computingMsMax = Math.max(this.#computingMsMax, computingMs);
-    const timeoutMs = patience * (TIMEOUT_MS + computingMs);
+    return computingMs;
+  }
+
+  async #ask(message: Message, from: readonly string[], patience: number, isNeeded: boolean): Promise<Valid> {
+    const timeoutMs = patience * (TIMEOUT_MS + this.#allowFor(message));
     const limit = this.#isUnanimous ? NO_LIMIT : { timeoutMs };
     const answers = await this.steps.ask(message, from, limit, isNeeded || this.#isUnanimous);
     const valid: Valid = new Map();
