@@ -6,6 +6,7 @@ export {
   Game,
   GameBoard,
   GameResult,
+  Language,
   ScreensOptions,
   mountTable,
   runGame,
@@ -562,6 +563,7 @@ interface ScreensOptions<View = unknown, Move = unknown, Scene = unknown> {
     readonly version: string;
     readonly play: Play<View, Move>;
     onChange(board: Board<View, Move>): void;
+    readonly language?: Language | undefined;
     readonly seatsMin?: number | undefined;
     readonly seatsMax?: number | undefined;
     readonly relay?: string | undefined;
@@ -569,4 +571,10 @@ interface ScreensOptions<View = unknown, Move = unknown, Scene = unknown> {
     readonly unanimousUpTo?: number | undefined;
     readonly group?: TableOptions['group'];
     readonly watchers?: Watchers<View, Move, Scene> | undefined;
+}
+
+// screens/texts/language
+declare const OPAQUE: unique symbol;
+interface Language {
+    readonly [OPAQUE]: true;
 }

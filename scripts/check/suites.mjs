@@ -40,7 +40,7 @@ const LOBBIES = [
   'src/lab/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
   'test/(?:group/lobby|screens|secrets)/',
-  'test/kit/(?:race|screens)\\.ts',
+  'test/kit/(?:fake-seat|race|screens)\\.ts',
   'test/system/(?:browser|examples)/(?:dice|screens|secrets)',
   'test/released/0\\.(?![1-5]\\.)',
   'docs/guides/(?:cards-and-roles|game|lobby|online|players|table)\\.md',

@@ -31,7 +31,7 @@ export function rollUp() {
   const files = new Map();
   for (const [subpath, target] of Object.entries(manifest.exports)) {
     if (typeof target.types !== 'string') continue;
-    const name = subpath === '.' ? 'index' : subpath.slice(2);
+    const name = subpath === '.' ? 'index' : subpath.slice(2).replace('/', '-');
     const specifier = posix.join(manifest.name, subpath);
     files.set(`${name}.d.ts`, rollUpEntry(specifier, posix.normalize(target.types)));
   }

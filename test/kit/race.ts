@@ -22,6 +22,12 @@ export const WATCHED_PAGE = `import * as v from 'valibot';
 ${blockOf('function draw').replace('onChange: draw', `onChange: draw, ${blockOf('watchers: {')}`)}`;
 
 /** A page around the guide's component for React, in strict mode. */
+/** The guide's page, in the browser's language. */
+export const TRANSLATED_PAGE =
+  blockOf('function draw')
+    .replace('type Board, mountTable', 'type Board')
+    .replace(/^mountTable.*/m, '') + blockOf('function languageFor');
+
 export const REACT_PAGE = `import { type Board, mountTable } from 'quorumcast/screens';
 import { StrictMode, useEffect, useRef, useState } from 'react';
 import { createRoot } from 'react-dom/client';

@@ -19,6 +19,16 @@ test('it loads in Node, where mountTable names what is missing', () => {
   );
 });
 
+test.each(['de', 'es', 'fr', 'ja'])('it accepts the language %s, and does not contain it', (tag) => {
+  const language = require(`quorumcast/screens/${tag}`)[tag];
+  expect(() => mountTable(null, { ...GAME, language })).toThrow('needs a browser');
+  const localesIn = (entry) =>
+    readFileSync(new URL(`../../dist/bundled/${entry}.mjs`, import.meta.url), 'utf8').match(
+      /(?<=locale: ")\w+/g,
+    );
+  expect([localesIn('screens'), localesIn(`screens-${tag}`)]).toEqual([['en'], [tag]]);
+});
+
 test('it carries the licences of what it bundles, and imports none of that', () => {
   const text = readFileSync(new URL('../../dist/bundled/screens.mjs', import.meta.url), 'utf8');
   expect(text.match(/(?<=^## )\S+/gm)).toEqual(['quorumcast', 'preact', 'uqr', 'valibot']);
@@ -32,6 +42,9 @@ test.each([
   [{ version: 'x'.repeat(33) }, '`version` must be a text'],
   [{ play: undefined }, '`play` must be a function'],
   [{ onChange: 'draw' }, '`onChange` must be a function'],
+  [{ language: 'de' }, '`language` must be one of the languages of quorumcast'],
+  [{ language: null }, '`language` must be one of'],
+  [{ language: require('quorumcast/screens/de') }, '`language` must be one of'],
   [{ seatsMax: 13 }, '`seatsMax` must be an integer from 2 to 12'],
   [{ seatsMax: 1 }, '`seatsMax` must be an integer from 2 to 12'],
   [{ seatsMin: 5, seatsMax: 4 }, '`seatsMin` must be an integer from 1 to 4'],

@@ -10,6 +10,7 @@ import { App } from '../../src/screens/page/app.tsx';
 import { draw } from '../../src/screens/page/text.ts';
 import { takeSeat } from '../../src/screens/table/seat.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
+import { ENGLISH } from '../../src/screens/texts/english.ts';
 import { Scene } from '../group/lobby/table/scene.ts';
 
 export const TERMS = { version: 'race 1', playersMin: 2, playersMax: 12 };
@@ -32,6 +33,8 @@ export function textOf(node): string {
 class Page {
   /** Whether the person moves whenever it may. */
   moves = false;
+  /** The language in which the page opens. */
+  texts = ENGLISH;
 
   constructor(evening, name, terms, place) {
     Object.assign(this, {
@@ -60,7 +63,7 @@ class Page {
   async open(name = undefined) {
     const life = this.device.boot();
     const place = { transport: life.options.transport, storage: 'disk', profile: this.name, ...this.place };
-    const setup = { terms: this.terms, play: this.evening.play, place };
+    const setup = { terms: this.terms, texts: this.texts, play: this.evening.play, place };
     this.element = document.body.appendChild(document.createElement('div'));
     this.seat = undefined;
     const ways = { enter: (invitation) => (this.entered = invitation), reload: ignore };

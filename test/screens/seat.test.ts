@@ -39,7 +39,7 @@ test("a player can decline the list of an older page's lobby, but not accept it"
   await guest.setName('Ben');
   await start(host, 2);
   await until(() => guest.state.check !== undefined);
-  expect(objectionTo(guest.status(), guest.terms)).toContain('other rules');
+  expect(objectionTo(guest.status(), guest.terms)).toBe('otherRules');
   expect(guest.state.isDoubtful).toBe(true);
   guest.state.check.answer(true);
   expect(guest.state.check).toBeDefined();

@@ -4,6 +4,8 @@ import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
 import { withAsk, withInner } from '../../src/lab/rehearse/copies.ts';
+import { de } from '../../src/screens/de.ts';
+import { TEXTS } from '../../src/screens/texts/language.ts';
 import { Steps } from '../../src/secrets/steps/steps.ts';
 import { playWithSecrets } from '../../src/secrets/with-secrets.ts';
 import { Pages } from '../screens/pages.ts';
@@ -126,6 +128,9 @@ test('a cheat is still named after a reload in the break, and a damaged note is 
   await reload(anna);
   await anna.reads(/The page of Ben tried to cheat/);
   expect(anna.text).not.toContain('The page of Dan');
+  anna.texts = de[TEXTS];
+  await reload(anna);
+  expect(anna.text).toContain('Die Seite von Ben hat zu betrügen versucht');
 });
 
 test('a false shuffle at a unanimous table is named, and a new table is offered', async () => {

@@ -61,22 +61,25 @@ export function parseInvitation(given: string): Invitation {
     .match(/[0-9a-z]+/gi);
   // An invitation in the path or the query of a link has gone to the server, and must not be used.
   const body = firstBodyIn(words ?? [], String(given).includes('#') ? STARTS_MAX : 1);
+  // The version and the secret are the first 28 characters.
   if (body === undefined)
-    throw new LobbyError(
-      'damaged-link',
-      'this link is damaged or incomplete',
-      // The version and the secret are the first 28 characters.
-      /^[^#]*%(?:25)*23[0-9a-z]{28}/i.test(String(given))
-        ? 'it may have shown its secret to the server: ask the host for a new invitation'
-        : 'ask the host for the whole link',
-    );
-  if (body[0] !== VERSION)
-    throw new LobbyError(
-      'damaged-link',
-      'this link is from a later version',
-      'reload this page, or update this program',
-    );
+    throw unusable(/^[^#]*%(?:25)*23[0-9a-z]{28}/i.test(String(given)) ? 'exposed' : 'cut');
+  if (body[0] !== VERSION) throw unusable('later');
   return invitationOf(body.subarray(1, 1 + SECRET_BYTES), body.subarray(1 + SECRET_BYTES));
+}
+
+/** The `flaw` of a `damaged-link`, by which the screens choose their own words. */
+export type LinkFlaw = 'cut' | 'exposed' | 'later';
+
+function unusable(flaw: LinkFlaw): LobbyError {
+  const message =
+    flaw === 'later' ? 'this link is from a later version' : 'this link is damaged or incomplete';
+  const hints = {
+    cut: 'ask the host for the whole link',
+    exposed: 'it may have shown its secret to the server: ask the host for a new invitation',
+    later: 'reload this page, or update this program',
+  };
+  return Object.assign(new LobbyError('damaged-link', message, hints[flaw]), { flaw });
 }
 
 /** Returns the body of the first invitation with a valid checksum that begins at one of the first `starts` words. */

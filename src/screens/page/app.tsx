@@ -1,4 +1,5 @@
 // The frame of the page: which screen shows when, and where the game's slots are.
+
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LobbyError } from '../../lobby.ts';
@@ -11,6 +12,7 @@ import { Checking } from './check.tsx';
 import { Copyable } from './copy.tsx';
 import { isDamage, isStorageBlocked } from './explain.ts';
 import type { Target } from './fragment.ts';
+import { Frame, Slot, useTexts } from './frame.tsx';
 import { useKeptIncident } from './kept-incident.ts';
 import { Knocking } from './knocking.tsx';
 import { lastTable } from './last-table.ts';
@@ -23,12 +25,10 @@ import { isInForeignFrame, linkTo } from './place.ts';
 import { LastWinners } from './result.tsx';
 import { Link, NoRelay, Relays } from './share.tsx';
 import { Stage } from './stage.tsx';
-import { INSECURE_PORTAL } from './support.ts';
+import type { Obstacle } from './support.ts';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 import { ShareWithWatchers, useSharing, Watching } from './watchers.tsx';
 import { useWays, WAYS, type Ways } from './ways.ts';
-
-const NO_STORAGE = 'Inside this site, the browser blocks the storage that the game needs.';
 
 export interface AppProps {
   readonly setup: Setup;
@@ -39,13 +39,17 @@ export interface AppProps {
   readonly failure?: Error | undefined;
 }
 
-export function App({ ways, ...props }: AppProps & { readonly ways: Ways }): ComponentChild {
+export function App({
+  ways,
+  pageLang,
+  ...props
+}: AppProps & { readonly ways: Ways; readonly pageLang: string }): ComponentChild {
   return (
-    <div className="frame" lang="en">
+    <Frame texts={props.setup.texts} pageLang={pageLang}>
       <WAYS.Provider value={ways}>
         <Content {...props} />
       </WAYS.Provider>
-    </div>
+    </Frame>
   );
 }
 
@@ -53,38 +57,41 @@ export function App({ ways, ...props }: AppProps & { readonly ways: Ways }): Com
 export function Unsupported({
   obstacle,
   target,
-}: Pick<AppProps, 'target'> & { readonly obstacle: string }): ComponentChild {
+  texts,
+}: Pick<AppProps, 'target'> & Pick<Setup, 'texts'> & { readonly obstacle: Obstacle }): ComponentChild {
   return (
-    <div className="frame" lang="en">
-      {obstacle === INSECURE_PORTAL ? (
-        <OwnTab reason={obstacle} target={target} />
+    <Frame texts={texts} pageLang="">
+      {obstacle === 'insecurePortal' ? (
+        <OwnTab reason={texts[obstacle]} target={target} />
       ) : (
         <section>
-          <p role="alert">{obstacle}</p>
+          <p role="alert">{texts[obstacle]}</p>
         </section>
       )}
-    </div>
+    </Frame>
   );
 }
 
 function Content({ setup, target, seat, failure }: AppProps): ComponentChild {
+  const t = setup.texts;
   const code = target?.kind === 'watch' ? target.fragment.slice('watch-'.length) : undefined;
   if (code !== undefined && setup.watchers)
     return <Watching setup={setup} watchers={setup.watchers} code={code} />;
-  if (code !== undefined) return <Failure error={new PlayerError('This game has no links for watching.')} />;
+  if (code !== undefined) return <Failure error={new PlayerError('noWatching')} />;
   if (failure !== undefined)
     return isBlockedInFrame(failure) ? (
-      <OwnTab reason={NO_STORAGE} target={target} />
+      <OwnTab reason={t.noStorageInFrame} target={target} />
     ) : (
       <Failure error={failure} />
     );
   if (seat !== undefined && !hasLeft(seat)) return <AtTable seat={seat} />;
-  if (seat === undefined && target !== undefined) return <p role="status">Opening the table…</p>;
+  if (seat === undefined && target !== undefined) return <p role="status">{t.opening}</p>;
   return <Welcome setup={setup} seat={seat} />;
 }
 
 /** The first screen, or with `seat` the one after leaving. */
 function Welcome({ setup, seat }: AppProps): ComponentChild {
+  const t = setup.texts;
   const { enter } = useWays();
   const [isBlocked, setBlocked] = useState(false);
   const last = lastTable(setup.terms.version);
@@ -96,18 +103,18 @@ function Welcome({ setup, seat }: AppProps): ComponentChild {
       setBlocked(true);
     }
   }
-  if (isBlocked) return <OwnTab reason={NO_STORAGE} />;
+  if (isBlocked) return <OwnTab reason={t.noStorageInFrame} />;
   return (
     <>
-      {seat ? <Farewell seat={seat} /> : <slot name="welcome" />}
-      <slot name="rules" />
+      {seat ? <Farewell seat={seat} /> : <Slot name="welcome" />}
+      <Slot name="rules" />
       {last !== undefined && (
         <Action look="main" run={() => enter(last)}>
-          Return to your table
+          {t.returnToTable}
         </Action>
       )}
       <Action look={last === undefined ? 'main' : 'plain'} run={open}>
-        Open a table
+        {t.openTable}
       </Action>
     </>
   );
@@ -117,27 +124,27 @@ const isBlockedInFrame = (error: Error): boolean => isStorageBlocked(error) && i
 
 /** A sandbox may forbid new tabs too, so the link can also be copied. */
 function OwnTab({ reason, target }: Pick<AppProps, 'target'> & { readonly reason: string }): ComponentChild {
+  const t = useTexts();
   const link = linkTo(target?.fragment ?? '');
   return (
     <section>
       <p role="alert">{reason}</p>
       <a href={link} target="_blank" rel="noopener external">
-        Open the game in its own tab
+        {t.ownTab}
       </a>
-      <label htmlFor="own-tab">Or paste this link into a new tab</label>
+      <label htmlFor="own-tab">{t.pasteLink}</label>
       <Copyable id="own-tab" link={link} />
     </section>
   );
 }
 
 function Failure({ error }: { readonly error: Error & { code?: string } }): ComponentChild {
+  const t = useTexts();
   return (
     <section>
       <Problem error={error} />
-      {isDamage(error) && (
-        <small>To return to this table, open its link in another browser, and ask for your seat.</small>
-      )}
-      <Reload>Try again</Reload>
+      {isDamage(error) && <small>{t.useOtherBrowser}</small>}
+      <Reload>{t.tryAgain}</Reload>
       <NewGame />
     </section>
   );
@@ -145,11 +152,12 @@ function Failure({ error }: { readonly error: Error & { code?: string } }): Comp
 
 /** The host has turned this key away for good, so only a new one can get a seat. */
 function Removed({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const { reload } = useWays();
   return (
     <section>
-      <p role="alert">The host has removed you from this table.</p>
-      <Action run={() => seat.leave().then(reload)}>Ask for a seat again</Action>
+      <p role="alert">{t.removedByHost}</p>
+      <Action run={() => seat.leave().then(reload)}>{t.askAgain}</Action>
       <NewGame />
     </section>
   );
@@ -165,8 +173,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   const [isVoting, setVoting] = useState(false);
   if (state === 'ended' && (error as LobbyError | undefined)?.reason === 'removed')
     return <Removed seat={seat} />;
-  if (state === 'ended')
-    return <Failure error={error ?? new PlayerError('This page has closed its table.')} />;
+  if (state === 'ended') return <Failure error={error ?? new PlayerError('pageClosed')} />;
   const isSeated = state === 'break' || state === 'playing';
   const objection = isSeated ? objectionTo(seat.status(), seat.terms) : undefined;
   if (isLeaving)
@@ -185,7 +192,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
     return (
       <>
         <section id="notices">
-          <Objection seat={seat} text={objection} />
+          <Objection seat={seat} objection={objection} />
           <NewTable seat={seat} />
         </section>
         <Exits seat={seat} />
@@ -196,7 +203,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
       {waitingFor === 'relay' && !isSeated && <NoRelay />}
       {isSeated ? <Stage seat={seat} isVoting={isVoting} /> : <Entrance seat={seat} />}
       {(waitingFor !== 'relay' || isSeated) && <Relays seat={seat} />}
-      {isSeated ? <About seat={seat} /> : <slot name="rules" />}
+      {isSeated ? <About seat={seat} /> : <Slot name="rules" />}
       <ShareWithWatchers seat={seat} sharing={sharing} />
       <VoteOut seat={seat} onToggle={setVoting} />
       <Exits seat={seat} />
@@ -206,17 +213,18 @@ function AtTable({ seat }: SeatProps): ComponentChild {
 
 /** The screens of a player who has no seat yet, or must check the list again. */
 function Entrance({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const status = seat.status();
   const { check } = seat.state;
   if (status.state === 'confirming') {
     if (check !== undefined) return <Checking key={check.roster.fingerprint} seat={seat} check={check} />;
-    return status.error ? <Failure error={status.error} /> : <p role="status">One moment…</p>;
+    return status.error ? <Failure error={status.error} /> : <p role="status">{t.oneMoment}</p>;
   }
   const objection = objectionTo(status, seat.terms);
   if (objection !== undefined)
     return (
       <section>
-        <Objection seat={seat} text={objection} />
+        <Objection seat={seat} objection={objection} />
         <NewGame />
       </section>
     );
@@ -225,9 +233,10 @@ function Entrance({ seat }: SeatProps): ComponentChild {
 }
 
 function About({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   return (
-    <Fold title="Rules, code and link">
-      <slot name="rules" />
+    <Fold title={t.about}>
+      <Slot name="rules" />
       <Code value={seat.status().fingerprint} />
       <Link seat={seat} />
       <section>

@@ -1,6 +1,8 @@
 // A link in a field, and a button that copies it.
+
 import type { ComponentChild } from 'preact';
 import { useRef, useState } from 'preact/hooks';
+import { useTexts } from './frame.tsx';
 import { Action } from './parts.tsx';
 
 /** If it fails, the text stays selected. */
@@ -21,6 +23,7 @@ async function copyFrom(field: HTMLInputElement): Promise<boolean> {
 }
 
 export function Copyable({ id, link }: { readonly id: string; readonly link: string }): ComponentChild {
+  const t = useTexts();
   const field = useRef<HTMLInputElement>(null);
   const [isCopied, setCopied] = useState<boolean>();
   return (
@@ -28,10 +31,10 @@ export function Copyable({ id, link }: { readonly id: string; readonly link: str
       <div className="row">
         <input id={id} ref={field} value={link} readOnly onFocus={(event) => event.currentTarget.select()} />
         <Action run={() => copyFrom(field.current as HTMLInputElement).then(setCopied)}>
-          {isCopied ? 'Copied' : 'Copy'}
+          {isCopied ? t.copied : t.copy}
         </Action>
       </div>
-      {isCopied === false && <p role="alert">This page may not copy. Copy the link by hand.</p>}
+      {isCopied === false && <p role="alert">{t.copyByHand}</p>}
     </>
   );
 }

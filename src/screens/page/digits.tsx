@@ -1,10 +1,13 @@
 // Six digits, the wait for them, and the way to the long code. Only a tap leads there, so that a liar cannot make it look usual.
+
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ShortCode } from '../table/checks.ts';
+import type { People } from '../texts/grammar.ts';
+import { useTexts } from './frame.tsx';
 import { withoutDigits } from './numerals.ts';
 import { Action, useHasLasted } from './parts.tsx';
-import { isolated, joined } from './words.ts';
+import { isolated, sentences } from './words.ts';
 
 /** Twice as long as the digits take at a large table. */
 const PATIENCE_MS = 10_000;
@@ -28,10 +31,7 @@ export function useComparison(code: ShortCode): Comparison {
 export const spaced = (digits: string): string => `${digits.slice(0, 3)}\u00a0${digits.slice(3)}`;
 
 /** For the names of a list that may be false. */
-export const namesOf = (names: readonly string[]): string => joined(names.map(withoutDigits).map(isolated));
-
-export const fewNamesOf = (names: readonly string[]): string =>
-  names.length > 3 ? `${names.length} players` : namesOf(names);
+export const namesOf = (names: readonly string[]): People => names.map(withoutDigits).map(isolated);
 
 export function Digits({ value }: { readonly value: string }): ComponentChild {
   return (
@@ -43,14 +43,17 @@ export function Digits({ value }: { readonly value: string }): ComponentChild {
 
 /** The digits, or in their place why there are none. */
 export function DigitsOrWait({ comparison }: { readonly comparison: Comparison }): ComponentChild {
+  const t = useTexts();
   const { digits, isLong, isLacking, isComing, missing } = comparison;
   if (isLong) return null;
-  let text = digits === undefined ? 'Making six digits…' : '';
-  if (isLacking) {
-    const who = fewNamesOf(missing);
-    const why = isComing && who !== '' ? ` They seem to be held up by ${who}.` : '';
-    text = `There are no digits, which is unusual.${why} Say “I have none”.`;
-  }
+  let text = digits === undefined ? t.makingDigits : '';
+  if (isLacking)
+    text = sentences(
+      t,
+      t.noDigits,
+      isComing && missing.length > 0 && t.heldUpBy(namesOf(missing)),
+      t.sayNone,
+    );
   return (
     <>
       {digits !== undefined && <Digits value={digits} />}
@@ -63,10 +66,11 @@ export function DigitsOrWait({ comparison }: { readonly comparison: Comparison }
 
 /** Changes between digits and the long code. It offers nothing while the digits are due. */
 export function OtherWay({ comparison }: { readonly comparison: Comparison }): ComponentChild {
+  const t = useTexts();
   const { digits, isLong, isLacking, setLong } = comparison;
   if (isLong ? isLacking : digits === undefined && !isLacking) return null;
-  let text = isLacking ? 'Compare the long code' : 'Somebody has no digits';
-  if (isLong) text = 'Back to the digits';
+  let text = isLacking ? t.compareLong : t.somebodyHasNone;
+  if (isLong) text = t.backToDigits;
   return (
     <Action look={isLacking ? 'plain' : 'quiet'} run={() => setLong(!isLong)}>
       {text}

@@ -1,38 +1,37 @@
 // What a player reads of an error. The texts of browsers, of the library and of the rules are for programmers.
+
+import type { LinkFlaw } from '../../group/lobby/invitation.ts';
 import type { LobbyError } from '../../lobby.ts';
 import { PlayerError } from '../table/player-error.ts';
-import { sentence } from './words.ts';
+import type { Phrase } from '../texts/english.ts';
+import { capitalized } from '../texts/grammar.ts';
 
 /** The errors of quorumcast have a `code` and a `hint`. */
 export type Failure = Error & { readonly code?: unknown; readonly hint?: string };
 
-const BLOCKED =
-  'This browser blocks the storage that the game needs. Allow cookies and site data for it, or leave the private window.';
-const FULL = 'This browser has no room to save the game. Free some space on this device, and try again.';
-const LATER = 'A later version of this game has saved this table. Reload the page.';
-const UNSAVED = 'This browser has failed to save the game. Reload the page.';
-const REFUSED = 'This browser has refused that. Try again, or reload the page.';
-const DAMAGED = 'What this browser has saved of the game is damaged, or out of date.';
-const FAULT = 'The game has failed on this page. If that happens again, tell whoever has made it.';
-const BY_CODE = new Map<unknown, string>([
-  ['ERR_DATA_DIR_LOCKED', 'This table is open in another tab. Play there, or close it.'],
-  ['ERR_DATA_DIR', UNSAVED],
-  ['ERR_STORAGE_FAILED', UNSAVED],
-  ['ERR_STORAGE_CORRUPT', DAMAGED],
-  ['ERR_STATE_LOST', DAMAGED],
-  ['ERR_STATE_ROLLED_BACK', DAMAGED],
-  ['ERR_UNVERIFIED', 'This game cannot go on, since another page has sent something false.'],
-  ['ERR_CLOSED', 'This page has closed its table. Reload it.'],
+const BY_CODE = new Map<unknown, Phrase>([
+  ['ERR_DATA_DIR_LOCKED', 'otherTab'],
+  ['ERR_DATA_DIR', 'unsaved'],
+  ['ERR_STORAGE_FAILED', 'unsaved'],
+  ['ERR_STORAGE_CORRUPT', 'storageDamaged'],
+  ['ERR_STATE_LOST', 'storageDamaged'],
+  ['ERR_STATE_ROLLED_BACK', 'storageDamaged'],
+  ['ERR_UNVERIFIED', 'unverified'],
+  ['ERR_CLOSED', 'reloadClosed'],
 ]);
-/** The messages of the other refusals suit players. */
-const BY_REASON: Partial<Record<LobbyError['reason'], string>> = {
-  cancelled: 'The host has closed this table. Ask for a new link.',
-  declined:
-    'You have said no to these players, so the others may be waiting. Tap “Try again” to be asked again, or tap Leave.',
-  'invalid-list': 'The page of the host has sent a false list of players. Ask for a new link.',
-  started: 'This table has already started.',
-  'too-few': 'Too few players are here to start.',
+const BY_REASON: Record<LobbyError['reason'], Phrase> = {
+  cancelled: 'cancelled',
+  'damaged-link': 'linkDamaged',
+  declined: 'declined',
+  full: 'tableFull',
+  'invalid-list': 'invalidList',
+  'invalid-name': 'invalidName',
+  'name-taken': 'nameTaken',
+  removed: 'seatLost',
+  started: 'started',
+  'too-few': 'tooFewToStart',
 };
+const BY_FLAW: Record<LinkFlaw, Phrase> = { cut: 'linkDamaged', exposed: 'linkExposed', later: 'linkLater' };
 /** Causes could form a circle. */
 const CAUSES_MAX = 8;
 
@@ -54,25 +53,29 @@ export function isStorageBlocked(error: Failure): boolean {
 }
 
 /** Whether a reload would meet the same damage. */
-export const isDamage = ({ code }: Failure): boolean => BY_CODE.get(code) === DAMAGED;
+export const isDamage = ({ code }: Failure): boolean => BY_CODE.get(code) === 'storageDamaged';
 
 /** Undefined unless the error is meant for players. Only a lobby's errors have both a `code` and a `reason`. */
-function ownWordsOf(error: Failure): string | undefined {
-  if (error instanceof PlayerError) return error.message;
-  const { reason, code, message, hint = '' } = error as Partial<LobbyError> & Failure;
+function ownPhraseOf(error: Failure): Phrase | undefined {
+  if (error instanceof PlayerError) return error.phrase;
+  const { reason, code, flaw } = error as Partial<LobbyError> & Failure & { readonly flaw?: LinkFlaw };
   if (typeof reason !== 'string' || !`${code}`.startsWith('ERR_')) return undefined;
-  return BY_REASON[reason] ?? `${sentence(message)} ${sentence(hint)}`;
+  return (flaw && BY_FLAW[flaw]) ?? BY_REASON[reason];
 }
+
+const sentence = (text: string): string => capitalized(text).replace(/[^.!?]$/, '$&.');
 
 /** What only the maker of the game can use; undefined if the explanation says all. */
 export const detailsOf = (error: Failure): string | undefined =>
-  explain(error) === FAULT ? `${sentence(`${error.message}`)} ${sentence(`${error.hint ?? ''}`)}` : undefined;
+  explain(error) === 'fault'
+    ? `${sentence(`${error.message}`)} ${sentence(`${error.hint ?? ''}`)}`
+    : undefined;
 
-export function explain(error: Failure): string {
+export function explain(error: Failure): Phrase {
   const name = browserErrorOf(error)?.name;
-  if (name === undefined) return ownWordsOf(error) ?? BY_CODE.get(error.code) ?? FAULT;
-  if (name === 'QuotaExceededError') return FULL;
-  if (name === 'VersionError') return LATER;
-  if (isStorageBlocked(error)) return BLOCKED;
-  return error.code === 'ERR_STORAGE_FAILED' ? UNSAVED : REFUSED;
+  if (name === undefined) return ownPhraseOf(error) ?? BY_CODE.get(error.code) ?? 'fault';
+  if (name === 'QuotaExceededError') return 'storageFull';
+  if (name === 'VersionError') return 'storageLater';
+  if (isStorageBlocked(error)) return 'storageBlocked';
+  return error.code === 'ERR_STORAGE_FAILED' ? 'unsaved' : 'browserRefused';
 }

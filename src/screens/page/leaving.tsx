@@ -9,48 +9,46 @@ import { Action, Fold, type SeatProps, useHasLasted } from './parts.tsx';
 import { LastWinners } from './result.tsx';
 import { Settled } from './settled.tsx';
 import { countWithout, shortageWithout } from './shortage.ts';
-import { fewOf, listOf, winsAt } from './words.ts';
+import { isolated, peopleOf, sentences, winsAt } from './words.ts';
 
 /** An ordinary farewell takes less than this. */
 const FAREWELL_MS = 4_000;
 
-const STOPPED =
-  'The table has stopped, and your seat becomes free only if it goes on. If it will not, choose “Leave anyway”.';
-
 function warningAt(seat: Seat): string | undefined {
+  const t = seat.texts;
   const { state } = seat.status();
-  const back = 'To come back, you must ask the others to let you in.';
   if (presenceAt(seat).halt === 'absence' && seat.state.hasSat)
-    return `The table has stopped, so your seat becomes free only if it goes on. ${back}`;
+    return sentences(t, t.leaveStopped, t.wayBack);
   if (state === 'playing')
-    return `${seat.state.giveUp ? 'You give up this game, and' : 'You'} leave when the game has ended. ${back}`;
-  if (seat.state.hasSat || state === 'confirming') return back;
-  return seat.isHost && state === 'seated' ? 'This closes the table for everybody.' : undefined;
+    return sentences(t, seat.state.giveUp ? t.leaveGivingUp : t.leaveAfterGame, t.wayBack);
+  if (seat.state.hasSat || state === 'confirming') return t.wayBack;
+  return seat.isHost && state === 'seated' ? t.closesTable : undefined;
 }
 
 /** These ask in the page. The browser's own dialog would stop the page, which the others need, and is not translated. */
 export function Exits({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const { giveUp, error } = seat.state;
   const warning = warningAt(seat);
   return (
     <>
       {seat.status().state === 'playing' && giveUp !== undefined && !error && (
-        <Fold title="Give up">
+        <Fold title={t.giveUp}>
           <section>
-            <p>You drop out of this game, and keep your seat. Keep this page open: the others need it.</p>
-            <Action run={giveUp}>Yes, give up</Action>
+            <p>{t.giveUpWarning}</p>
+            <Action run={giveUp}>{t.yesGiveUp}</Action>
           </section>
         </Fold>
       )}
       {warning === undefined ? (
         <Action look="quiet" run={() => seat.leave()}>
-          Leave
+          {t.leave}
         </Action>
       ) : (
-        <Fold title="Leave">
+        <Fold title={t.leave}>
           <section>
             <p>{warning}</p>
-            <Action run={() => seat.leave()}>Yes, leave</Action>
+            <Action run={() => seat.leave()}>{t.yesLeave}</Action>
           </section>
         </Fold>
       )}
@@ -63,6 +61,7 @@ export function VoteOut({
   seat,
   onToggle,
 }: SeatProps & { readonly onToggle: (isOpen: boolean) => void }): ComponentChild {
+  const t = seat.texts;
   const { state, seats, member } = seat.status();
   const { away, spare } = presenceAt(seat);
   const { playersMin } = seat.terms;
@@ -73,19 +72,17 @@ export function VoteOut({
   useEffect(() => () => onToggle(false), [isOffered, onToggle]);
   if (!isOffered) return null;
   return (
-    <Fold title="Vote somebody out" onToggle={onToggle}>
+    <Fold title={t.voteSomebodyOut} onToggle={onToggle}>
       <section>
-        <small>{`It takes the votes of ${seats.length - spare} players. You cannot take yours back.`}</small>
-        {countWithout(seat, []) <= playersMin && (
-          <p className="note">{`A game needs ${playersMin} players, and that would leave fewer.`}</p>
-        )}
+        <small>{t.votesNeeded(seats.length - spare)}</small>
+        {countWithout(seat, []) <= playersMin && <p className="note">{t.wouldLeaveFewer(playersMin)}</p>}
         {others.map((one, at) => (
           <Settled
             key={`${one.member} is ${at} of ${others.length}`}
             disabled={one.against.includes(member)}
             run={() => seat.remove(one.member)}
           >
-            {`Vote out ${listOf(seat, [one.member])}`}
+            {t.voteOut(isolated(one.name))}
           </Settled>
         ))}
       </section>
@@ -101,36 +98,33 @@ function hasStopped(seat: Seat): boolean {
 }
 
 function planOf(seat: Seat): string {
-  if (seat.status().member === undefined && !seat.state.hasSat)
-    return 'Keep this page open for a few seconds, until it is sure that you get no seat.';
-  return hasStopped(seat)
-    ? STOPPED
-    : 'Keep this page open until your seat is free. The others need it until then.';
+  const t = seat.texts;
+  if (seat.status().member === undefined && !seat.state.hasSat) return t.stayUntilSure;
+  return hasStopped(seat) ? t.leavingStopped : t.stayUntilFree;
 }
 
 function delayOfLeaving(seat: Seat): string {
+  const t = seat.texts;
   const { away } = presenceAt(seat);
-  if (isGameOn(seat) && !hasStopped(seat) && seat.status().waitingFor !== 'relay')
-    return 'Your seat becomes free when this game has ended.';
-  if (seat.status().waitingFor === 'relay') return 'There is no connection to the relay.';
-  return away.length > 0 ? `No connection to ${fewOf(seat, away)}.` : 'The others have not yet answered.';
+  if (isGameOn(seat) && !hasStopped(seat) && seat.status().waitingFor !== 'relay') return t.freeAfterGame;
+  if (seat.status().waitingFor === 'relay') return t.relayIsGone;
+  return away.length > 0 ? t.noConnectionToFew(peopleOf(seat, away)) : t.notYetAnswered;
 }
 
 /** A seat becomes free only in a break in which enough others answer. */
 export function Leaving({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const absent = isGameOn(seat) ? [] : removableAt(seat);
   const isSlow = useHasLasted(true, FAREWELL_MS);
   const { member, unanimous } = seat.status();
-  const harm =
-    member === undefined
-      ? 'If you have just been given a seat, that can stop'
-      : `That ${unanimous ? 'ends' : 'can stop'}`;
+  let harm = unanimous ? t.endsTable : t.mayStopTable;
+  if (member === undefined) harm = t.mayStopIfSeated;
   async function freeSeats(): Promise<void> {
     for (const other of absent) await seat.remove(other);
   }
   return (
     <section id="leaving">
-      <h2>Leaving the table…</h2>
+      <h2>{t.leaving}</h2>
       <p>{planOf(seat)}</p>
       <p role="status" className="note">
         {isSlow || isGameOn(seat) ? delayOfLeaving(seat) : ''}
@@ -138,15 +132,15 @@ export function Leaving({ seat }: SeatProps): ComponentChild {
       {isSlow && absent.length > 0 && <small>{shortageWithout(seat, absent)}</small>}
       {isSlow && absent.length > 0 && (
         <Settled key={absent.join()} run={freeSeats}>
-          {`Leave, and free the ${absent.length === 1 ? 'seat' : 'seats'} of ${listOf(seat, absent)}`}
+          {t.leaveAndFree(peopleOf(seat, absent))}
         </Settled>
       )}
       {hasStopped(seat) && presenceAt(seat).halt === 'absence' && <NewTable seat={seat} />}
       {isSlow && (
-        <Fold title="Leave anyway">
+        <Fold title={t.leaveAnyway}>
           <section>
-            <p>{`This deletes your key at once. ${harm} this table for the others.`}</p>
-            <Action run={() => seat.leave({ force: true })}>Yes, leave anyway</Action>
+            <p>{sentences(t, t.deletesKey, harm)}</p>
+            <Action run={() => seat.leave({ force: true })}>{t.yesLeaveAnyway}</Action>
           </section>
         </Fold>
       )}
@@ -156,13 +150,14 @@ export function Leaving({ seat }: SeatProps): ComponentChild {
 
 /** What somebody who has left still knows of the evening. */
 export function Farewell({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const wins = seat.state.hasSat && !seat.state.isDoubtful ? winsAt(seat) : '';
   return (
     <>
       {seat.state.hasSat && <LastWinners seat={seat} />}
       <section id="farewell">
-        <h2>You have left the table</h2>
-        {wins !== '' && <p>{`Wins: ${wins}.`}</p>}
+        <h2>{t.farewell}</h2>
+        {wins !== '' && <p>{t.wins(wins)}</p>}
       </section>
     </>
   );

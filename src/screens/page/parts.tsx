@@ -1,8 +1,10 @@
 // Small parts of the screens.
+
 import type { ComponentChild, ComponentChildren, RefObject } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Seat } from '../table/seat.ts';
 import { browserErrorOf, detailsOf, explain, type Failure } from './explain.ts';
+import { useTexts } from './frame.tsx';
 import { useWays } from './ways.ts';
 
 export interface SeatProps {
@@ -34,7 +36,7 @@ export function Chip({ name, notes }: ChipProps): ComponentChild {
     <li>
       <Avatar name={name} />
       <bdi translate={false}>{name}</bdi>
-      <small>{notes.filter(Boolean).join(', ')}</small>
+      <small>{notes.filter(Boolean).join(useTexts().comma)}</small>
     </li>
   );
 }
@@ -56,12 +58,13 @@ export function Code({ value = '' }: { readonly value: string | undefined }): Co
 }
 
 export function Problem({ error }: { readonly error: Failure | undefined }): ComponentChild {
+  const t = useTexts();
   // The player does not read the browser's own text, but a developer needs it.
   useEffect(() => void (browserErrorOf(error) && console.warn(error)), [error]);
   if (error === undefined) return null;
   return (
     <>
-      <p role="alert">{explain(error)}</p>
+      <p role="alert">{t[explain(error)]}</p>
       <Details text={detailsOf(error)} />
     </>
   );
@@ -69,10 +72,13 @@ export function Problem({ error }: { readonly error: Failure | undefined }): Com
 
 /** Words for programmers, which a player can pass on. */
 export function Details({ text }: { readonly text: string | undefined }): ComponentChild {
+  const t = useTexts();
   if (text === undefined) return null;
   return (
-    <Fold title="Details for the maker of this game">
-      <small translate={false}>{text}</small>
+    <Fold title={t.details}>
+      <small lang="en" translate={false}>
+        {text}
+      </small>
     </Fold>
   );
 }
@@ -98,6 +104,7 @@ export function Reload({ children }: { readonly children: string }): ComponentCh
 
 /** The way out of a table that this player cannot use. The reason may be that this page's rules are out of date, so it reloads. */
 export function NewGame(): ComponentChild {
+  const t = useTexts();
   const { enter, reload } = useWays();
   function run(): void {
     enter(undefined);
@@ -105,7 +112,7 @@ export function NewGame(): ComponentChild {
   }
   return (
     <Action look="quiet" run={run}>
-      Begin a new game
+      {t.newGame}
     </Action>
   );
 }

@@ -1,17 +1,19 @@
 // How friends reach the table: the link with its QR code, and help if their browser cannot connect to the relays.
+
 import type { ComponentChild } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { encode } from 'uqr';
 import { Copyable } from './copy.tsx';
+import { useTexts } from './frame.tsx';
 import { Action, PageLink, Reload, type SeatProps, useHasLasted } from './parts.tsx';
 import { isInForeignFrame, isLocal, linkTo } from './place.ts';
 
 /** A connection that is only slow gets this long before the page offers help. */
 const PATIENCE_MS = 3_000;
-const NO_RELAY = 'No relay answers. This page keeps trying.';
 
 /** It is no `img`, since a Content-Security-Policy may forbid `data:`. */
 function QrCode({ text }: { readonly text: string }): ComponentChild {
+  const t = useTexts();
   const { size, path } = useMemo(() => {
     const { size, data } = encode(text, { border: 4 });
     return {
@@ -20,7 +22,7 @@ function QrCode({ text }: { readonly text: string }): ComponentChild {
     };
   }, [text]);
   return (
-    <svg className="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label="QR code of the link">
+    <svg className="qr" viewBox={`0 0 ${size} ${size}`} role="img" aria-label={t.qrCode}>
       <path d={path} />
     </svg>
   );
@@ -34,10 +36,11 @@ interface AddressProps {
 
 /** A link to this page, to scan or to copy. */
 export function Address({ id, fragment, label }: AddressProps): ComponentChild {
+  const t = useTexts();
   const link = linkTo(fragment);
   return (
     <>
-      <label htmlFor={id}>{isLocal() ? 'This link works only on this computer' : label}</label>
+      <label htmlFor={id}>{isLocal() ? t.localLink : label}</label>
       {!isLocal() && <QrCode text={link} />}
       <Copyable id={id} link={link} />
     </>
@@ -45,18 +48,15 @@ export function Address({ id, fragment, label }: AddressProps): ComponentChild {
 }
 
 export function Link({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const { invitation } = seat;
   return (
     <section>
-      <Address id="link" fragment={invitation} label="Share this only with the players" />
-      {isInForeignFrame() && (
-        <small>
-          Keep this tab open. The link opens the game outside this site, where your own seat may be unknown.
-        </small>
-      )}
+      <Address id="link" fragment={invitation} label={t.shareLink} />
+      {isInForeignFrame() && <small>{t.keepTab}</small>}
       {isLocal() && (
         <Action look="quiet" run={() => open(linkTo(invitation, `${Date.now()}`), '_blank', 'noopener')}>
-          Open a tab for another player
+          {t.anotherTab}
         </Action>
       )}
     </section>
@@ -65,16 +65,13 @@ export function Link({ seat }: SeatProps): ComponentChild {
 
 /** One of several relays is enough, so only the loss of all is a warning. */
 export function Relays({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
   const { waitingFor, transports = [{ connected: waitingFor !== 'relay' }] } = seat.status();
   const down = transports.filter(({ connected }) => !connected).length;
   const isCutOff = useHasLasted(down > 0 && down === transports.length, PATIENCE_MS);
   if (!useHasLasted(down > 0, PATIENCE_MS)) return null;
-  if (down === transports.length) return isCutOff && <p role="alert">{NO_RELAY}</p>;
-  return (
-    <small id="relays">
-      {`${down} of ${transports.length} relays ${down === 1 ? 'is' : 'are'} down. One is enough to play.`}
-    </small>
-  );
+  if (down === transports.length) return isCutOff && <p role="alert">{t.noRelay}</p>;
+  return <small id="relays">{t.relaysDown(down, transports.length)}</small>;
 }
 
 /**
@@ -82,6 +79,7 @@ export function Relays({ seat }: SeatProps): ComponentChild {
  * `wss:`. Only the server of `npm run phones` has a certificate to offer.
  */
 export function NoRelay(): ComponentChild {
+  const t = useTexts();
   const [help, setHelp] = useState<'certificate' | 'address'>();
   useEffect(() => {
     const timer = setTimeout(async () => {
@@ -93,25 +91,23 @@ export function NoRelay(): ComponentChild {
     return () => clearTimeout(timer);
   }, []);
   if (help === undefined) return null;
-  if (help === 'address') return <p role="alert">{NO_RELAY}</p>;
+  if (help === 'address') return <p role="alert">{t.noRelay}</p>;
   return (
     <section id="trust">
-      <h2>This browser refuses to connect</h2>
-      <p>It does not trust the certificate of the computer that serves the game. On an iPhone or iPad:</p>
+      <h2>{t.refusesToConnect}</h2>
+      <p>{t.untrusted}</p>
       <ol>
         <li>
-          In Safari, <PageLink href="certificate.crt">download the certificate</PageLink>, and tap Allow.
+          {t.download.before}
+          <PageLink href="certificate.crt">{t.download.link}</PageLink>
+          {t.download.after}
         </li>
-        <li>Open Settings › Profile Downloaded, and tap Install.</li>
-        <li>In Settings › General › About › Certificate Trust Settings, turn on “Local game”.</li>
-        <li>Come back, and reload this page.</li>
+        <li>{t.installProfile}</li>
+        <li>{t.trustProfile}</li>
+        <li>{t.comeBack}</li>
       </ol>
-      <small>
-        On other devices, import it as a certificate authority. Do this only if you trust this network and the
-        owner of that computer: a forged certificate would let its maker pose as any website. After the game,
-        remove it in Settings › General › VPN &amp; Device Management.
-      </small>
-      <Reload>Reload</Reload>
+      <small>{t.certificateRisk}</small>
+      <Reload>{t.reload}</Reload>
     </section>
   );
 }

@@ -1,6 +1,6 @@
 // What the page says when the table has fewer players than the game needs, or a vote would leave fewer.
 import type { Seat } from '../table/seat.ts';
-import { countOf, fewOf } from './words.ts';
+import { peopleOf } from './words.ts';
 
 /** How many seats stay without `going`. This player's earlier votes count as successful. */
 export function countWithout(seat: Seat, going: readonly string[]): number {
@@ -14,6 +14,6 @@ export function countWithout(seat: Seat, going: readonly string[]): number {
 export function shortageWithout(seat: Seat, going: readonly string[]): string {
   const [count, { playersMin }] = [countWithout(seat, going), seat.terms];
   if (count >= playersMin) return '';
-  const start = going.length === 0 ? 'The table' : `Without ${fewOf(seat, going)}, the table`;
-  return `${start} has ${countOf(count, 'player')}, and a game needs ${playersMin}.`;
+  if (going.length === 0) return seat.texts.shortage(count, playersMin);
+  return seat.texts.shortageWithout(peopleOf(seat, going), count, playersMin);
 }

@@ -36,7 +36,7 @@ export const STYLE = `
   }
 }
 
-/* The screens are in English. Slots, and what contains them, keep the direction of the page. */
+/* All languages of the screens run from left to right. Slots, and what contains them, keep the direction of the page. */
 .frame > :not(slot, #board, details),
 details > :not(slot) {
   direction: ltr;
@@ -438,25 +438,24 @@ section.arrival:not([hidden]) {
   filter: drop-shadow(0 0 1em #ffd97788);
 }
 
-/* Many can tie. The standings mark them all. */
-#result h2 {
-  display: -webkit-box;
-  -webkit-box-orient: vertical;
-  -webkit-line-clamp: 3;
-  overflow: hidden;
-}
-
 section.felt.brief:not([hidden]) {
   padding: 0.125em;
   border-width: 0.15em;
   font-weight: 600;
 }
 
-/* A name of any length leaves room for the rest of its line. */
-.brief p {
-  overflow: hidden;
-  white-space: nowrap;
-  text-overflow: ellipsis;
+/* A note that does not fit beside its name goes below it. */
+.who {
+  display: flex;
+  flex: 1;
+  flex-wrap: wrap;
+  align-items: baseline;
+  gap: 0 0.5em;
+  min-width: 0;
+}
+
+.who small {
+  flex: 0 1 auto;
 }
 
 #standings bdi {

@@ -4,11 +4,8 @@
  */
 import { isFramed, isLocal } from './place.ts';
 
-const INSECURE = 'This game works only at an address that begins with https://, so ask for such a link.';
-const TOO_OLD = 'This browser lacks features that this game needs, so update it, or use another one.';
-
-/** A tab of its own overcomes this obstacle. */
-export const INSECURE_PORTAL = 'The site around this game has no HTTPS, so the game cannot run inside it.';
+/** Each is the name of a text. A tab of its own overcomes `insecurePortal`. */
+export type Obstacle = 'tooOld' | 'insecure' | 'insecurePortal';
 
 function canWatch(): boolean {
   return globalThis.crypto?.subtle !== undefined && 'WebSocket' in globalThis;
@@ -19,9 +16,9 @@ function canPlay(): boolean {
   return canWatch() && hasStorage && ['at', 'findLast', 'findLastIndex'].every((name) => name in []);
 }
 
-/** A sentence for the person, or undefined if nothing is missing. Watching needs less, and televisions have old browsers. */
-export function obstacleTo(purpose: 'play' | 'watch'): string | undefined {
+/** Undefined if nothing is missing. Watching needs less, and televisions have old browsers. */
+export function obstacleTo(purpose: 'play' | 'watch'): Obstacle | undefined {
   if (purpose === 'watch' ? canWatch() : canPlay()) return undefined;
-  if (globalThis.isSecureContext !== false) return TOO_OLD;
-  return isFramed() && (location.protocol === 'https:' || isLocal()) ? INSECURE_PORTAL : INSECURE;
+  if (globalThis.isSecureContext !== false) return 'tooOld';
+  return isFramed() && (location.protocol === 'https:' || isLocal()) ? 'insecurePortal' : 'insecure';
 }

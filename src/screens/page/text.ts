@@ -12,7 +12,7 @@ const RAW = ['span', 'bdi', 'code'];
 
 function Text({ text }: { readonly text: string }): ComponentChild {
   // The punctuation after a name must not begin a line.
-  const parts = text.split(/(\u2068.*?\u2069[.,:;!?]?)/s).map((part, at) => {
+  const parts = text.split(/(\u2068.*?\u2069(?:\u00a0?[.,:;!?、。])?)/s).map((part, at) => {
     if (at % 2 === 0) return part;
     const end = part.lastIndexOf('\u2069') + 1;
     const name = h('bdi', { className: 'name', translate: false }, part.slice(0, end));

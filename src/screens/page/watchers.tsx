@@ -1,4 +1,5 @@
 // For people without a seat: the link that a player gives them, and the page that it opens.
+
 import type { ComponentChild } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { publicBoardOf } from '../table/board.ts';
@@ -7,6 +8,7 @@ import { asError, relaysOf, type Seat, type Setup } from '../table/seat.ts';
 import type { Watchers } from '../table/types.ts';
 import { type Publisher, publish, watch } from '../watch/channel.ts';
 import { createLink, type WatchLink } from '../watch/link.ts';
+import { Slot } from './frame.tsx';
 import { Action, Fold, Problem, type SeatProps, useHasLasted } from './parts.tsx';
 import { Address } from './share.tsx';
 import { useWakeLock } from './wake-lock.ts';
@@ -67,7 +69,7 @@ export function useSharing(seat: Seat): Sharing {
   async function toggle(): Promise<void> {
     if (!item) return;
     // Where it is turned off, as in some apps' built-in browsers, it is null.
-    if (!localStorage) throw new PlayerError('This browser cannot store a link for watching.');
+    if (!localStorage) throw new PlayerError('watchUnstored');
     if (link === undefined) localStorage.setItem(item, JSON.stringify(await createLink()));
     else localStorage.removeItem(item);
     setLink(storedLink(item));
@@ -76,9 +78,7 @@ export function useSharing(seat: Seat): Sharing {
   const isCutOff = useHasLasted(problem !== '', SILENCE_MS);
   return {
     link,
-    error: isCutOff
-      ? new PlayerError('Watchers get nothing, since no relay answers. This page keeps trying.')
-      : sender.error,
+    error: isCutOff ? new PlayerError('watchCutOff') : sender.error,
     toggle,
   };
 }
@@ -87,25 +87,18 @@ export function ShareWithWatchers({
   seat,
   sharing,
 }: SeatProps & { readonly sharing: Sharing }): ComponentChild {
+  const t = seat.texts;
   const { link, error, toggle } = sharing;
   if (!seat.watchers || !seat.state.hasSat || seat.status().member === undefined) return null;
   return (
-    <Fold title="Let others watch">
+    <Fold title={t.letWatch}>
       <section>
-        <Action run={toggle}>
-          {link === undefined ? 'Create a link for watching' : 'Turn this link off'}
-        </Action>
+        <Action run={toggle}>{link === undefined ? t.createWatchLink : t.endWatchLink}</Action>
         {link !== undefined && (
-          <Address
-            id="watch-link"
-            fragment={`watch-${link.code}`}
-            label="Open this on a television or a phone"
-          />
+          <Address id="watch-link" fragment={`watch-${link.code}`} label={t.openOnTelevision} />
         )}
         <Problem error={error} />
-        <small>
-          The link gives no seat. Whoever has it can flood your connection, so choose whom you give it.
-        </small>
+        <small>{t.watchRisk}</small>
       </section>
     </Fold>
   );
@@ -118,6 +111,7 @@ interface WatchingProps {
 }
 
 export function Watching({ setup, watchers, code }: WatchingProps): ComponentChild {
+  const t = setup.texts;
   const [isLive, setLive] = useState<boolean>();
   const [error, setError] = useState<Error>();
   useWakeLock(isLive === true);
@@ -138,9 +132,9 @@ export function Watching({ setup, watchers, code }: WatchingProps): ComponentChi
   if (error !== undefined) return <Problem error={error} />;
   return (
     <>
-      {isLive !== undefined && <slot />}
+      {isLive !== undefined && <Slot />}
       <small role="status" className="aside">
-        {isLive ? "You are watching one player's view." : 'Waiting for the player who made this link…'}
+        {isLive ? t.watching : t.waitingForMaker}
       </small>
     </>
   );

@@ -10,16 +10,16 @@ export interface Terms {
   readonly playersMax: number;
 }
 
-export const OTHER_RULES = 'This table has other rules than this page. Reload it, or open a new table.';
+export type Objection = 'otherRules' | 'tooManySeats';
 
 /** To the list of the host, or to one that seats this person. */
 export function objectionTo(
   { data, result, seatsMax }: Pick<TableStatus, 'data' | 'result' | 'seatsMax'>,
   terms: Terms,
-): string | undefined {
+): Objection | undefined {
   if (seatsMax === undefined) return undefined;
-  if (readStandings(terms.version, data, result) === undefined) return OTHER_RULES;
-  return seatsMax > terms.playersMax ? `This table has more than ${terms.playersMax} seats.` : undefined;
+  if (readStandings(terms.version, data, result) === undefined) return 'otherRules';
+  return seatsMax > terms.playersMax ? 'tooManySeats' : undefined;
 }
 
 /** Whether the list at the door is one that this page could not accept. Anybody with the link can forge it. */

@@ -2,6 +2,7 @@
 
 import type { TableOptions } from '../../lobby.ts';
 import type { GameBoard, Play, Schema } from '../game/types.ts';
+import type { Language } from '../texts/language.ts';
 
 /** All that a game's board draws. Players are named as in `group.members`. */
 export interface Board<View = unknown, Move = unknown> {
@@ -47,6 +48,8 @@ export interface ScreensOptions<View = unknown, Move = unknown, Scene = unknown>
   readonly play: Play<View, Move>;
   /** Updates the element's children, whenever the board may have changed. For a countdown, use `move.dueAt` and a timer. */
   onChange(board: Board<View, Move>): void;
+  /** The screens' texts, such as `de` of `quorumcast/screens/de`; there are `es`, `fr` and `ja` too. Default: English. Players of one table may differ. */
+  readonly language?: Language | undefined;
   /** The fewest players of a game. Default 2. */
   readonly seatsMin?: number | undefined;
   /** Up to 12, which is the default. */

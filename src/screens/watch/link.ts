@@ -44,11 +44,7 @@ export async function createLink(): Promise<WatchLink> {
 export async function checkCode(code: string): Promise<void> {
   const [, body, , checksum] = CODE.exec(code) ?? [];
   if (body !== undefined && checksum === (await checksumOf(body))) return;
-  throw new PlayerError(
-    /^1[0-9a-f]{36}$/.test(code)
-      ? 'This link for watching comes from an older page. Ask the player to reload, and to create a new link.'
-      : 'This link for watching is damaged. Ask the player for it again.',
-  );
+  throw new PlayerError(/^1[0-9a-f]{36}$/.test(code) ? 'watchLinkOld' : 'watchLinkDamaged');
 }
 
 /** Returns a function that signs a message's text. @throws Error if the stored link is damaged */
@@ -64,7 +60,7 @@ export async function signerOf(link: WatchLink): Promise<(text: string) => Promi
   } catch {
     // Every kind of damage has the same remedy.
   }
-  throw new PlayerError('The stored link is damaged. Turn it off, and create a new one.');
+  throw new PlayerError('storedLinkDamaged');
 }
 
 /** Whether the maker of this code has signed this text. */

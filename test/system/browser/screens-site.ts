@@ -9,14 +9,18 @@ import { ROOT } from '../../kit/tree.ts';
 /** `mount(element)` starts a game in which the higher hand wins. */
 const GAME = `
   import { mountTable } from 'quorumcast/screens';
+  import { de } from 'quorumcast/screens/de';
+  import { fr } from 'quorumcast/screens/fr';
+  import { ja } from 'quorumcast/screens/ja';
   import * as v from 'valibot';
   async function play(group, game) {
     await group.random('order');
     const { moves } = await game.askMoves('hand', game.players, { schema: v.picklist([1, 2]), timeoutMs: 60_000 });
     return { winners: game.players.filter((player) => moves.get(player) === 2) };
   }
-  globalThis.mount = (element, version = 'hands 1') => mountTable(element, {
+  globalThis.mount = (element, version = 'hands 1', tag) => mountTable(element, {
     version,
+    language: { de, fr, ja }[tag],
     play,
     onChange({ move }) {
       for (const button of element.querySelectorAll('button'))

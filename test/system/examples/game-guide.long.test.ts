@@ -5,13 +5,17 @@ import { rehearse } from '../../../src/rehearse.ts';
 import { runGame } from '../../../src/screens/game/run-game.ts';
 import { npm } from '../../kit/dice.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
-import { blockOf, createRace, REACT_PAGE, save, WATCHED_PAGE } from '../../kit/race.ts';
+import { blockOf, createRace, REACT_PAGE, save, TRANSLATED_PAGE, WATCHED_PAGE } from '../../kit/race.ts';
 import { importSample } from '../../kit/samples.ts';
 
-test('its project compiles, also with watchers and React, and passes its tests', async () => {
+test('its project compiles, also with watchers, languages and React, and passes its tests', async () => {
   const project = join(temporaryFolder(), 'race');
   await createRace(project);
-  save(project, { 'page/watched.ts': WATCHED_PAGE, 'page/react.tsx': REACT_PAGE });
+  save(project, {
+    'page/watched.ts': WATCHED_PAGE,
+    'page/react.tsx': REACT_PAGE,
+    'page/translated.ts': TRANSLATED_PAGE,
+  });
   const { stdout } = await npm(project, ['test']).catch((error) => ({ stdout: error.stdout + error.stderr }));
   expect(stdout).toMatch(/Tests {2}5 passed \(5\)/);
 });
