@@ -43,7 +43,7 @@ const LOBBIES = [
   'test/kit/(?:fake-seat|race|screens)\\.ts',
   'test/system/(?:browser|examples)/(?:dice|screens|secrets)',
   'test/released/0\\.(?![1-5]\\.)',
-  'docs/guides/(?:cards-and-roles|game|lobby|online|players|table)\\.md',
+  'docs/guides/(?:cards-and-roles|game|game-recipes|lobby|online|players|table)\\.md',
 ];
 
 /** `createBroadcaster` is also a name of `quorumcast/protocols`. */

@@ -10,6 +10,7 @@ export async function createMoles(project: string): Promise<void> {
     'game.ts': blockOf("'moles 1'", GUIDE),
     'game.test.ts': blockOf("from 'vitest'", GUIDE),
     'page/index.html': blockOf('<!doctype html>', GUIDE),
+    'page/moles.css': blockOf('min-height', GUIDE),
     'page/main.ts': blockOf('function draw', GUIDE),
   });
 }

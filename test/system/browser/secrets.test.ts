@@ -12,7 +12,7 @@ const NAMES = ['Anna', 'Ben', 'Cleo', 'Dan'];
 
 /** Notes what the screens say, and every error. It runs in a page. */
 function listen() {
-  Object.assign(globalThis, { said: new Set(), errors: [] });
+  Object.assign(globalThis, { said: new Set(), errors: [], heights: [] });
   setInterval(() => said.add(queryAll('#ticker')[0]?.textContent), 50);
   for (const kind of ['error', 'unhandledrejection'])
     addEventListener(kind, ({ message, reason }) => errors.push(`${message ?? reason}`));
@@ -22,6 +22,7 @@ function listen() {
 function playOn(mole, leaver) {
   setInterval(() => {
     const buttons = [...document.querySelectorAll('#choices button')];
+    heights.push(...buttons.map(({ offsetHeight }) => offsetHeight).filter(Boolean));
     const wanted = buttons.find(({ textContent }) => ['sabotage', mole].includes(textContent));
     (wanted ?? buttons.find(({ textContent }) => textContent !== leaver))?.click();
   }, 200);
@@ -67,6 +68,7 @@ test('three engines play it, with a reload and a page that closes for good', {
   // Every engine stays in the game: the first and the last page have the same.
   const leaver = mole === tabs[0] ? tabs[3] : tabs[0];
   const staying = tabs.filter((tab) => tab !== leaver);
+  await eventually(() => mole.text('#clock')).toMatch(/^\(\d+ s\)$/);
   if (process.env.SCREENSHOTS) await mole.screenshot(join(process.env.SCREENSHOTS, 'moles.png'));
 
   for (const tab of staying) {
@@ -84,6 +86,9 @@ test('three engines play it, with a reload and a page that closes for good', {
     );
     await eventually(() => tab.text('#standings')).toContain('1 win');
     expect(await tab.text('#role')).toBe(`Moles: ${mole.name}`);
+    expect(await tab.text('#missions')).toMatch(new RegExp(`${mole.name}.*: sabotaged`));
+    await eventually(() => tab.text('#away')).toContain(leaver.name);
+    expect(await tab.evaluate('Math.min(...heights)')).toBeGreaterThanOrEqual(44);
     expect(await tab.evaluate('errors')).toEqual([]);
   }
   if (process.env.SCREENSHOTS) await mole.screenshot(join(process.env.SCREENSHOTS, 'moles-end.png'));
