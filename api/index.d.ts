@@ -205,7 +205,7 @@ interface Quorums {
 }
 
 // base/quorumcast-error
-declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
+declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_ALREADY_APPLIED', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
 type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
 interface ErrorDetails {
     readonly hint?: string;
@@ -360,7 +360,7 @@ declare class ClusterDefinition {
     readonly form: BroadcastForm;
     readonly limits: Limits;
     readonly ordered: boolean;
-    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7;
+    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
     readonly changes: 'quorum' | 'all';
     readonly newKeys: readonly string[] | undefined;
     readonly lastSeqs: ReadonlyMap<string, number>;
@@ -406,7 +406,7 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
     }, undefined>, {}>;
     readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7], "must be 2, 3, 4, 5, 6 or 7, or be left out">, undefined>;
+    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7, 8], "must be 2 to 8, or be left out: a newer quorumcast is needed for later ones">, undefined>;
     readonly changes: v.OptionalSchema<v.LiteralSchema<"quorum", "must be \"quorum\", or be left out">, undefined>;
     readonly newKeys: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
     readonly lastSeqs: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
@@ -448,6 +448,25 @@ declare const clusterSchema: v.ObjectSchema<{
         }, undefined>, undefined>;
     }, undefined>, undefined>;
     readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
+        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+        readonly since: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, undefined>;
+        readonly rules: v.OptionalSchema<v.ObjectSchema<{
+            readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            readonly digest: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>;
+            readonly engine: v.SchemaWithPipe<readonly [v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, v.MaxValueAction<number, 1, "is the engine of a later release: upgrade quorumcast">]>;
+            readonly epoch: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        }, undefined>, undefined>;
+    }, undefined>, undefined>, v.MaxLengthAction<{
+        name: string;
+        since?: number | undefined;
+        rules?: {
+            version: number;
+            digest: string;
+            engine: number;
+            epoch: number;
+        } | undefined;
+    }[], 256, "must name at most 256 machines">]>, undefined>;
+    readonly stateMachines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
         readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
         readonly since: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, undefined>;
         readonly rules: v.OptionalSchema<v.ObjectSchema<{
@@ -985,6 +1004,7 @@ interface BlockingChange {
 interface EpochsView {
     readonly epoch: number;
     readonly digest: string;
+    readonly orderVersion?: number;
     readonly left?: boolean;
     readonly dropped?: readonly {
         readonly epoch: number;

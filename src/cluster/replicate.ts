@@ -320,6 +320,11 @@ export function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine
   return handles;
 }
 
+/** See `MachineHandle.release`, which is no part of the library's interface. `machine` comes from `machinesOf`. */
+export function releaseKeyOf(machine: AnyMachine, idempotencyKey: string): Promise<void> {
+  return (machine as MachineHandle).release(idempotencyKey);
+}
+
 function closed(): QuorumcastError {
   return new QuorumcastError('ERR_CLOSED', 'this node is closed: it runs no state machine');
 }

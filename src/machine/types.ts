@@ -37,14 +37,14 @@ export interface ReplicateOptions {
 }
 
 export interface SubmitOptions {
-  /** Repeated commands with the same key are applied once. That holds for each member's last 10,000 keys, and 4 MiB of their results. */
+  /** A command that has changed something is applied once under its key at this member, however late it is repeated. */
   readonly idempotencyKey?: string;
   readonly signal?: AbortSignal & Signal;
 }
 
 /** A state that all members share. */
 export interface Replicated<State, Command, Result, Results = unknown> extends AsyncDisposable {
-  /** The state after the last command that was applied here. Do not modify it. */
+  /** The state after the last command that was applied here. Do not modify it, and do not hold on to its parts. */
   readonly state: State;
   /** The index in the total order up to which commands are applied here. */
   readonly index: number;
@@ -58,7 +58,7 @@ export interface Replicated<State, Command, Result, Results = unknown> extends A
    * Without a quorum it waits until `signal` fires. After a timeout, repeat the call with the same `idempotencyKey` to
    * get the first outcome.
    * @throws QuorumcastError as `broadcast`; ERR_DIVERGED; ERR_REFUSED, ERR_IDEMPOTENCY_CONFLICT for a key that was used
-   * before; ERR_RETENTION if this member has skipped the command while it fetched the state
+   * before; ERR_ALREADY_APPLIED if its command was applied, and the result is no longer kept; ERR_RETENTION if this member has skipped the command while it fetched the state
    */
   submit<Type extends keyof Results>(
     command: TypedCommand<Command, Results, Type>,
@@ -274,8 +274,9 @@ export interface ReplicatedKeys<
     options?: { readonly client?: string | undefined },
   ): Promise<DryRun<TypedResult<Result, Results, Type>>>;
   /**
-   * The outcome of this member's command with this idempotency key; undefined if the key is unused so far, or forgotten.
-   * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_DIVERGED
+   * The outcome of this member's command with this idempotency key; undefined if the key is unused so far, or if its command
+   * changed nothing and is forgotten.
+   * @throws QuorumcastError ERR_ALREADY_APPLIED if its result is no longer kept; ERR_USAGE, ERR_NOT_READY, ERR_DIVERGED
    */
   outcome(idempotencyKey: string): Pick<OutcomeReceipt<Result>, 'result' | 'refused'> | undefined;
   /** The value of a key; undefined if it has none. @throws as `query` */

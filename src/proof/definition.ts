@@ -6,6 +6,7 @@ import { NAME_PATTERN } from '../base/name.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
 import { type AgreedRules, agreedRulesIn, type MachineEntry } from './agreed-rules.ts';
+import { asRead, isListInPlace } from './machine-list.ts';
 import { type RecoveredRecord, recoveredRecordOf } from './recovery.ts';
 
 /** What a definition says about the record of its cluster. */
@@ -316,7 +317,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
   const { quorumcast, version, name: called, epoch, faulty, previous, record, limits = {} } = file;
-  const { recovered, members: listed, givenUp: gone, machines, signatures = {}, approvals = {} } = file;
+  const { recovered, members: listed, givenUp: gone, signatures = {}, approvals = {} } = file;
   check(quorumcast === 'cluster', 'it is another kind of file');
   check(typeof version === 'number', '"version" is not a number');
   check(version === 1, 'its version needs a newer quorumcast');
@@ -341,6 +342,8 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
     recovered === undefined || (kept !== undefined && continued !== undefined && previous !== undefined),
     '"recovered" does not describe a part of an earlier record',
   );
+  check(isListInPlace(file), 'its list of machines is not where its version of the order has it');
+  const { machines } = asRead(file);
   const entries = machines === undefined ? undefined : listOf(machines, 'machines').map(machineOf);
   const agreedRules = agreedRulesIn(entries);
   const { changes, newKeys } = file;

@@ -21,7 +21,9 @@ export function parseOutcomeOrigin(
 export const OUTCOME_KIND = { command: 2, seal: 3, tick: 4, migration: 5, signed: 6 } as const;
 
 /** The bits of an entry's status. */
-export const OUTCOME_STATUS = { accepted: 1, repeated: 2 } as const;
+export const OUTCOME_STATUS = { accepted: 1, repeated: 2, resultGone: 4 } as const;
+/** `resultGone` occurs only in this status. */
+const RESULT_GONE = OUTCOME_STATUS.accepted | OUTCOME_STATUS.repeated | OUTCOME_STATUS.resultGone;
 
 /** The entry of an outcome log for one call of the rules: a command, a timer tick or a migration step. */
 export interface CallEntry {
@@ -35,6 +37,8 @@ export interface CallEntry {
    * written.
    */
   readonly repeated: boolean;
+  /** Present if that earlier command was accepted, and the machine no longer has its result. `output` is then no result. */
+  readonly resultGone?: true;
   /** SHA-256 of the JSON of the command, of the time of a tick, or of the cursor of a migration. */
   readonly input: Uint8Array;
   /** SHA-256 of the JSON of the result, which is empty for undefined, or of the code of the refusal. */
@@ -114,13 +118,14 @@ function callEntry(tag: number, index: number, reader: ByteReader): CallEntry | 
   const kind = (['command', 'tick', 'migration'] as const).find((name) => OUTCOME_KIND[name] === tag);
   const position = reader.u16();
   const status = reader.u8();
-  if (kind === undefined || status > 3) return undefined;
+  if (kind === undefined || (status > 3 && status !== RESULT_GONE)) return undefined;
   return {
     kind,
     index,
     position,
     accepted: (status & OUTCOME_STATUS.accepted) !== 0,
     repeated: (status & OUTCOME_STATUS.repeated) !== 0,
+    ...(status === RESULT_GONE && { resultGone: true }),
     input: reader.copy(HASH_BYTES),
     output: reader.copy(HASH_BYTES),
     writes: reader.copy(HASH_BYTES),
@@ -133,11 +138,14 @@ export interface ClaimedOutcome {
   readonly command: unknown;
   readonly result?: unknown;
   readonly refused?: string | undefined;
+  /** Claims only that the command was applied earlier under the same idempotency key, with a result that is gone. */
+  readonly resultGone?: boolean | undefined;
 }
 
 /** Whether the entry says that this command had this outcome. */
 export function entrySays(sha256: Sha256, entry: OutcomeEntry, claim: ClaimedOutcome): boolean {
   if (entry.kind !== 'command' || entry.accepted !== (claim.refused === undefined)) return false;
+  if ((entry.resultGone === true) !== (claim.resultGone === true)) return false;
   if (![claim.command, claim.result ?? null].every(isJson)) return false;
   if (claim.refused !== undefined && typeof claim.refused !== 'string') return false;
   const output = claim.refused ?? (claim.result === undefined ? '' : sortedJson(claim.result));

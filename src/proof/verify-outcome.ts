@@ -106,6 +106,12 @@ export function verifyOutcomeWith(
   if (options.refused !== undefined && options.result !== undefined)
     throw new UsageError('a command has a result or was refused, not both');
   const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
+  if (entry.kind !== 'seal' && entry.resultGone && options.resultGone !== true)
+    throw new ProofError(
+      'other-payload',
+      'the receipt is for the retry of a command that was applied earlier, and whose result is gone',
+      'pass `resultGone: true` in place of a result',
+    );
   if (entry.kind === 'seal' || !entrySays(crypto.sha256, entry, options))
     throw new ProofError('other-payload', 'the receipt is for another command, or another outcome of it');
   const { from, position, repeated, signed } = entry;

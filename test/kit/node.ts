@@ -22,6 +22,7 @@ import {
 } from '../../src/host/membership/identity/identity.ts';
 import type { NodeOptions } from '../../src/host/options/api.ts';
 import { Links } from '../../src/host/transport/links.ts';
+import { asRead } from '../../src/proof/machine-list.ts';
 import { temporaryFolder } from './folder.ts';
 import { until } from './until.ts';
 
@@ -44,9 +45,9 @@ const LINK_TIMES = { backoffMinMs: 10, backoffMaxMs: 50, lingerMs: 200 };
 /** This cluster, unsigned, with earlier rules for the one order of all messages. */
 export function withOrderVersion(
   cluster: ClusterDefinition,
-  version: 1 | 2 | 3 | 4 | 5 | 6,
+  version: 1 | 2 | 3 | 4 | 5 | 6 | 7,
 ): ClusterDefinition {
-  const { orderVersion: _, signatures: __, ...file } = cluster.toJSON();
+  const { orderVersion: _, signatures: __, ...file } = asRead(cluster.toJSON());
   if (version > 1) file.orderVersion = version;
   return parseClusterDefinition(JSON.stringify(file), 'cluster');
 }

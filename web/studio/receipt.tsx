@@ -300,7 +300,9 @@ function rowsOf({ kind, facts }: OfMachine): (readonly [label: string, text: str
   return [
     ['From', facts.from],
     ['Command', json(facts.command)],
-    facts.refused === undefined ? ['Result', json(facts.result)] : ['Refused', facts.refused],
+    facts.refused === undefined
+      ? ['Result', facts.resultGone ? 'no longer kept' : json(facts.result)]
+      : ['Refused', facts.refused],
     ...(facts.events ?? []).map(
       ({ topic, value }, at) => [`Event ${at + 1}`, `${topic} ${json(value)}`] as const,
     ),

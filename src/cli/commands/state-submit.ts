@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { reasonOf } from '../../base/reason.ts';
+import { TEMPORARY_KEY_PREFIX } from '../../base/temporary-key.ts';
 import { decodeText } from '../../base/text.ts';
 import { visible } from '../../base/visible.ts';
 import type { DryRun } from '../../machine/executor/rules/rules.ts';
@@ -54,8 +55,16 @@ export async function run(
     return printSigned(cli, await submitSigned(command), options);
   }
   // An idempotency key makes it safe to retry a command whose outcome is unknown.
-  const key = options.key ?? randomUUID();
-  const { problem, ...outcome } = await submit(machine, command, key, options.receipt === true);
+  const key = options.key ?? `${TEMPORARY_KEY_PREFIX}${randomUUID()}`;
+  const outcome = await submit(machine, command, key, options.receipt === true);
+  const code = printOutcome(cli, outcome, options);
+  // Nobody knows an invented key once its outcome is printed. If this fails, the key merely keeps its room in the state.
+  if (options.key === undefined && outcome.problem === undefined)
+    await machine.release(key).catch(() => undefined);
+  return code;
+}
+
+function printOutcome({ terminal }: Cli, { problem, ...outcome }: Outcome, options: SubmitOptions): ExitCode {
   if (problem === undefined) {
     if (options.receipt !== true) return printVerdict(terminal, outcome);
     terminal.emit(outcome, jsonLine(outcome));
@@ -90,7 +99,8 @@ async function submit(
   try {
     return await machine.submit(command, key, receipt);
   } catch (error) {
-    if (!(error instanceof CommandError) || error.definite) throw error;
+    if (!(error instanceof CommandError) || error.definite || error.code === 'ERR_ALREADY_APPLIED')
+      throw error;
     throw new CommandError(error.code, error.message, {
       hint: `it may have been applied, or be applied later: repeat it with --key ${visible(key)}`,
       definite: false,

@@ -5,6 +5,7 @@ import type { ClusterDefinition } from '../../host/membership/definition/definit
 import type { NodeStatus } from '../../host/options/api.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { describeBlockingChange } from '../../node/calls/health.ts';
+import { quirksOf } from '../../protocol/order/versions.ts';
 import type { Config } from '../../server/config/load.ts';
 import { formatBytes } from '../shell/terminal.ts';
 import { reasonsWith } from '../text/reasons.ts';
@@ -78,7 +79,23 @@ export function examineRunningEpoch(
       warn('data', text, 'let the others give it up; then start it with a new key and a data directory'),
     );
   }
-  return [...findings, ...earlierLogs(storage.earlierBytes, storage.dropsEarlier)];
+  return [
+    ...findings,
+    ...olderOrder(view?.orderVersion),
+    ...earlierLogs(storage.earlierBytes, storage.dropsEarlier),
+  ];
+}
+
+/** Fails for an order under which a retry can run twice. `version`: undefined if the cluster has no order. */
+function olderOrder(version: number | undefined): readonly DoctorFinding[] {
+  if (version === undefined || !quirksOf(version).forgetsKeys) return [];
+  return [
+    fail(
+      'order',
+      `the cluster has version ${version} of the order: a late retry of a command can run again, and a plain object keeps the changes of a command that throws`,
+      'upgrade all members, and vote for `quorumcast cluster propose --ordered --key NAME.key`',
+    ),
+  ];
 }
 
 /** Warns of proposals that have enough votes and cannot take effect. */
@@ -116,6 +133,7 @@ export function examineStoppedEpoch(
   }
   return [
     ...findings,
+    ...olderOrder(present.orderVersion),
     ...earlierLogs(earlierBytes, setting === undefined ? dropsEarlier || undefined : setting === 'drop'),
   ];
 }

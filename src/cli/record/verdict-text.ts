@@ -10,6 +10,8 @@ import type { Logged } from './in-log.ts';
 import { signersText } from './passes.ts';
 import { breakLines } from './trust.ts';
 
+const RESULT_GONE = 'no longer kept; this is the retry of a command that was applied earlier';
+
 /**
  * The results of additional checks of a verified proof. `isConfirmed` is set only if the signers' keys have since been
  * replaced, and says whether the present keys confirm the same fact.
@@ -97,7 +99,7 @@ function claimLines({ kind, facts }: OfMachine): string[] {
       `verified: ${signed === undefined ? '' : 'the client '}${visible(from)} submitted a command to ${machine}, and it has index ${index}`,
       `  command   ${shown(command)}`,
       refused === undefined
-        ? `  result    ${result === undefined ? 'none; it was accepted' : shown(result)}`
+        ? `  result    ${facts.resultGone ? RESULT_GONE : result === undefined ? 'none; it was accepted' : shown(result)}`
         : `  refused   ${visible(refused)}`,
       ...events.map(({ topic, value }) => `  event     ${topic} ${shown(value)}`),
       ...(hiddenEvents
@@ -113,7 +115,7 @@ function claimLines({ kind, facts }: OfMachine): string[] {
     return [
       `verified: ${machine} ${accepted ? 'accepted' : 'refused'} a ${call}${from === '' ? '' : ` of ${visible(from)}`} at index ${index}`,
       `  input     not checked, since the file has the receipt alone; its SHA-256 is ${input}`,
-      `  output    not checked; its SHA-256 is ${output}`,
+      facts.resultGone ? `  result    ${RESULT_GONE}` : `  output    not checked; its SHA-256 is ${output}`,
     ];
   }
   const state = `verified: the state of ${machine} after index ${index}, under rules version ${facts.version}`;

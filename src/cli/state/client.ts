@@ -104,6 +104,12 @@ export class MachineClient {
     throw new CommandError(problem.code, visible(problem.detail), problem);
   }
 
+  /** Gives up an idempotency key whose command will not be repeated. @throws CommandError */
+  async release(key: string): Promise<void> {
+    const path = `/v1/machines/${this.#name}/outcome?${new URLSearchParams({ id: key })}`;
+    await this.node.json(path, { method: 'DELETE', timeoutMs: SLACK_MS });
+  }
+
   #request<Value>(path: string, query: object, ask: Ask): Promise<Value> {
     const { timeout = TIMEOUT_MS } = this.#options;
     const search = new URLSearchParams({ ...query, timeout: `${Math.ceil(timeout)}ms` });

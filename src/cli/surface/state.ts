@@ -28,7 +28,7 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     .summary('submit a command, and print its result')
     .description('Submits a command. Exit code 1: refused; 2: timeout, after which it may still be applied.')
     .argument('<command>', 'JSON; - is standard input')
-    .option('-k, --key <key>', 'idempotency key; default: a random one')
+    .option('-k, --key <key>', 'idempotency key; default: a temporary one')
     .option('--receipt', 'print the proof of the outcome, for `state verify`')
     .addOption(
       new Option(

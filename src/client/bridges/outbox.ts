@@ -1,7 +1,7 @@
 // Broadcasts each row of the outbox table once. Rows are first claimed for one member, then broadcast with idempotency keys,
 // and then marked as sent. A row that is claimed but not marked is "in doubt".
 //
-// Idempotency keys are local to one member and eventually expire, so a claim records which member to ask, and from which
+// Idempotency keys are local to one member and are lost with its disk, so a claim records which member to ask, and from which
 // index to search the order. If neither can tell whether a row was broadcast, the row stays in doubt and is reported.
 
 import { checkCall } from '../../base/call-options.ts';

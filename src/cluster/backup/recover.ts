@@ -17,12 +17,16 @@ import type { MachineEntry } from '../../proof/agreed-rules.ts';
 import { checkedBundles } from '../../proof/audit.ts';
 import { decodeEntry } from '../../proof/entry.ts';
 import { ProofError } from '../../proof/error.ts';
+import { asRead, asWritten } from '../../proof/machine-list.ts';
 import type { RecoveredState } from '../../proof/recovery.ts';
 import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
 import { edgeSubtrees } from '../../proof/tree.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';
 import { MachineUse } from './machine-use.ts';
+
+/** A recovery leaves the weaknesses of older versions of the order behind. Only a vote adopts a later one. */
+const RECOVERED_ORDER_VERSION_MIN = 7;
 
 /** Options of `recoverCluster`. */
 export interface RecoverOptions extends BackupWork {
@@ -157,7 +161,8 @@ export async function recoverCluster(
     machines,
   };
   const file = {
-    ...next.toJSON(),
+    ...asRead(next.toJSON()),
+    orderVersion: Math.max(before.orderVersion, trusted.orderVersion, RECOVERED_ORDER_VERSION_MIN),
     epoch: before.epoch + 1,
     previous: toHex(before.digest),
     newKeys: undefined,
@@ -169,7 +174,7 @@ export async function recoverCluster(
     [...before.members, ...(trusted.epoch > before.epoch ? trusted.members : [])].map(({ name }) => name),
   );
   return {
-    definition: parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster'),
+    definition: parseClusterDefinition(JSON.stringify(asWritten(file), undefined, 2), 'cluster'),
     source: report,
     index,
     mayBeLost: [...senders].sort().map((sender) => ({ sender, after: lastOf(sender) })),
@@ -183,7 +188,7 @@ export async function recoverCluster(
  * epoch that the backup does not reach, they count as agreed in the recovered epoch.
  */
 function entryAfter(trusted: ClusterDefinition, name: string, epoch: number): MachineEntry {
-  const { since, rules } = trusted.toJSON().machines?.find((entry) => entry.name === name) ?? {};
+  const { since, rules } = asRead(trusted.toJSON()).machines?.find((entry) => entry.name === name) ?? {};
   if (rules === undefined) return { name };
   const isNew = since !== undefined && since >= epoch;
   return {

@@ -213,8 +213,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   view(): EpochsView {
-    const { epoch, shortDigest: digest } = this.#cluster;
-    return { epoch, digest, ...(this.left?.over === true && { left: true }), ...this.#change.view() };
+    const { epoch, shortDigest: digest, ordered, orderVersion } = this.#cluster;
+    return {
+      epoch,
+      digest,
+      ...(ordered && { orderVersion }),
+      ...(this.left?.over === true && { left: true }),
+      ...this.#change.view(),
+    };
   }
 
   recordKeys(): readonly SignedRecordKey[] {

@@ -374,6 +374,7 @@ function portsOf(resources: Resources, onVisit: VisitHandler): Ports<ClusterDefi
           sizes: internals.sizes,
           inEpoch: (epoch) => directory.inEpoch(epoch).map(({ cluster }) => cluster),
           recordOf: (cluster) => directory.recordOf(cluster),
+          keepKeys: pastLogs && ((used) => pastLogs.used.addKeys(used)),
           logger,
         });
   return {

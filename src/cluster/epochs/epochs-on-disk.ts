@@ -27,6 +27,8 @@ export interface EpochsOnDisk {
 }
 
 export interface EpochOnDisk {
+  /** The version of the total order; undefined without one. */
+  readonly orderVersion: number | undefined;
   readonly epoch: number;
   /** The short digest of the definition, for display. */
   readonly digest: string;
@@ -44,8 +46,8 @@ export async function readEpochsOnDisk(dataDir: string): Promise<EpochsOnDisk> {
   const after = now === undefined ? undefined : directory.after(now).at(-1);
   const [present, next] = [now, after].map((record) => {
     if (record === undefined) return undefined;
-    const { epoch, shortDigest: digest } = record.cluster;
-    return { epoch, digest, since: record.since };
+    const { epoch, shortDigest: digest, ordered, orderVersion } = record.cluster;
+    return { epoch, digest, since: record.since, orderVersion: ordered ? orderVersion : undefined };
   });
   const downloaded = await EpochDirectory.open(historyFolder(dataDir), HOST);
   let earlierBytes = 0;

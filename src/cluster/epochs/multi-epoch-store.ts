@@ -289,6 +289,10 @@ export class MultiEpochStore implements Store {
     return this.#store.keyOf(key) ?? this.#pastLogs?.keyOf(key);
   }
 
+  epochOfTopic(topic: string): number | undefined {
+    return this.#pastLogs?.epochOfTopic(topic);
+  }
+
   peers(): ReturnType<Store['peers']> {
     return this.#store.peers();
   }

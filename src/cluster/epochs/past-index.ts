@@ -1,17 +1,13 @@
 import * as v from 'valibot';
-import { toHex } from '../../base/bytes.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { asDigest } from '../../base/crypto/digest.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { Retention } from '../../host/storage/retention.ts';
+import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
 import type { Files } from '../../node/ports.ts';
 import type { ClosedEpoch } from './past-epochs.ts';
 
 export const PAST_INDEX_FILE = 'past.json';
-/** An epoch with more idempotency keys than this keeps them in its log, which is then read at each start. */
-const ROW_KEYS_MAX = 1_024;
-/** The idempotency keys of deleted logs are remembered up to this many bytes, the default limit of one epoch's log. */
-const LOOSE_KEYS_BYTES_MAX = 4_194_304;
-/** The size of a key's entry in bytes, not counting the key itself. */
-const KEY_BYTES = 42;
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
@@ -29,7 +25,7 @@ const row = v.strictObject({
   /** For each sender: its name, and the number of its last message at the end of the epoch. */
   senders: v.array(v.tuple([v.string(), count])),
   gaps: v.array(v.strictObject({ id: count, sender: count, fromSeq: count, toSeq: count, before: count })),
-  /** The epoch's idempotency keys. Absent if there are more than `ROW_KEYS_MAX`; they are then read from its log. */
+  /** Empty, since `UsedNames` has the epoch's idempotency keys. Earlier releases list them here, or leave many in the log. */
   keys: v.optional(keys),
 });
 
@@ -43,7 +39,7 @@ const index = v.strictObject({
   rows: v.array(row),
   /** The epochs whose logs have been dropped, but whose files may still exist. */
   deleting: v.array(count),
-  /** The newest idempotency keys of deleted logs, oldest first. */
+  /** Empty too. Earlier releases list the newest idempotency keys of deleted logs here. */
   keys,
   /** The newest epochs that have stored evidence against a member. */
   proofs: v.array(count),
@@ -84,9 +80,8 @@ export function writePastIndex(files: Files, contents: PastIndex): Promise<void>
 }
 
 /** Builds the index row of a log. `nowMs` is used as the end time if the log does not record one. */
-export function rowOf(closed: ClosedEpoch, member: string, nowMs: number): PastRow {
+export function rowOf(closed: ClosedEpoch, nowMs: number): PastRow {
   const { store, cluster, lastSeqs } = closed;
-  const isFew = (store.keys?.().size ?? 0) <= ROW_KEYS_MAX;
   return {
     epoch: cluster.epoch,
     digest: toHex(cluster.digest),
@@ -102,35 +97,16 @@ export function rowOf(closed: ClosedEpoch, member: string, nowMs: number): PastR
       toSeq,
       before,
     })),
-    ...(isFew && { keys: keysOf(closed, member) }),
+    keys: [],
   };
 }
 
-/**
- * All idempotency keys in this member's log of a past epoch, oldest first, except those of messages that the epoch
- * ended without ordering.
- */
-export function keysOf(closed: ClosedEpoch, member: string): PastIndex['keys'] {
-  const keys = [...(closed.store.keys?.() ?? [])].filter(([, { seq }]) => !isVoid(closed, member, seq));
-  return keys.map(([key, used]) => [key, used.seq, toHex(used.digest)]);
-}
-
-/**
- * Whether the epoch ended before this message was ordered. If the message was sent again in the next epoch, that
- * epoch's log has its idempotency key.
- */
-export function isVoid({ lastSeqs }: ClosedEpoch, sender: string, seq: number): boolean {
-  return seq > (lastSeqs?.get(sender) ?? seq);
-}
-
-/** Returns the newest of these keys, up to `LOOSE_KEYS_BYTES_MAX`. */
-export function newestKeys(all: PastIndex['keys']): PastIndex['keys'] {
-  let bytes = 0;
-  const tooOld = all.findLastIndex(([key]) => {
-    bytes += Buffer.byteLength(key) + KEY_BYTES;
-    return bytes > LOOSE_KEYS_BYTES_MAX;
+/** The idempotency keys that an earlier release has left in the index, oldest first. */
+export function keysIn({ keys, rows }: PastIndex): (readonly [string, KeyedMessage])[] {
+  return [...keys, ...rows.flatMap((row) => row.keys ?? [])].flatMap(([key, seq, hex]) => {
+    const digest = asDigest(fromHex(hex) ?? new Uint8Array(0));
+    return digest === undefined ? [] : [[key, { seq, digest }] as const];
   });
-  return all.slice(tooOld + 1);
 }
 
 /** The number of the last message of this sender by the end of that epoch; undefined if the sender was not a member. */

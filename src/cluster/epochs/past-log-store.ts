@@ -1,8 +1,8 @@
 import { join, relative } from 'node:path';
 import { assert } from '../../base/assert.ts';
-import { fromHex, toHex } from '../../base/bytes.ts';
-import { asDigest } from '../../base/crypto/digest.ts';
+import { toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
@@ -15,13 +15,12 @@ import type { Files } from '../../node/ports.ts';
 import { follows } from '../../proof/definition.ts';
 import { storedHandover } from './chain-files.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
+import { isTopicLeftBy, keyLeftBy, namesLeftBy } from './left-names.ts';
 import type { ClosedEpoch } from './past-epochs.ts';
 import { historyFolder, openPast, ownerOf, pastLogOf } from './past-epochs.ts';
 import {
-  isVoid,
-  keysOf,
+  keysIn,
   NO_PAST_INDEX,
-  newestKeys,
   PAST_INDEX_FILE,
   type PastIndex,
   type PastRow,
@@ -29,6 +28,7 @@ import {
   rowOf,
   writePastIndex,
 } from './past-index.ts';
+import { UsedNames } from './used-names.ts';
 
 /** The number of most recent past logs that always stay in memory and are checked at each start. */
 const RECENT_LOGS = 2;
@@ -55,11 +55,12 @@ type PastGap = Gap & { readonly senderName: string };
  * ends, `open` reads a log, `drop` and `tidy` delete logs, and `close` releases the data directory.
  *
  * Loading a log and deleting one never overlap. The files of a log are deleted only after the index that lists the
- * deletion is durable. A past log keeps a file open only during a read.
+ * deletion is durable, and `used` has its idempotency keys and topics. A past log keeps a file open only during a read.
  */
 export class PastLogStore {
   /** The name of this member. */
   readonly member: string;
+  readonly used: UsedNames;
   readonly #directory: EpochDirectory;
   readonly #logger: Logger | undefined;
   readonly #files: Files;
@@ -78,7 +79,8 @@ export class PastLogStore {
   readonly #cached = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
   /** The logs whose archives of decisions `tidy` has yet to delete. */
   readonly #withArchives = new Set<ClosedEpoch['store']>();
-  #keys = new Map<string, readonly [string, number, string]>();
+  /** The logs whose idempotency keys and topics are not in `used` yet, oldest first. */
+  readonly #unkept = new Set<ClosedEpoch>();
   #lastDefinition: ClusterDefinition | undefined;
   /**
    * The lock on the data directory. The log of the first epoch holds that lock while it is written; after that this
@@ -100,6 +102,7 @@ export class PastLogStore {
     this.#directory = directory;
     this.member = member;
     this.#logger = logger;
+    this.used = new UsedNames(directory.dir, directory.host.disk, logger);
     this.#files = filesIn(directory.dir, directory.host.disk);
   }
 
@@ -143,6 +146,8 @@ export class PastLogStore {
         hint: 'it is rebuilt from the logs, which are kept from now on unless `pastEpochs` is `drop`; check the disk',
       });
     const index = typeof read === 'object' ? read : NO_PAST_INDEX;
+    const listedKeys = keysIn(index);
+    if (listedKeys.length > 0) await this.used.addKeys(listedKeys);
     const known = index.rows.filter(({ epoch }) => epoch < now.cluster.epoch);
     // An operator may have deleted the oldest logs.
     while (known[0] !== undefined && (await this.#recordOf(known[0].epoch)) === undefined) known.shift();
@@ -151,14 +156,14 @@ export class PastLogStore {
       ...known.map(({ epoch }) => epoch),
       ...(await this.#unlisted(index, known, now.cluster.epoch)),
     ];
-    this.#index = { ...index, rows: [] };
-    this.#isSaved = read !== 'damaged' && known.length === index.rows.length;
+    this.#index = { ...index, keys: [], rows: [] };
+    this.#isSaved = read !== 'damaged' && listedKeys.length === 0 && known.length === index.rows.length;
     for (const epoch of epochs.sort((a, b) => a - b)) {
       const row = rows.get(epoch);
       const given = downloaded.find(({ cluster }) => cluster.epoch === epoch);
       const closed = row?.keys === undefined ? (given ?? (await this.#read(epoch))) : undefined;
       if (closed !== undefined) this.#add(closed);
-      else if (row?.keys !== undefined) this.#push(row);
+      else if (row?.keys !== undefined) this.#push({ ...row, keys: [] });
       if (closed !== undefined) await this.#unloadOld();
     }
     this.#derive();
@@ -185,8 +190,10 @@ export class PastLogStore {
   /**
    * Starts to maintain the index. Call it once the node has begun its epoch and holds the lock of the data directory.
    * `isNew` is true if the node had no log before.
+   * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR
    */
-  begin(isNew: boolean): Promise<void> {
+  async begin(isNew: boolean): Promise<void> {
+    await this.used.open();
     // Apply retention to past logs by default in a new data directory, unless the member has downloaded past epochs: it
     // presumably wants to keep those.
     if (isNew && this.rows.length === 0) this.#change({ drops: true });
@@ -213,8 +220,9 @@ export class PastLogStore {
     // Replace the callback: it refers to the ended epoch's `Member`, which could otherwise not be garbage-collected.
     closed.store.holdBack(() => 0);
     this.#resident.set(closed.cluster.epoch, closed);
+    this.#unkept.add(closed);
     if (closed.store.archive.pageCount > 0) this.#withArchives.add(closed.store);
-    this.#push(rowOf(closed, this.member, this.#directory.host.clock.wallMs()));
+    this.#push(rowOf(closed, this.#directory.host.clock.wallMs()));
   }
 
   #push(row: PastRow): void {
@@ -236,22 +244,29 @@ export class PastLogStore {
 
   /** Recomputes the fields that are derived from the rows. */
   #derive(): void {
-    const { rows, keys } = this.#index;
+    const { rows } = this.#index;
     this.bytes = rows.reduce((sum, { bytes }) => sum + bytes, 0);
     const broken = rows.findLast((row, at) => (rows[at - 1]?.last ?? -1) < row.first - 1);
     this.firstNumber = broken?.first ?? 1;
     this.gaps = this.gaps.filter(({ before }) => before >= (rows[0]?.first ?? Number.POSITIVE_INFINITY));
-    const all = [...keys, ...rows.flatMap((row) => row.keys ?? [])];
-    this.#keys = new Map(all.map((used) => [used[0], used]));
   }
 
-  /** Indexes the logs older than `RECENT_LOGS` and unloads them, except those with too many keys for the index. */
+  /** Adds the names of all logs to `used`, also of one whose epoch ends meanwhile. */
+  async #keepNames(): Promise<void> {
+    for (const closed of this.#unkept) {
+      const names = namesLeftBy(closed, this.member);
+      if (names !== undefined) await this.used.addEpoch(names);
+      this.#unkept.delete(closed);
+    }
+  }
+
+  /** Keeps the names of all logs. Then indexes those older than `RECENT_LOGS`, and unloads them. */
   async #unloadOld(): Promise<void> {
+    await this.#keepNames();
     const older = this.rows.slice(0, -RECENT_LOGS);
     for (const row of older.filter(({ epoch }) => this.#resident.has(epoch))) {
-      if (row.keys === undefined && row.epoch <= this.#index.through) continue;
       await this.#addToIndex(row);
-      if (row.keys !== undefined) this.#resident.delete(row.epoch);
+      this.#resident.delete(row.epoch);
     }
   }
 
@@ -282,11 +297,12 @@ export class PastLogStore {
     return this.#attempt(async () => {
       if (this.#isClosed) return;
       if (this.#wantsLock) this.#lock ??= await lockDirectory(dir, host.disk);
-      for (const store of this.#withArchives) {
+      const archived = [...this.#withArchives];
+      await this.#unloadOld();
+      for (const store of archived) {
         await store.removeArchive?.();
         this.#withArchives.delete(store);
       }
-      await this.#unloadOld();
       const { deleting } = this.#index;
       await this.#save();
       assert(
@@ -313,21 +329,17 @@ export class PastLogStore {
 
   /**
    * Drops the oldest `count()` logs from the index. `tidy` deletes their files later, after it has saved the index with
-   * their idempotency keys and the list of pending deletions. After a crash the next start finishes these deletions.
+   * the list of pending deletions. After a crash the next start finishes these deletions.
    */
   drop(count: () => number, onDropped: (rows: readonly PastRow[]) => void): Promise<void> {
     return this.#attempt(async () => {
       const due = this.rows.slice(0, count());
+      if (due.length > 0) await this.#keepNames();
       for (const row of due) if (row.epoch > this.#index.through) await this.#addToIndex(row);
       // Count again: a consumer or a state machine that needs these logs may have started in the meantime.
       const gone = due.slice(0, count());
       if (gone.length === 0) return;
-      const keys = gone.flatMap((row) => {
-        const closed = this.#resident.get(row.epoch);
-        return row.keys ?? (closed === undefined ? [] : keysOf(closed, this.member));
-      });
       this.#forget(gone, {
-        keys: newestKeys([...this.#index.keys, ...keys]),
         deleting: [...this.#index.deleting, ...gone.map(({ epoch }) => epoch)],
       });
       onDropped(gone);
@@ -410,16 +422,19 @@ export class PastLogStore {
     return this.#lastDefinition;
   }
 
-  /** Finds the message that this member sent with this idempotency key in a past epoch. */
+  /** Finds the message that this member sent with this idempotency key, if the present log no longer has it. */
   keyOf(key: string): ReturnType<Store['keyOf']> {
-    const used = this.#keys.get(key);
-    const digest = used && asDigest(fromHex(used[2]) ?? new Uint8Array(0));
-    let found = used && digest && { seq: used[1], digest };
-    for (const closed of this.#resident.values()) {
-      const logged = closed.store.keyOf(key);
-      if (logged !== undefined && !isVoid(closed, this.member, logged.seq)) found = logged;
-    }
+    let found = this.used.keyOf(key);
+    for (const closed of this.#unkept) found = keyLeftBy(closed, this.member, key) ?? found;
     return found;
+  }
+
+  /** See `Store.epochOfTopic`. */
+  epochOfTopic(topic: string): number | undefined {
+    return (
+      [...this.#unkept].find((closed) => isTopicLeftBy(closed, topic))?.cluster.epoch ??
+      this.used.epochOf(topic)
+    );
   }
 
   #enqueue<Value>(work: () => Promise<Value>): Promise<Value> {
@@ -429,15 +444,19 @@ export class PastLogStore {
   }
 
   #attempt(work: () => Promise<void>): Promise<void> {
-    return this.#enqueue(work).catch((cause: unknown) =>
-      this.#logger?.warn('storage.not-removed', { reason: reasonOf(cause) }),
-    );
+    return this.#enqueue(work).catch((cause: unknown) => {
+      if (codeOf(cause) !== 'ERR_CLOSED')
+        this.#logger?.warn('storage.not-removed', { reason: reasonOf(cause) });
+    });
   }
 
   /** Waits for the work under way, and releases the data directory. */
   close(): Promise<void> {
     this.#isClosed = true;
+    // This ends a long copying of names, which the next start resumes.
+    const closing = this.used.close();
     return this.#enqueue(async () => {
+      await closing;
       const lock = this.#lock;
       this.#lock = undefined;
       await lock?.release();

@@ -52,6 +52,7 @@ export interface DiskStorageOptions<Definition extends EpochDefinition> {
   ) => { readonly dir: string; readonly identity: NewLogIdentity; readonly path?: string } | undefined;
   /** Lists the definitions that the data directory records for an epoch. Default: none. */
   readonly inEpoch?: (epoch: number) => readonly Definition[];
+  readonly keepKeys?: FileStoreOptions['keepKeys'];
   readonly logger?: Logger | undefined;
 }
 
@@ -85,6 +86,7 @@ export function diskStorage<Definition extends EpochDefinition>(
         ...(start && { seed: start }),
         ...(options.disk && { disk }),
         ...(sizes ?? storeRetention(retention)),
+        keepKeys: options.keepKeys,
         nowMs: clock.wallMs,
         stopwatchMs: clock.nowMs,
         onNotice: (notice) => passNotice(notice, notices, logger),

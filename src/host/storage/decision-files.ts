@@ -13,7 +13,7 @@ import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import type { DecisionArchive, ValueReader } from '../../node/log/decision-archive.ts';
-import { damagedValueAt, PAGE_BYTES, valueBytesOf } from '../../node/log/decision-rows.ts';
+import { damagedValueAt, PAGE_BYTES, topicKeysIn, valueBytesOf } from '../../node/log/decision-rows.ts';
 import { closedError } from '../../node/log/indexed-store.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
 import { QuorumcastError } from '../platform/errors.ts';
@@ -146,6 +146,17 @@ export class DecisionFiles {
 
   #pathOf(page: number): string {
     return join(this.#dir, `decisions-${page.toString(16).padStart(8, '0')}.qcd`);
+  }
+}
+
+/** Lists the hashes of the topics in each file of a log whose epoch is over. @throws QuorumcastError ERR_STORAGE_CORRUPT */
+export async function* topicsInFiles(dir: string, disk: Disk): AsyncGenerator<Uint8Array[]> {
+  for (const name of await disk.list(dir)) {
+    if (!NAME.test(name) || name.endsWith('.new')) continue;
+    const bytes = await disk.read(join(dir, name));
+    if (!bytesEqual(bytes.subarray(CHECKSUM_AT, VALUES_AT), nativeSha256(bytes.subarray(0, CHECKSUM_AT))))
+      throw damaged(join(dir, name), 'does not match its checksum');
+    yield topicKeysIn(bytes.subarray(HEADER_BYTES, CHECKSUM_AT));
   }
 }
 

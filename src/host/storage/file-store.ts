@@ -3,6 +3,7 @@ import { assert } from '../../base/assert.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
 import { isError } from '../../base/realm.ts';
+import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
 import { closedError, IndexedStore } from '../../node/log/indexed-store.ts';
 import { hasLateVotes } from '../../node/log/late-votes.ts';
 import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
@@ -15,7 +16,7 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { openFilesHint } from '../platform/open-files-hint.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { CommitGroup } from './commit-group.ts';
-import { DecisionFiles, removeDecisionFiles } from './decision-files.ts';
+import { DecisionFiles, removeDecisionFiles, topicsInFiles } from './decision-files.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import {
@@ -34,6 +35,8 @@ import { newSalt } from './salt.ts';
 import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment, segmentName } from './segment.ts';
 import { agreementBytesIn } from './topics.ts';
 import { Trimmer } from './trimmer.ts';
+
+export type KeepKeys = (keys: readonly (readonly [string, KeyedMessage])[]) => Promise<void>;
 
 export interface FileStoreOptions {
   /** The directory of the log, created with mode 0700 if missing. One directory holds one member of one cluster. */
@@ -68,6 +71,8 @@ export interface FileStoreOptions {
   readonly keepsDecisions?: boolean;
   /** Counts the files of `ArchiveState.gapFiles`, if an earlier release may have dropped decisions before the `kept` ones. */
   readonly countGapFiles?: (kept: readonly Subject[]) => Promise<number>;
+  /** Stores idempotency keys durably, before the log drops their messages. Without it, the log keeps only the newest ones. */
+  readonly keepKeys?: KeepKeys | undefined;
   /** Whether the caller already holds the lock of the data directory, so that the store need not take it. */
   readonly isLocked?: boolean;
   /** With `isLocked`: whether the caller's lock still exists. Without it, the store does not notice a deleted directory. */
@@ -99,6 +104,7 @@ interface Parts {
   readonly stopwatchMs: () => number;
   readonly onNotice: (notice: StoreNotice) => void;
   readonly hasher: PayloadHasher | undefined;
+  readonly keepKeys: KeepKeys | undefined;
 }
 
 /**
@@ -152,6 +158,8 @@ export class FileStore extends IndexedStore implements Store {
   #closing: Promise<void> | undefined;
   /** Whether the external removal of the directory has been detected and reported. */
   #isRemoved = false;
+  /** The keys of own messages below this number have been passed to `keepKeys`. */
+  #keptBelow = 0;
 
   private constructor(parts: Parts, recovered: OpenedLog['recovered'], segment: Segment) {
     const { logIndex } = parts;
@@ -196,6 +204,7 @@ export class FileStore extends IndexedStore implements Store {
       pinned: () => this.#pinned(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
+      keepKeys: (watermark) => this.#keepKeys(watermark, parts.keepKeys),
       stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
     });
   }
@@ -245,6 +254,7 @@ export class FileStore extends IndexedStore implements Store {
         retention,
         nowMs,
         stopwatchMs,
+        keepKeys: options.keepKeys,
       };
       store = new FileStore(parts, recovered, segment);
       if (!isOver) await store.#openArchive(recovered.summary, options.countGapFiles);
@@ -351,6 +361,11 @@ export class FileStore extends IndexedStore implements Store {
       // The failed sync was reported to its callers already.
     }
     await this.#releaseResources();
+  }
+
+  async *endedTopics(): AsyncGenerator<readonly Uint8Array[]> {
+    if (!this.archive.isLoaded) yield* topicsInFiles(this.#dir, this.#disk);
+    yield* this.archive.topicKeys();
   }
 
   async removeArchive(): Promise<void> {
@@ -555,6 +570,16 @@ export class FileStore extends IndexedStore implements Store {
     if (this.#closing !== undefined) return;
     this.#isRemoved = true;
     this.#onNotice({ kind: 'directory-removed', dir: this.#dir });
+  }
+
+  async #keepKeys({ order }: Watermark, keep: KeepKeys | undefined): Promise<void> {
+    if (keep === undefined) return;
+    const below = this.#logIndex.ownSeqAt(order);
+    const keys: [string, KeyedMessage][] = [];
+    for (const used of this.#logIndex.keys)
+      if (used[1].seq >= this.#keptBelow && used[1].seq < below) keys.push(used);
+    if (keys.length > 0) await keep(keys);
+    this.#keptBelow = below;
   }
 
   async #writeAgain(row: number): Promise<void> {

@@ -5,6 +5,7 @@ import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
 import { parseJson } from '../../base/parse-json.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
+import { TEMPORARY_KEY_PREFIX } from '../../base/temporary-key.ts';
 import type { HistoryPage, StateChanges } from '../../node/calls/feed.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import { noRecord } from '../../node/calls/record.ts';
@@ -22,6 +23,7 @@ import { readText } from '../executor/json/flat-json.ts';
 import type { Machine } from '../executor/machine.ts';
 import { textOf } from '../executor/model/refusal.ts';
 import type { DryRun, RangeOptions, StateEntry } from '../executor/rules/rules.ts';
+import { OrderAccess } from '../messaging/order-access.ts';
 import type { SealOffer } from '../messaging/peer-messages.ts';
 import type { OutcomeLog } from '../outcomes/outcome-log.ts';
 import type { Replica } from '../replica/replica.ts';
@@ -136,6 +138,7 @@ export class MachineHandle
     const { index, outcome, entry } = await answering;
     assert(outcome !== undefined, 'an applied command must have an outcome');
     if (entry === undefined && !outcome.accepted) throw outcome.error;
+    if (outcome.accepted && outcome.resultGone) throw alreadyApplied(index);
     try {
       if (entry === undefined) throw this.#notReady('had no outcome log when it applied the command');
       const claim = outcome.accepted
@@ -199,7 +202,23 @@ export class MachineHandle
   outcome(idempotencyKey: string): Pick<OutcomeReceipt, 'result' | 'refused'> | undefined {
     requireKey(idempotencyKey);
     const known = this.#readable().remembered(idempotencyKey);
-    return known && (known.accepted ? { result: readText(known.output) } : { refused: known.output });
+    if (known === undefined) return undefined;
+    if (known.output === undefined) throw alreadyApplied();
+    return known.accepted ? { result: readText(known.output) } : { refused: known.output };
+  }
+
+  /** Tells the machine that the command with this key will not be repeated. Resolves once the message is durable. */
+  async release(idempotencyKey: string): Promise<void> {
+    requireKey(idempotencyKey);
+    if (!idempotencyKey.startsWith(TEMPORARY_KEY_PREFIX))
+      throw usage(
+        `only a key that begins with "${TEMPORARY_KEY_PREFIX}" can be released`,
+        'all others protect their commands for good',
+      );
+    this.#requireWorking();
+    const order = new OrderAccess(this.#replica.node, this.name);
+    const message = this.#served.machine.releaseMessage(idempotencyKey, order.epoch);
+    if (message !== undefined) await order.send([message]);
   }
 
   get<Value>(key: Key): Value | undefined {
@@ -404,10 +423,21 @@ function requireKey(key: unknown): void {
     );
 }
 
-function resultOf({ outcome }: Answer): unknown {
+function resultOf({ outcome, index }: Answer): unknown {
   assert(outcome !== undefined, 'an applied command must have an outcome');
-  if (outcome.accepted) return outcome.result;
-  throw outcome.error;
+  if (!outcome.accepted) throw outcome.error;
+  if (outcome.resultGone) throw alreadyApplied(index);
+  return outcome.result;
+}
+
+/** `index` is that of the retry, if there was one. */
+function alreadyApplied(index?: number): QuorumcastError {
+  const retry = index === undefined ? '' : `; this retry, at index ${index}, has changed nothing`;
+  return new QuorumcastError(
+    'ERR_ALREADY_APPLIED',
+    `the command with this key was applied earlier, and its result is no longer kept${retry}`,
+    { hint: 'do not submit it under another key: read the state for what it has done', definite: false },
+  );
 }
 
 /** Returns a copy of the value after a round trip through JSON. */

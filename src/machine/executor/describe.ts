@@ -68,6 +68,8 @@ function wordsOf(message: Control | CommandList | RulesPart): string {
       return 'asks to renew the allowances for work';
     case 'resume':
       return 'pays for the work of its commands';
+    case 'release':
+      return 'releases an idempotency key';
     case 'tick':
       return `its clock shows ${new Date(message.ms).toISOString()}`;
     case 'rest':

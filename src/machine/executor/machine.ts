@@ -5,6 +5,7 @@ import type { LoadedRules, Loading, MigrationPlan } from '../../node/loaded-rule
 import type { CommittedEvents } from '../../proof/events.ts';
 import type { QueryCall } from '../../proof/query.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
+import { quirksOf } from '../../protocol/order/versions.ts';
 import { Deployer } from './agreed/deployer.ts';
 import type { DeployedRules, DeploymentStatus } from './agreed/deployment.ts';
 import type { FormerRules } from './agreed/migration-plan.ts';
@@ -50,7 +51,8 @@ import type { StateView } from './rules/rules.ts';
 import { EventLog, withCommitment } from './state/event-log.ts';
 import { eventsText } from './state/events-text.ts';
 import { HEAD, type Head } from './state/head.ts';
-import { KeyMemory, keyDigest, type Remembered } from './state/key-memory.ts';
+import type { KeyUse } from './state/kept-keys.ts';
+import { KeyMemory, keyDigest } from './state/key-memory.ts';
 import { ownKey } from './state/own-keys.ts';
 import { PendingState, type StoreReader } from './state/pending.ts';
 import type { JournalOptions, WriteJournal } from './state/write-journal.ts';
@@ -221,6 +223,7 @@ export class Machine {
       this.#plain = new PlainObject(
         first.rules,
         this.#parts,
+        this.#head,
         saved === undefined ? (imported ?? 'initial') : 'store',
       );
     if (this.agreed === undefined) this.#transactor = this.#transactorOf(this.#head.version);
@@ -481,7 +484,9 @@ export class Machine {
 
   /** Applies a message that cannot be interrupted, or sets `#partial` for a message that can. */
   #dispatch(message: OrderedMessage): void {
-    const decoded = this.#decode(message.payload);
+    const decoded = this.#decode(message);
+    if (decoded !== undefined && !quirksOf(message.epoch.orderVersion ?? 1).undoesNoThrow)
+      this.#plain?.beginUndoing();
     if (decoded !== undefined && this.#revision === FIRST_REVISION)
       this.#revise(this.revisionIn(message.epoch));
     if (decoded === undefined) {
@@ -560,6 +565,8 @@ export class Machine {
     else {
       if (head.hasObject) PlainObject.drop(this.#state);
       head.hasObject = false;
+      delete head.undo;
+      delete head.awaitsUndo;
       this.#plain = undefined;
       this.#seal(index);
     }
@@ -673,7 +680,7 @@ export class Machine {
   }
 
   /** Returns the outcome that is remembered for an idempotency key of this member. @throws as `read` */
-  remembered(key: string): Remembered | undefined {
+  remembered(key: string): KeyUse | undefined {
     this.#readable();
     const { keys, platform } = this.#parts;
     return keys.get(this.#options.self, keys.slotOf(keyDigest(platform, key)));
@@ -724,6 +731,12 @@ export class Machine {
     return this.#encode({ kind: 'sync', id });
   }
 
+  /** Returns the message by which this member gives up an idempotency key; undefined if the order keeps none for good. */
+  releaseMessage(key: string, { orderVersion = 1 }: EpochMembers): Uint8Array | undefined {
+    if (quirksOf(orderVersion).forgetsKeys) return undefined;
+    return this.#messages.binary.encode({ kind: 'release', key: keyDigest(this.#options.platform, key) });
+  }
+
   askMessage(): Uint8Array {
     return this.#encode({ kind: 'ask', seal: this.#statements.seal });
   }
@@ -767,11 +780,15 @@ export class Machine {
 
   /**
    * Decodes a message: as JSON while the rules are a plain object, and otherwise as binary. Binary notes between
-   * replicas are always accepted, because a program that also has a later version sends its notes in that form.
+   * replicas are always accepted, because a program that also has a later version sends its notes in that form. The
+   * kinds that came with version 8 of the order are binary too, and mean nothing under an earlier one.
    */
-  #decode(payload: Uint8Array): Control | CommandList | PlainCommand | RulesPart | undefined {
+  #decode({ payload, epoch }: OrderedMessage): Control | CommandList | PlainCommand | RulesPart | undefined {
     const { binary, json } = this.#messages;
     const message = binary.decode(payload);
+    const { forgetsKeys, undoesNoThrow } = quirksOf(epoch.orderVersion ?? 1);
+    if (message?.kind === 'release') return forgetsKeys ? undefined : message;
+    if (message?.kind === 'resume' && !undoesNoThrow) return message;
     return this.#plain === undefined || message?.kind === 'note' ? message : json?.decode(payload);
   }
 
@@ -791,6 +808,7 @@ export class Machine {
     const { now } = this.#head;
     const isOwn = from === this.#options.self;
     const bytesEach = Math.floor(payload.length / commands.length);
+    const { forgetsKeys } = quirksOf(message.epoch.orderVersion ?? 1);
     const isSigned = commands[0]?.signed !== undefined;
     // Skip verifying the clients' signatures if the sender is paused for too much work: its commands will not run.
     const applySigned =
@@ -811,7 +829,7 @@ export class Machine {
         const call: Call = { kind: 'command', index, position, from, signed: command.signed };
         const applied =
           applySigned?.(command, call) ??
-          transactor.apply(command, call, now, version === this.version, isOwn);
+          transactor.apply(command, call, now, version === this.version, isOwn, forgetsKeys);
         const { readWork = 0, fuel, output } = applied;
         const work = applied.work + Math.floor(output.length / READ_LENGTH_PER_WORK);
         this.#debts.charge(from, { work, readWork, fuel, isSigned }, bytesEach);
@@ -843,9 +861,19 @@ export class Machine {
         : turnedAway('forged', isOwn);
   }
 
-  #applyPlain(command: PlainCommand, { from, index }: OrderedMessage): void {
+  #applyPlain(command: PlainCommand, message: OrderedMessage): void {
     assert(this.#plain !== undefined, 'only a plain object reads JSON');
-    const applied = this.#plain.apply(command, { from, index }, from === this.#options.self);
+    const { from, index, payload } = message;
+    const isOwn = from === this.#options.self;
+    // Only undoing a throw can cost more than the bytes of a command pay for.
+    const hasDebts = this.#head.undo !== undefined;
+    if (hasDebts && !this.#debts.admits(from)) {
+      if (isOwn && command.id !== undefined)
+        this.#steps.push({ kind: 'put-off', id: command.id, position: 0 });
+      return;
+    }
+    const applied = this.#plain.apply(command, message, isOwn);
+    if (hasDebts) this.#debts.charge(from, { work: applied.work, readWork: 0 }, payload.length);
     this.#report({ kind: 'command', index, position: 0, from }, command.id, applied);
   }
 
@@ -901,7 +929,10 @@ export class Machine {
     else if (control.kind === 'sync') {
       if (from === this.#options.self) this.#steps.push(control);
     } else if (control.kind === 'resume') this.#debts.resume(from, control.padding);
-    else if (epoch.names.includes(from)) {
+    else if (control.kind === 'release') {
+      const { keys } = this.#parts;
+      this.#head.work += keys.release(from, keys.slotOf(control.key));
+    } else if (epoch.names.includes(from)) {
       this.#statements.enter(epoch);
       if (control.kind === 'ask') this.#ask(from, control.seal, index, epoch);
       else if (control.kind === 'ready') this.#ready(from, control, index, epoch);
@@ -1049,7 +1080,7 @@ export class Machine {
   #seal(index: number): void {
     assert(!this.#deployer.isPartlyMigrated, 'a migration that may still be rolled back is never sealed');
     const head = this.#head;
-    const canSave = this.#plain?.save() ?? true;
+    const canSave = this.#plain?.seal() ?? true;
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
     // A seal cancels only small work debts, so that a member cannot cancel its debt through a seal that its own unpaid

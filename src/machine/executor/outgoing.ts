@@ -66,7 +66,7 @@ export class MachineMessages {
     const message = this.binary.decode(payload) ?? this.json?.decode(payload);
     return (
       message !== undefined &&
-      !['ask', 'tick', 'rest', 'ready', 'note', 'renew', 'resume', 'rules'].includes(message.kind)
+      !['ask', 'tick', 'rest', 'ready', 'note', 'renew', 'resume', 'release', 'rules'].includes(message.kind)
     );
   }
 

@@ -88,9 +88,9 @@ export interface AgreementCounts {
 export interface AgreeingNode {
   /**
    * Proposes a value for a topic, and resolves with the members' decision once it is durable here. A decision
-   * needs proposals from n-f members. A topic is 1 to 128 bytes of UTF-8, and identifies one question for the
-   * whole epoch. Repeating the call waits for the same decision, also after a restart. A cluster keeps all
-   * decisions of its epoch, and a group the last 4,096.
+   * needs proposals from n-f members. A topic is 1 to 128 bytes of UTF-8, and identifies one question for
+   * good. Repeating the call waits for the same decision, also after a restart. A cluster keeps all
+   * decisions of its epoch, and a group the last 4,096. The topics of older ones get ERR_RETENTION.
    *
    * With 0 or 1 (or false or true), the decided value was proposed by a correct member.
    *
@@ -187,6 +187,8 @@ function people(ids: readonly NodeId[], { name, isUp }: AgreementContext): strin
 
 /** What is needed to describe an agreement's progress in words: member names, link states and the length of a tick. */
 export interface AgreementContext {
+  /** Whether this is a cluster that has changed its epoch. */
+  readonly hasEarlierEpochs?: boolean;
   readonly self: NodeId;
   readonly name: (id: NodeId) => string;
   readonly isUp: (id: NodeId) => boolean;

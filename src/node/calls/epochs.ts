@@ -31,6 +31,8 @@ export interface EpochsView {
   readonly epoch: number;
   /** The digest of the current cluster definition, shortened for display. */
   readonly digest: string;
+  /** The version of the total order; absent without one. */
+  readonly orderVersion?: number;
   /** Set once this member has been removed by the next epoch and no peer needs its data any more. */
   readonly left?: boolean;
   /**

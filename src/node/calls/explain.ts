@@ -137,6 +137,8 @@ function explain(
       'A topic normally waits only until enough members have proposed in it.',
       'The exception needs members that made thousands of decisions in this epoch under 0.11.0 or earlier: a topic whose decision they dropped then waits until the next epoch.',
     );
+  if (context.hasEarlierEpochs === true && proposal !== undefined)
+    lines.push('If the topic was decided in an earlier epoch, the members that know it never propose.');
   lines.push(`Nothing has changed for ${durationText(quietMs)}.`);
   return lines.join(' ');
 }

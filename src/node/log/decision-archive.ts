@@ -28,6 +28,7 @@ import {
   PAGE_ROWS,
   type Page,
   topicKey,
+  topicKeysIn,
   valueBytesOf,
 } from './decision-rows.ts';
 
@@ -85,6 +86,18 @@ export class DecisionArchive implements EndedAgreements {
 
   get mayHaveForgotten(): boolean {
     return this.hasGap && this.gapFiles === 0;
+  }
+
+  /** Whether the rows of all pages are in memory. A past log is opened without those in files. */
+  get isLoaded(): boolean {
+    return this.#unloaded === 0;
+  }
+
+  /** Lists the `topicKey` of all agreements that are in memory, a page at a time. */
+  *topicKeys(): Generator<Uint8Array[]> {
+    const unpaged = [...this.#full, [...this.#tail.values()]];
+    for (const rows of [...this.#rows.pages]) yield topicKeysIn(rows);
+    for (const ended of unpaged) yield ended.map(({ topic }) => topicKey(this.#options.sha256, topic));
   }
 
   formsOf(topic: string): readonly AgreementForm[] {

@@ -64,6 +64,11 @@ export function encodePage(sha256: Sha256, ended: readonly Ended[]): Page {
   return { rows, values: concatBytes(...values) };
 }
 
+/** The `topicKey` of each row of a page. */
+export function topicKeysIn(rows: Uint8Array): Uint8Array[] {
+  return Array.from({ length: PAGE_ROWS }, (_, at) => rows.subarray(at * ROW_BYTES, at * ROW_BYTES + FORM));
+}
+
 /** The bytes that the first `count` rows of a page have among its values. */
 export function valueBytesOf(rows: Uint8Array, count = PAGE_ROWS): number {
   const view = viewOf(rows);

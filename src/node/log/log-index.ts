@@ -467,10 +467,14 @@ export class LogIndex {
 
   /** Allows the idempotency keys of messages before this position in the order of local deliveries to be evicted. */
   dropKeysBelow(order: number): void {
+    this.#keys.dropBelow(this.ownSeqAt(order));
+  }
+
+  /** The number of this member's first message from this position in the order of local deliveries on. */
+  ownSeqAt(order: number): number {
     const own = this.#stream(this.#self);
     const first = this.firstInstance(this.#self, order);
-    const keptSeq = first < own.base ? this.order.firstSeq(own.order.at(first - 1)) : own.nextSeq;
-    this.#keys.dropBelow(keptSeq);
+    return first < own.base ? this.order.firstSeq(own.order.at(first - 1)) : own.nextSeq;
   }
 
   /**

@@ -198,6 +198,12 @@ export interface Store extends NodeLog {
   /** All agreements that have ended, including those whose records are not durable yet. */
   readonly archive: DecisionArchive;
 
+  /** Lists the SHA-256 of the archive's topics, as far as its files still exist. Only a log on a disk has this method. */
+  endedTopics?(): AsyncIterable<readonly Uint8Array[]>;
+
+  /** The earlier epoch in which this topic was decided, or may have been. Only a store that spans epochs has this method. */
+  epochOfTopic?(topic: string): number | undefined;
+
   /** Deletes the archive of a closed log, once a later epoch has begun. Only a log on a disk has this method. */
   removeArchive?(): Promise<void>;
 

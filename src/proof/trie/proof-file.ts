@@ -58,6 +58,8 @@ interface VerifiedEntry extends Vouched {
   readonly call: 'command' | 'tick' | 'migration';
   readonly from: string;
   readonly accepted: boolean;
+  /** Present for the retry of a command whose result is gone. `output` is then no result. */
+  readonly resultGone?: true;
   readonly input: string;
   readonly output: string;
 }
@@ -69,7 +71,8 @@ type Proven =
   | {
       readonly kind: 'outcome';
       readonly facts: OfMachine<
-        VerifiedOutcome & OutcomeEvents & { command: unknown; result?: unknown; refused?: string }
+        VerifiedOutcome &
+          OutcomeEvents & { command: unknown; result?: unknown; refused?: string; resultGone?: true }
       >;
     }
   | { readonly kind: 'value'; readonly facts: OfMachine<VerifiedSeal & { key: unknown; value: unknown }> }
@@ -163,7 +166,20 @@ export function verifyProofFile(
  */
 const CLAIMS = new Set([
   ...['receipt', 'machine', 'log', 'beginning', 'index', 'position', 'from', 'repeated', 'senderName', 'seq'],
-  ...['command', 'result', 'refused', 'client', 'id', 'expires', 'version', 'key', 'value', 'proof', 'now'],
+  ...[
+    'command',
+    'result',
+    'refused',
+    'resultGone',
+    'client',
+    'id',
+    'expires',
+    'version',
+    'key',
+    'value',
+    'proof',
+    'now',
+  ],
   ...['events', 'eventProof', 'topic', 'cursor', 'more'],
 ]);
 
@@ -206,15 +222,32 @@ function provenBy(crypto: ProofCrypto, file: ProofFile, options: ProofFileOption
   }
   if (kind === 'entry') {
     const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, trust);
-    const { kind: call, from, signed, accepted, input, output } = entry as CallEntry;
+    const { kind: call, from, signed, accepted, resultGone, input, output } = entry as CallEntry;
     const hashes = { input: toHex(input), output: toHex(output) };
-    return { kind, facts: { machine, call, from: signed?.client ?? from, accepted, ...hashes, ...vouched } };
+    return {
+      kind,
+      facts: {
+        machine,
+        call,
+        from: signed?.client ?? from,
+        accepted,
+        ...(resultGone && { resultGone }),
+        ...hashes,
+        ...vouched,
+      },
+    };
   }
-  const { command, result, refused, events, eventProof } = claim;
+  const { command, result, refused, resultGone, events, eventProof } = claim;
   if (refused !== undefined && (typeof refused !== 'string' || result !== undefined))
     throw malformed('"refused" is not a valid code, or appears together with "result"');
   const emitted = (events === undefined ? {} : { events, eventProof }) as OutcomeEvents;
-  const claimed = { command, result, ...emitted, ...(refused !== undefined && { refused }) };
+  const claimed = {
+    command,
+    result,
+    ...emitted,
+    ...(refused !== undefined && { refused }),
+    ...(resultGone === true && { resultGone: true as const }),
+  };
   return {
     kind,
     facts: { machine, ...claimed, ...verifyOutcomeWith(crypto, receipt, { ...trust, ...claimed }) },

@@ -1,4 +1,4 @@
-import { WIRE_VERSION, WIRE_VERSION_LENGTHS, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
+import { statesLengths, WIRE_VERSION, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 
 /** The state of a peer, and what was sent to it over the present link. */
@@ -50,7 +50,7 @@ export class PeerState {
 
   /** Whether both ends of the link state the length of a long payload before they vote for it. */
   get statesLengths(): boolean {
-    return this.wireVersion >= WIRE_VERSION_LENGTHS;
+    return statesLengths(this.wireVersion);
   }
 
   /**

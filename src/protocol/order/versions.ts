@@ -1,8 +1,8 @@
 /** The version of the ordering protocol, as the cluster definition names it. */
-export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6 | 7;
+export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
 
 /** The version that new clusters get. */
-export const ORDER_VERSION = 7;
+export const ORDER_VERSION = 8;
 
 /**
  * How an older version differs from today's. Under `ORDER_VERSION` every flag is false, so a reader of today's order
@@ -41,6 +41,10 @@ export interface OrderQuirks {
   readonly mayKeepExpiredHistory: boolean;
   /** Machines have a quarter of the memory for the ids of signed commands. */
   readonly hasLessMemoryForIds: boolean;
+  /** Machines remember only each member's latest idempotency keys. */
+  readonly forgetsKeys: boolean;
+  /** A plain object keeps what a command has changed before it threw, and is saved as JSON would have it. */
+  readonly undoesNoThrow: boolean;
 }
 
 const TODAY = flagsOf(ORDER_VERSION);
@@ -68,5 +72,7 @@ function flagsOf(version: number): OrderQuirks {
     keepsMachineRevision: version < 6,
     mayKeepExpiredHistory: version < 6,
     hasLessMemoryForIds: version < 7,
+    forgetsKeys: version < 8,
+    undoesNoThrow: version < 8,
   };
 }

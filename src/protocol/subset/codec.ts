@@ -69,6 +69,12 @@ export function encodeSubset<A>(
   }
 }
 
+/** If an encoded message belongs to one of the inner agreements: the member on whose proposal it votes. */
+export function votedProposerOf(encoded: Uint8Array): number | undefined {
+  const reader = new ByteReader(encoded);
+  return reader.u8() === TAG.agreement ? reader.u16() : undefined;
+}
+
 function tagged(tag: number, bytes: Uint8Array): Uint8Array {
   return new ByteWriter(1 + bytes.length).u8(tag).raw(bytes).takeWhole();
 }

@@ -94,6 +94,7 @@ const STATUS_OF: Partial<Record<QuorumcastErrorCode, number>> = {
   ERR_IDENTITY: 409,
   ERR_PAYLOAD_TOO_LARGE: 413,
   ERR_RETENTION: 410,
+  ERR_ALREADY_APPLIED: 410,
   ERR_GAP: 410,
   ERR_NOT_READY: 503,
   ERR_REFUSED: 422,

@@ -491,6 +491,7 @@ export const SCHEMAS = {
   Epochs: v.object({
     epoch: count,
     digest: v.pipe(v.string(), v.description('short form of the definition in force')),
+    orderVersion: v.optional(v.pipe(count, v.description('the version of the total order, if there is one'))),
     left: v.optional(v.pipe(v.boolean(), v.description('this member has left, and can be stopped'))),
     dropped: v.optional(
       v.pipe(
@@ -678,6 +679,7 @@ export const SCHEMAS = {
     ),
   }),
   ConsumerDeleted: v.object({ consumer: v.string() }),
+  KeyReleased: v.object({ id: v.string() }),
   UsedKey: v.object({ sender: memberId, senderName: memberName, seq, digest }),
   Skipped: v.object({ sender: memberId, senderName: memberName, from: seq, to: count }),
   Drained: v.object({

@@ -50,7 +50,7 @@ test('a backup without its states and payloads recovers only with a warning, and
   }
   expect((await recover('late-cut')).stderr).toContain('the machine "bank" would begin anew');
   expect((await recover('late-cut', '--begin-anew', 'bank')).code).toBe(0);
-  expect(JSON.parse(String(office.read('late-cut.json'))).machines).toEqual([]);
+  expect(JSON.parse(String(office.read('late-cut.json'))).stateMachines).toEqual([]);
 
   await office.banks[0].close();
   expect(await office.json('backup', 'without')).toMatchObject({ exit: 1, lacking: ['bank'] });

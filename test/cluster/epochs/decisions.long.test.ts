@@ -1,5 +1,5 @@
 // The files of decisions of real members: over HTTP, in backups, and at the end of their epoch.
-import { cpSync, mkdirSync, readdirSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../../src/base/bytes.ts';
@@ -47,14 +47,22 @@ test('a member answers from its files until its epoch ends, and then deletes the
   const [port] = await freePorts(1);
   await node.changeEpoch(stage.next({ addresses: new Map([['p0', [`127.0.0.1:${port}`]]]) }));
   await until(() => node.epochs().epoch === 2 && filesIn(dir).length === 0);
-  expect((await node.agree('topic 0', 1)).value).toBe(1);
+  for (const topic of ['topic 0', `topic ${7 * PAGE - 1}`])
+    await expect(node.agree(topic, 1)).rejects.toMatchObject({ code: 'ERR_RETENTION' });
   await node.close();
   await checkLogs(dir, stage.before, 'p0');
 
   // A crash has interrupted the deletion.
   cpSync(join(kept, filesIn(kept)[3]), join(dir, filesIn(kept)[3]));
-  await stage.start('p0', SMALL);
-  await until(() => filesIn(dir).length === 0);
+  await (await stage.start('p0', SMALL)).close();
+  expect(filesIn(dir)).toEqual([]);
+
+  // A crash has come before the topics were stored.
+  for (const name of ['used', 'used.json']) rmSync(join(dir, name), { recursive: true });
+  for (const name of filesIn(kept)) cpSync(join(kept, name), join(dir, name));
+  const again = await stage.start('p0', SMALL);
+  await expect(again.agree('topic 0', 1)).rejects.toMatchObject({ code: 'ERR_RETENTION' });
+  expect(filesIn(dir)).toEqual([]);
 });
 
 test('a stopped member with files of decisions gives a backup that restores', async () => {

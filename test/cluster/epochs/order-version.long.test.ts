@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_ORDER_7 } from '../../../src/base/codec/frame.ts';
+import { WIRE_VERSION_MIN } from '../../../src/base/codec/frame.ts';
+import { examineRunningEpoch } from '../../../src/cli/doctor/epochs.ts';
 import { nextCluster } from '../../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
+import { bankRules } from '../../kit/deployment.ts';
 import { withOrderVersion } from '../../kit/node.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
 import { elect } from '../../kit/votes.ts';
@@ -19,7 +21,7 @@ async function mixedCluster({ orderVersion, changes = 'all' }) {
   const stage = new VirtualEpochs(4, { changes });
   const keys = stage.names.map((name) => stage.key(name));
   stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, orderVersion));
-  stage.wireVersions.set('p3', WIRE_VERSION_ORDER_7 - 1);
+  stage.wireVersions.set('p3', WIRE_VERSION_MIN);
   await stage.run();
   await allConnected(stage);
   await stage.order('p0', ['before']);
@@ -28,15 +30,22 @@ async function mixedCluster({ orderVersion, changes = 'all' }) {
 
 test.each([
   { orderVersion: 5, changes: 'all' },
-  { orderVersion: 6, changes: 'all' },
-  { orderVersion: 6, changes: 'quorum' },
+  { orderVersion: 7, changes: 'all' },
+  { orderVersion: 7, changes: 'quorum' },
 ])(
-  'a cluster takes up version 7 of the order by a vote, once all members are upgraded (from $orderVersion, changes: $changes)',
+  'a cluster takes up version 8 of the order by a vote, once all members are upgraded (from $orderVersion, changes: $changes)',
   async (options) => {
     const stage = await mixedCluster(options);
+    const failures = () => {
+      const node = stage.node('p0');
+      return examineRunningEpoch(node.status(), node.epochs(), undefined).filter(
+        ({ level }) => level === 'fail',
+      );
+    };
+    expect(failures()).toMatchObject([{ hint: expect.stringContaining('cluster propose --ordered') }]);
     await expect(stage.settle(stage.node('p0').propose({ ordered: true }))).rejects.toMatchObject({
       code: 'ERR_CLUSTER_MISMATCH',
-      message: 'p3 runs an earlier release, which does not know version 7 of the order',
+      message: 'p3 runs an earlier release, which does not know version 8 of the order',
     });
 
     stage.kill('p3');
@@ -45,12 +54,13 @@ test.each([
     await allConnected(stage);
     await elect(stage, { ordered: true });
     await stage.order('p3', ['after']);
-    for (const name of stage.names) expect(stage.node(name).current.definition.orderVersion).toBe(7);
+    for (const name of stage.names) expect(stage.node(name).current.definition.orderVersion).toBe(8);
+    expect(failures()).toEqual([]);
   },
 );
 
 test.each([5, 6])(
-  'a cluster with version %i chooses changes with a quorum while a member does not know version 7',
+  'a cluster with version %i chooses changes with a quorum while a member does not know version 8',
   async (orderVersion) => {
     const stage = await mixedCluster({ orderVersion });
     await elect(stage, { changes: 'quorum' });
@@ -58,6 +68,12 @@ test.each([5, 6])(
   },
 );
 
-test('choosing changes with a quorum keeps version 7', () => {
-  expect(nextCluster(new VirtualEpochs(4).cluster, { changes: 'quorum' }).orderVersion).toBe(7);
+test('choosing changes with a quorum keeps version 8', () => {
+  expect(nextCluster(new VirtualEpochs(4).cluster, { changes: 'quorum' }).orderVersion).toBe(8);
+});
+
+test('no other change adopts version 8', () => {
+  const cluster = withOrderVersion(new VirtualEpochs(4).cluster, 7);
+  const changes = [{}, { changes: 'quorum' }, { without: ['p3'] }, { rules: { state: bankRules() } }];
+  expect(changes.map((change) => nextCluster(cluster, change).orderVersion)).toEqual([7, 7, 7, 7]);
 });

@@ -171,6 +171,8 @@ describe('refused by the hello', () => {
   });
 
   test.each([
+    [13, 13],
+    [15, 13],
     [WIRE_VERSION_MAX, WIRE_VERSION_MAX],
     [WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX],
   ])(

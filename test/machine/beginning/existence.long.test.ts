@@ -193,7 +193,7 @@ test('a definition without any list cannot drop a named machine that runs', asyn
   const stage = await open(4);
   await useCounter(stage);
   await elect(stage, {});
-  const { machines: _, ...unlisted } = nextCluster(stage.cluster, {}).toJSON();
+  const { machines: _, stateMachines: __, ...unlisted } = nextCluster(stage.cluster, {}).toJSON();
   const definition = JSON.stringify(unlisted);
   const digest = Buffer.from(parseClusterDefinition(definition).digest).toString('hex');
   const ballot = signBallot({ action: 'propose', digest, serial: 0, definition }, stage.key('p0'));

@@ -20,7 +20,7 @@ const first = initCluster(cards, { name: 'club', ordered: true, rules: { ledger:
 
 const edited = (definition, edit) => {
   const file = JSON.parse(JSON.stringify(definition.withoutRulesFiles()));
-  edit(file.machines[0], file);
+  edit(file.stateMachines[0], file);
   return parseClusterDefinition(JSON.stringify(file), 'cluster.json');
 };
 

@@ -87,6 +87,7 @@ test('a member that differs again and again gives up repairing, says how to go o
 test('a reader that changes the state is found at the next seal, with the path', async () => {
   const scene = await Scene.open();
   await scene.replicate(scene.ids, { ...counter(), initial: () => ({ total: 0, list: [3, 1, 2] }) });
+  await scene.settle(scene.machines[3].sync());
   scene.machines[3].state.list.reverse();
   await scene.submit(0, 1);
   await located(scene, [3]);

@@ -159,15 +159,29 @@ test('a test cluster moves its time for ticks and proofs, and one refused messag
   expect(await scene.settle(Promise.all(calls))).toEqual([1, 'ERR_PAYLOAD_TOO_LARGE', 2]);
 });
 
-test('the warning about a command that failed halfway comes before a program can exit on its refusal', async () => {
+test('the warning about a command comes before a program can exit on its outcome', async () => {
   const { warnings } = watchProcess();
   await using cluster = await createTestCluster({ ordered: true });
   const machine = await replicate(cluster.node(0), {
     initial: () => ({}),
-    apply: (accounts, name) => accounts[name].cents,
+    apply: () => new Map(),
   });
-  await expect(machine.submit('nobody')).rejects.toThrow(TypeError);
-  expect(warnings).toMatchObject([{ code: 'QUORUMCAST_RULES' }]);
+  await machine.submit(null);
+  expect(warnings).toMatchObject([{ code: 'QUORUMCAST_JSON' }]);
+});
+
+test("a member whose throws have cost too much work is paused, and its plain object's calls all settle", async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, {
+    initial: () => ({ text: 'x'.repeat(1_000_000), count: 0 }),
+    apply(state, throws) {
+      state.count += 1;
+      if (throws) throw new Error('no');
+      return state.count;
+    },
+  });
+  const calls = Array.from({ length: 24 }, (_, at) => scene.machines[0].submit(at % 2 === 0).catch(() => 0));
+  expect(await scene.settle(Promise.all(calls))).toEqual(calls.map((_, at) => (at % 2) * ((at + 1) / 2)));
 });
 
 test('the first status of a machine can be read after its node has closed', async () => {

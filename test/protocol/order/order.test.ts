@@ -52,6 +52,8 @@ test("released versions keep their differences, and today's has none", () => {
     keepsMachineRevision: '12345',
     mayKeepExpiredHistory: '12345',
     hasLessMemoryForIds: '123456',
+    forgetsKeys: '1234567',
+    undoesNoThrow: '1234567',
   });
 });
 

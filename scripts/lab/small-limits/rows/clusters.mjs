@@ -44,13 +44,6 @@ export const LIMITS = {
     at: 'message.seq >= seq || this.#bytes <= this.#bytesMax',
     when: 'message.seq < seq && this.#bytes > this.#bytesMax',
   },
-  'keys of past epochs': {
-    in: 'cluster/epochs/',
-    constant: 'LOOSE_KEYS_BYTES_MAX',
-    small: 150,
-    at: 'all.slice(tooOld + 1)',
-    when: 'tooOld >= 0',
-  },
 };
 
 /** @type {Record<string, import('../table.mjs').Campaign>} */
@@ -61,18 +54,12 @@ export const CAMPAIGNS = {
     run: runOf('limits/command-keys-run.js', 'runCommandKeys'),
   },
   epochs: {
-    crosses: [
-      'keys of broadcasts',
-      'keys of past epochs',
-      'keys of commands',
-      'signed heads',
-      'ends of epochs',
-    ],
+    crosses: ['keys of broadcasts', 'keys of commands', 'signed heads', 'ends of epochs'],
     runs: 10,
     run: runOf('epochs/quorum/run.js', 'runQuorum', () => ({
       n: 4,
       hasShortLogs: true,
-      keysKept: 2,
+      repeatsOldCalls: true,
       changes: CHANGES,
     })),
   },

@@ -15,6 +15,7 @@ import type { OpenRecord } from '../../../proof/audit.ts';
 import { ProofError } from '../../../proof/error.ts';
 import type { FetchPath } from '../../../proof/reader.ts';
 import { formatReceipt } from '../../../proof/receipt.ts';
+import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
 import { interrupted } from '../../http/http-client.ts';
 import { pathFrom, replaceFile } from '../../input/files.ts';
 import type { Cli } from '../../shell/cli.ts';
@@ -23,6 +24,7 @@ import { EXIT, type ExitCode } from '../../shell/exit.ts';
 import { StatusLine } from '../../shell/progress.ts';
 import { logAtMember, logInFolder } from '../outcomes.ts';
 import { History } from './history.ts';
+import { LaterRevisionError, laterGap, requireKnownRevisions } from './later-release.ts';
 import { lacksLastOutcomes, MachineReplay, type Position } from './machine-replay.ts';
 import type { Gap } from './plan.ts';
 import { functionsGap, type Plan, plansOf } from './plan.ts';
@@ -64,6 +66,12 @@ export class Replay {
   async run(record: OpenRecord): Promise<ExitCode> {
     const { fetch, machine: only } = this.#options;
     const history = await History.of(record, fetch);
+    const orders = history.periods.map(({ definition }) => definition.orderVersion ?? 1);
+    const unknown = orders.find((version) => version > ORDER_VERSION);
+    if (unknown !== undefined) {
+      await this.#print({ machine: only, gap: laterGap(`the record has version ${unknown} of the order`) });
+      return EXIT.unknown;
+    }
     const named = plansOf(history);
     const plans = named.filter(({ machine }) => machine === (only ?? machine));
     if (only !== undefined && plans.length === 0)
@@ -100,6 +108,7 @@ export class Replay {
         ? await this.#fromStore(history, plan, signed, true)
         : verdict;
     } catch (error) {
+      if (error instanceof LaterRevisionError) return { machine, beginning, gap: laterGap(error.message) };
       if (!(error instanceof LaterRulesError)) throw error;
       return { machine, beginning, gap: { reason: 'engine', complaint: error.message, hint: error.hint } };
     } finally {
@@ -175,6 +184,7 @@ export class Replay {
   }
 
   #load(machine: string, file: Uint8Array): Loading {
+    requireKnownRevisions(file);
     const digest = rulesDigest(file, nativeSha256);
     const known = this.#loaded.get(machine);
     const loading = known?.digest === digest ? known.loading : loadRulesNow(file, nativeSha256);

@@ -1,6 +1,7 @@
 import type { Limits } from '../../../base/committee/limits.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
 import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
+import { asWritten } from '../../../proof/machine-list.ts';
 import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, requireValidCard } from '../identity/card.ts';
@@ -65,7 +66,7 @@ export function initCluster(cards: readonly Card[], options: InitClusterOptions)
     members: listMembers(cards, isOrdered),
     ...withRules([], options.rules, { epoch: options.epoch ?? 1, isOrdered }),
   };
-  return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+  return parseClusterDefinition(JSON.stringify(asWritten(file), undefined, 2), 'cluster');
 }
 
 /** The default for a new ordered cluster: changes need only a quorum if the cluster has agreed rules and can have a record. */

@@ -6,6 +6,7 @@ import { faultyMax } from '../../../base/committee/quorum.ts';
 import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
 import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
 import { canonicalDocument, newKeysIn } from '../../../proof/definition.ts';
+import { asRead, asWritten } from '../../../proof/machine-list.ts';
 import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { withoutPositions } from '../../platform/strict-json.ts';
@@ -138,7 +139,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     lastSeqs: _10,
     orderVersion,
     ...kept
-  } = current.toJSON();
+  } = asRead(current.toJSON());
   const { record } = current;
   // Passing `ordered: true` again upgrades the cluster to the newest order version. `changes: 'quorum'` upgrades only as
   // far as it must, so that it works with members of every release that has such changes.
@@ -195,7 +196,7 @@ function requireChanges(current: ClusterDefinition, { changes }: NextClusterOpti
  */
 function definitionOf(file: object): ClusterDefinition {
   try {
-    return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+    return parseClusterDefinition(JSON.stringify(asWritten(file), undefined, 2), 'cluster');
   } catch (cause) {
     if (!(cause instanceof QuorumcastError)) throw cause;
     throw new QuorumcastError(cause.code, withoutPositions(cause), {
@@ -363,8 +364,8 @@ export function joinCluster(current: ClusterDefinition, cards: readonly Card[]):
   const { n, f } = current.committee;
   // Keeps f at the maximum if it was the maximum. Any other number stays unchanged.
   const faulty = f === faultyMax(n) ? faultyMax(members.length) : f;
-  const file = { ...current.toJSON(), faulty, members };
-  return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+  const file = { ...asRead(current.toJSON()), faulty, members };
+  return parseClusterDefinition(JSON.stringify(asWritten(file), undefined, 2), 'cluster');
 }
 
 function refuseLate(current: ClusterDefinition): void {

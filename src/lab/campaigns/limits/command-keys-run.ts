@@ -1,4 +1,4 @@
-/** One seeded run in which members use more idempotency keys than their machine keeps, retry old ones, and restart. */
+/** One seeded run in which members use more idempotency keys than their machine's window holds, retry old ones, and restart. */
 
 import { at } from '../../../base/assert.ts';
 import { Prng } from '../../../base/prng.ts';
@@ -16,12 +16,12 @@ const COUNTER = {
   apply: (state: { count: number }): number => ++state.count,
 };
 
-/** A retry must get its first result while its key is among the member's last `KEYS_MAX`, and all members must count alike. */
+/** A retry must get its first result however old its key is, and all members must count alike. */
 export async function runCommandKeys({ seed }: { readonly seed: number }): Promise<{ violations: string[] }> {
   const prng = new Prng(seed);
   const cluster = await createTestCluster({ seed, ordered: true });
   const machines = await Promise.all(cluster.nodes.map((node) => replicate(node, COUNTER)));
-  /** For each caller: the result of each key that must be remembered, the oldest first. */
+  /** For each caller: the result of each key. */
   const remembered = Array.from({ length: CALLERS }, () => new Map<string, number>());
   const violations: string[] = [];
   let count = 0;
@@ -33,7 +33,6 @@ export async function runCommandKeys({ seed }: { readonly seed: number }): Promi
     const result = await at(machines, caller).submit(null, { idempotencyKey });
     if (result !== keys.get(idempotencyKey))
       violations.push(`once: "${idempotencyKey}" gives ${result}, not ${keys.get(idempotencyKey)}`);
-    for (const oldest of keys.keys()) if (keys.size > KEYS_MAX) keys.delete(oldest);
     if (!prng.chance(1, 8)) continue;
     const id = prng.below(machines.length);
     await cluster.run(prng.pick([0, 3_000]));

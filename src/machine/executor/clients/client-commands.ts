@@ -161,8 +161,7 @@ export class ClientCommands {
     const slot = this.#slotOf(client, id);
     const digest = hexDigest(`${expires} ${version} ${json}`).slice(0, DIGEST_DIGITS);
     const known = this.#ids.commandOf(slot);
-    if (known === digest)
-      return repetitionOf({ ...(this.#ids.get(slot) as KnownId), length: 0 }, digest, json, isOwn);
+    if (known === digest) return repetitionOf(this.#ids.get(slot) as KnownId, digest, json, isOwn);
     if (known !== undefined) return turnedAway('reused', isOwn);
     // The version never decreases, nor does the time within a version, so these two refusals are final without being
     // stored.

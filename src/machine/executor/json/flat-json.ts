@@ -1,4 +1,5 @@
 import { parseJson } from '../../../base/parse-json.ts';
+import { isExact, readExact } from './exact-rows.ts';
 import { classOf, isHeir, partsOfHeir } from './json-losses.ts';
 
 // A text format for values that JSON would damage: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, data as
@@ -42,8 +43,9 @@ export function writeFlat(value: unknown): string {
   return MARK + JSON.stringify(rows);
 }
 
-/** Decodes JSON or the output of `writeFlat`. The empty text decodes to undefined. */
+/** Decodes JSON, or the output of `writeFlat` or `writeExact`. The empty text decodes to undefined. */
 export function readText(text: string): unknown {
+  if (isExact(text)) return readExact(text);
   if (!isFlat(text)) return text === '' ? undefined : parseJson(text);
   const rows: Row[] = JSON.parse(text.slice(MARK.length));
   const built = new Array<unknown>(rows.length);

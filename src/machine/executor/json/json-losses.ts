@@ -32,6 +32,8 @@ export interface Inspection {
   readonly losses: ReadonlyMap<LossKind, Loss>;
   /** The approximate length of the value's JSON, without escapes. Counting stops once it exceeds the limit. */
   readonly length: number;
+  /** Whether some object is frozen, sealed or otherwise not extensible, which JSON forgets too. */
+  readonly hasLocked: boolean;
 }
 
 const WAYS_OUT: Readonly<Record<LossKind, string>> = {
@@ -75,6 +77,7 @@ interface Frame {
 class Inspector implements Inspection {
   readonly losses = new Map<LossKind, Loss>();
   length = 0;
+  hasLocked = false;
   readonly #root: string;
   readonly #depthMax: number;
   readonly #stack: Frame[] = [];
@@ -133,6 +136,7 @@ class Inspector implements Inspection {
       this.length += known.length;
       this.#raise(known.height);
     } else {
+      this.hasLocked ||= !Object.isExtensible(value);
       const parts = this.#partsOf(value) as Frame['parts'];
       const names = Array.isArray(parts) ? undefined : Object.keys(parts);
       const count = names?.length ?? Number(parts['length']);

@@ -1,12 +1,17 @@
-import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { isError } from '../../../base/realm.ts';
 import { sortedJson } from '../../../proof/outcome.ts';
+import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
+import { classOf } from '../json/json-losses.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
-import { REFUSED } from '../model/refusal.ts';
+import { REFUSED, textOf } from '../model/refusal.ts';
+import type { OrderedMessage } from '../model/steps.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from '../rules/check-rules.ts';
-import { detached, resultText, stateText, type Warn } from '../rules/plain-values.ts';
+import { detached, resultText, type SavedText, stateText, type Warn } from '../rules/plain-values.ts';
 import type { CommandContext } from '../rules/rules.ts';
+import type { Head, UndoCost } from '../state/head.ts';
 import { type KeyMemory, keyDigest, type Remembered } from '../state/key-memory.ts';
 import { deletePieces, ownKey, PIECE_LENGTH, readPieces } from '../state/own-keys.ts';
 import type { PendingState } from '../state/pending.ts';
@@ -33,8 +38,7 @@ interface ImportedKey {
 }
 
 /**
- * Earlier releases forget a member's oldest keys once keys and results exceed this length. All members of a mixed
- * cluster must forget the same keys.
+ * A member's oldest keys leave its window once keys and results exceed this length, as in earlier releases.
  */
 const KEYS_LENGTH_MAX = 16_777_216;
 /**
@@ -43,38 +47,54 @@ const KEYS_LENGTH_MAX = 16_777_216;
  */
 const CHANGE_WORK = 256;
 const PIECES = ownKey('object');
+const SILENT: Warn = () => undefined;
+
+/** An accepted command. */
+interface Redo extends CommandContext {
+  /** The text of its message. The rules may have modified or stored the decoded command. */
+  readonly message: string;
+}
 
 /**
  * Runs rules with `initial` and `apply`, whose state is one object in memory.
  *
  * `Machine` calls `apply` for each command, and `save` before it freezes a batch. `save` writes the object to the
- * pending state as a text in pieces. There is no rollback: changes that the rules made before throwing remain.
+ * pending state as a text in pieces.
+ *
+ * Once `beginUndoing` has succeeded, a command that throws changes nothing: the object is loaded again from its *base*, an
+ * earlier text of it, and the commands that were accepted since are applied again. The text is then exact, so it does not
+ * matter that a restarted member has a later base. The cost comes from the head alone, and is the same at all members.
  */
 export class PlainObject {
-  readonly state: unknown;
+  state: unknown;
   /** The error of the last attempt to save, if that attempt failed. */
   unsavable: QuorumcastError | undefined;
   /** The length of the state's text at the last attempt to save. */
   length = 0;
   readonly #rules: PlainRules;
   readonly #parts: Parts;
+  readonly #head: Head;
   #isChanged: boolean;
+  /** The base, and the accepted commands since. Both are empty until throws are undone. */
+  #base = '';
+  #redo: Redo[] = [];
 
   /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
-  constructor(rules: PlainRules, parts: Parts, source: 'initial' | 'store' | ImportedState) {
+  constructor(rules: PlainRules, parts: Parts, head: Head, source: 'initial' | 'store' | ImportedState) {
     this.#rules = rules;
     this.#parts = parts;
+    this.#head = head;
     this.#isChanged = source !== 'store';
-    const load = (saved: unknown): unknown => (rules.load === undefined ? saved : rules.load(saved));
     if (source === 'initial') {
       this.state = rules.initial();
       if (!this.save()) throw this.unsavable;
     } else if (source === 'store') {
       const text = readPieces(parts.state, PIECES);
       this.length = text.length;
-      this.state = load(readText(text));
+      this.state = this.#load(readText(text));
+      if (head.undo !== undefined) this.#base = text;
     } else {
-      this.state = load(source.state);
+      this.state = this.#load(source.state);
       this.#import(source, parts.keys);
     }
   }
@@ -84,27 +104,77 @@ export class PlainObject {
     deletePieces(state, PIECES);
   }
 
-  apply({ command, key }: PlainCommand, context: CommandContext, isOwn: boolean): Applied {
+  /** Makes all later throws change nothing. If the object cannot be saved at present, each seal tries again. */
+  beginUndoing(): void {
+    const head = this.#head;
+    if (head.undo !== undefined || head.awaitsUndo === true) return;
+    head.awaitsUndo = true;
+    this.#takeFirstBase();
+  }
+
+  /**
+   * Members that have restarted hold
+   * what the text has kept of the object, and the others hold more. So all load it from its text. An object that equals the
+   * initial one is made anew instead, which loses nothing.
+   */
+  #takeFirstBase(): void {
+    if (!this.save()) return;
+    const text = readPieces(this.#parts.state, PIECES);
+    const before = this.state;
+    try {
+      const initial = this.#rules.initial();
+      const isInitial = this.#textOf(initial, false).text === text;
+      const state = isInitial ? initial : this.#load(readText(text));
+      const exact = this.#textOf(state, true).text;
+      if (exact === undefined) return;
+      // `initial` may return the same object each time, which the state must not share.
+      this.state = inPlaceOf(before, this.#load(readText(exact)), this.#rules);
+      this.#rebase(exact);
+      delete this.#head.awaitsUndo;
+      this.#isChanged = true;
+    } catch (error) {
+      this.#warnOfLoad(error);
+    }
+  }
+
+  apply(
+    { command, key }: PlainCommand,
+    { from, index, payload, epoch }: OrderedMessage,
+    isOwn: boolean,
+  ): Applied {
     const { name, keys, platform, warn } = this.#parts;
     // The command is encoded first, because the rules may modify it.
     const input = sortedJson(command);
     const slot = key === undefined ? undefined : keys.slotOf(keyDigest(platform, key));
     const digest =
       key === undefined ? '' : platform.hexDigest(releasedJson(command, input)).slice(0, ID_DIGITS);
-    const known = slot === undefined ? undefined : keys.get(context.from, slot);
+    const known = slot === undefined ? undefined : keys.get(from, slot);
     if (known !== undefined) {
       const repetition = repetitionOf(known, digest, input, isOwn);
-      return repetition.accepted ? { ...repetition, output: sortedText(known.output) } : repetition;
+      return repetition.accepted ? { ...repetition, output: sortedText(repetition.output) } : repetition;
     }
     this.#isChanged = true;
-    const called = this.#call(command, context);
+    const { undo } = this.#head;
+    const called = this.#call(command, { from, index });
     const { accepted } = called;
     const text = accepted
       ? resultText(name, called.value, called.isPromise ? () => undefined : warn)
       : REFUSED.exception;
-    let work = COMMAND_WORK + CHANGE_WORK + input.length;
+    // The message stays in memory until the next seal, with whatever else its sender has put into it.
+    let work = COMMAND_WORK + CHANGE_WORK + (undo === undefined ? input.length : payload.length);
+    if (undo !== undefined && !accepted) work += this.#undo(undo);
+    else if (undo !== undefined) {
+      this.#redo.push({ from, index, message: platform.textOf(payload) ?? '' });
+      undo.redo += COMMAND_WORK + payload.length;
+    }
+    // Nothing shows whether an accepted command has changed the object.
+    const life = quirksOf(epoch.orderVersion ?? 1).forgetsKeys
+      ? 'forgetful'
+      : accepted || undo === undefined
+        ? 'lasting'
+        : 'passing';
     if (key !== undefined && slot !== undefined)
-      work += keys.add(context.from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX);
+      work += keys.add(from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX, life);
     const mayBeLocal = !accepted && isStackOverflow(called.value);
     const applied = {
       input,
@@ -126,7 +196,7 @@ export class PlainObject {
   save(): boolean {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, state, warn } = this.#parts;
-    const saved = stateText(name, this.#rules, this.state, warn);
+    const saved = stateText(name, this.#rules, this.state, warn, this.#head.undo !== undefined);
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;
@@ -142,6 +212,70 @@ export class PlainObject {
       if (piece !== state.get(key)) state.set(key, piece);
       else if (piece === undefined) return true;
     }
+  }
+
+  /** Saves the object for a seal, as `save` does, and makes that text the base. */
+  seal(): boolean {
+    if (this.#head.awaitsUndo === true) this.#takeFirstBase();
+    if (!this.save()) return false;
+    const { undo } = this.#head;
+    if (undo !== undefined && undo.redo > 0) this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES));
+    return true;
+  }
+
+  /** Restores the object as it was before the command that has just thrown. Returns the work. @throws QuorumcastError ERR_USAGE */
+  #undo({ base, redo }: UndoCost): number {
+    try {
+      this.state = inPlaceOf(this.state, this.#load(readText(this.#base)), this.#rules);
+      for (const { message, from, index } of this.#redo)
+        silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
+    } catch (cause) {
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        `the state machine "${this.#parts.name}" cannot undo a command: its rules now throw where they have succeeded: ${textOf(cause)}`,
+        {
+          hint: '`apply`, `save` and `load` must depend on their arguments alone: fix them, and start again',
+          cause,
+        },
+      );
+    }
+    if (redo < base) return base + redo;
+    // A new base now costs less than applying these commands at every further throw.
+    const saved = this.#textOf(this.state, true);
+    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text);
+    return base + redo + saved.length;
+  }
+
+  /** A base that `load` refuses would let the next throw stop every member. */
+  #rebaseIfLoadable(text: string): void {
+    try {
+      this.#rules.load?.(readText(text));
+      this.#rebase(text);
+    } catch (error) {
+      this.#warnOfLoad(error);
+    }
+  }
+
+  #rebase(text: string): void {
+    this.#base = text;
+    this.#redo = [];
+    this.#head.undo = { base: text.length, redo: 0 };
+  }
+
+  #load(saved: unknown): unknown {
+    return this.#rules.load === undefined ? saved : this.#rules.load(saved);
+  }
+
+  #textOf(state: unknown, isExact: boolean): SavedText {
+    return stateText(this.#parts.name, this.#rules, state, SILENT, isExact);
+  }
+
+  #warnOfLoad(error: unknown): void {
+    this.#parts.warn('load', {
+      code: 'QUORUMCAST_RULES',
+      message: `the state machine "${this.#parts.name}" cannot load the state that it has saved: ${textOf(error)}`,
+      hint: 'fix `load` or `save` before any member restarts',
+    });
   }
 
   #call(
@@ -160,7 +294,11 @@ export class PlainObject {
         });
       return { accepted: true, value, isPromise };
     } catch (value) {
-      if (isError(value) && ['TypeError', 'ReferenceError'].includes(value.name))
+      if (
+        this.#head.undo === undefined &&
+        isError(value) &&
+        ['TypeError', 'ReferenceError'].includes(value.name)
+      )
         warnOfAccident(name, value, warn);
       return { accepted: false, value };
     }
@@ -177,16 +315,36 @@ export class PlainObject {
           slot,
           rememberedOf(key, command.slice(0, ID_DIGITS), accepted, text),
           KEYS_LENGTH_MAX,
+          'forgetful',
         );
       }
   }
+}
+
+/**
+ * Moves the contents of `next` into `present`, so that a program that holds the state still sees it. Returns `next` where that
+ * is impossible, or where `load` may have made references to it.
+ */
+function inPlaceOf(present: unknown, next: unknown, rules: PlainRules): unknown {
+  if (rules.load !== undefined || !isOpen(present) || !isOpen(next)) return next;
+  if (classOf(present) !== classOf(next)) return next;
+  if (Array.isArray(present)) present.length = 0;
+  const isEmptied = Reflect.ownKeys(present).every(
+    (name) => (name === 'length' && Array.isArray(present)) || Reflect.deleteProperty(present, name),
+  );
+  return isEmptied ? Object.defineProperties(present, Object.getOwnPropertyDescriptors(next)) : next;
+}
+
+function isOpen(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null || !Object.isExtensible(value)) return false;
+  return ['Object', 'Array'].includes(classOf(value) ?? 'Object');
 }
 
 function warnOfAccident(name: string, error: Error, warn: Warn): void {
   warn('accident', {
     code: 'QUORUMCAST_RULES',
     message: `\`apply\` of the state machine "${name}" threw a ${error.name}, and what it had changed by then stays changed`,
-    hint: 'check a command before you change anything, or use `transact`, where an exception leaves no trace',
+    hint: 'adopt version 8 of the order, under which an exception leaves no trace: `quorumcast cluster propose --ordered`',
   });
 }
 

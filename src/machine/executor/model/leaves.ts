@@ -17,6 +17,8 @@ export interface Verdict {
   /** What an accepted call has emitted, if anything. */
   readonly events?: readonly Emitted[] | undefined;
   readonly repeated?: boolean;
+  /** Set in the repetition of an accepted command whose result is no longer kept. */
+  readonly resultGone?: true;
   /**
    * True if the determinism guard or a stack overflow contributed to this refusal, so that other members may have
    * another result. This flag is not part of the entry.
@@ -64,7 +66,9 @@ export class LeafWriter {
     this.#number(index, 4);
     this.#number(position, 2);
     this.#number(
-      (verdict.accepted ? OUTCOME_STATUS.accepted : 0) | (verdict.repeated ? OUTCOME_STATUS.repeated : 0),
+      (verdict.accepted ? OUTCOME_STATUS.accepted : 0) |
+        (verdict.repeated ? OUTCOME_STATUS.repeated : 0) |
+        (verdict.resultGone ? OUTCOME_STATUS.resultGone : 0),
       1,
     );
     const texts = [

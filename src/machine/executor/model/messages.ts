@@ -35,6 +35,8 @@ export type Control =
       readonly fingerprint: string;
       readonly force: boolean;
     }
+  /** The sender will not repeat the command with this idempotency key. `key` is the key's digest. */
+  | { readonly kind: 'release'; readonly key: string }
   /** A message between replicas, which the machine only passes on. */
   | { readonly kind: 'note'; readonly text: string };
 
@@ -108,6 +110,7 @@ const KINDS = {
   rest: 9,
   renew: 14,
   resume: 15,
+  release: 16,
 } as const;
 /** A part of a rules file must fit into a value of the state, in base64. */
 const RULES_PART_BYTES_MAX = 32_768;
@@ -145,6 +148,7 @@ export class BinaryMessages {
   encode(message: Control): Uint8Array {
     const writer = new ByteWriter().raw(this.#head).u8(KINDS[message.kind]);
     if (message.kind === 'sync') writer.raw(bytesOfId(message.id));
+    else if (message.kind === 'release') writer.raw(bytesOfId(message.key));
     else if (message.kind === 'ask') writer.u8(message.seal);
     else if (message.kind === 'renew') writer.u8(message.renewal);
     else if (message.kind === 'tick' || message.kind === 'rest') writer.u64(message.ms);
@@ -226,6 +230,8 @@ export class BinaryMessages {
       }
       case KINDS.sync:
         return { kind: 'sync', id: id() };
+      case KINDS.release:
+        return { kind: 'release', key: id() };
       case KINDS.ask:
         return controlOf({ kind: 'ask', seal: reader.u8() });
       case KINDS.renew: {

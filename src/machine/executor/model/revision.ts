@@ -190,6 +190,16 @@ export const REVISION_VOTE = '5e715105e715105e715105e715100002';
 export const SKIPS_LEFTOVER_MARK = '// quorumcast: a migration that has run is skipped (revision 4)';
 
 /**
+ * The revisions that a rules file names in comments of that form. A later revision must come with such a comment or with a
+ * version of the order, so that a replay which does not know it can refuse.
+ */
+export function markedRevisions(file: string): number[] {
+  return [...file.matchAll(/^\/\/ quorumcast: .{0,200} \(revision (\d{1,9})\)$/gm)].map(([, number]) =>
+    Number(number),
+  );
+}
+
+/**
  * A `ready` with this fingerprint says that fewer than 2f+1 members run the machine, so that commands should not wait for
  * that many clock reports. Until f+1 members have sent it, it is stored like any other `ready`, as earlier releases do.
  */

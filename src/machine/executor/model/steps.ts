@@ -9,8 +9,8 @@ export interface EpochMembers {
   readonly names: readonly string[];
   readonly f: number;
   /**
-   * The version of the ordering protocol, which decides the machine revision under which new rules run, and the budget
-   * for the ids of client commands.
+   * The version of the ordering protocol, which decides the machine revision under which new rules run, the budget
+   * for the ids of client commands, how long idempotency keys last, and whether a plain object undoes a throw.
    */
   readonly orderVersion?: number | undefined;
   /** The name (origin) of the cluster's transparency log; undefined if the cluster has none. */
@@ -30,7 +30,13 @@ export interface OrderedMessage {
 
 /** The outcome of a command, as reported to the member that submitted it. */
 export type Outcome =
-  | { readonly accepted: true; readonly result: unknown; readonly events?: CommittedEvents }
+  | {
+      readonly accepted: true;
+      readonly result: unknown;
+      readonly events?: CommittedEvents;
+      /** Set if the command was applied earlier, and its result is no longer kept. `result` then means nothing. */
+      readonly resultGone?: true;
+    }
   | {
       readonly accepted: false;
       readonly code: string;

@@ -1,6 +1,7 @@
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { reasonOf } from '../../../base/reason.ts';
-import { writeFlat } from '../json/flat-json.ts';
+import { writeExact } from '../json/exact-rows.ts';
+import { readText, writeFlat } from '../json/flat-json.ts';
 import { isJsonWithin } from '../json/json-limits.ts';
 import {
   classOf,
@@ -37,6 +38,8 @@ const NEEDS_FLAT: readonly LossKind[] = [
   'undefined-item',
   'deep',
 ];
+/** The kinds of values that only `writeExact` keeps. */
+const NEEDS_EXACT: readonly LossKind[] = ['shared', 'undefined-field', 'minus-zero', 'no-prototype'];
 /** A command that contains one of these kinds of values is rejected, because it would lose data when sent as JSON. */
 const VANISHING: readonly LossKind[] = ['cycle', 'deep', 'collection', 'opaque', 'non-finite'];
 const SAVE_HINT = 'or convert it in `save` and `load`';
@@ -46,8 +49,14 @@ export type SavedText =
   | { readonly text: string; readonly length: number }
   | { readonly text?: undefined; readonly length: number; readonly error: QuorumcastError };
 
-/** Encodes the state, and warns about the parts that JSON would change. */
-export function stateText(name: string, rules: PlainRules, state: unknown, warn: Warn): SavedText {
+/** Encodes the state, and warns about the parts that the text would change. With `isExact` it uses `writeExact` where needed. */
+export function stateText(
+  name: string,
+  rules: PlainRules,
+  state: unknown,
+  warn: Warn,
+  isExact: boolean,
+): SavedText {
   const unsavable = (length: number, why: string, hint: string, cause?: unknown): SavedText => ({
     length: Math.min(length, PLAIN_LENGTH_MAX),
     error: new QuorumcastError('ERR_USAGE', `the state machine "${name}" cannot save its state: ${why}`, {
@@ -62,16 +71,28 @@ export function stateText(name: string, rules: PlainRules, state: unknown, warn:
     const found = inspect(saved, rules.save ? 'save(state)' : 'state', STATE_DEPTH_MAX, PLAIN_LENGTH_MAX);
     if (found.length > PLAIN_LENGTH_MAX) return tooLarge();
     const isJson = lossOf(found, [...UNWRITABLE, ...NEEDS_FLAT]) === undefined;
-    const json = isJson ? (JSON.stringify(saved) ?? '') : revivedJson(rules, state, saved, found);
+    const needsExact = isExact && (found.hasLocked || lossOf(found, NEEDS_EXACT) !== undefined);
+    const exact = needsExact && lossOf(found, UNWRITABLE) === undefined ? writeExact(saved) : undefined;
+    const json =
+      exact !== undefined && (isJson || restores(rules, state, exact))
+        ? undefined
+        : isJson
+          ? (JSON.stringify(saved) ?? '')
+          : revivedJson(rules, state, saved, found);
     const fatal = json === undefined ? lossOf(found, UNWRITABLE) : undefined;
     if (fatal !== undefined)
       return unsavable(found.length, `${fatal.path} ${fatal.what}`, `${fatal.wayOut}; ${SAVE_HINT}`);
     for (const [kind, loss] of found.losses) {
       const isRevived = json !== undefined && (NEEDS_FLAT.includes(kind) || UNWRITABLE.includes(kind));
-      if (!isRevived && !(rules.load !== undefined && (kind === 'no-prototype' || kind === 'data-class')))
+      const isKept = isExact && json === undefined && NEEDS_EXACT.includes(kind);
+      if (
+        !isRevived &&
+        !isKept &&
+        !(rules.load !== undefined && (kind === 'no-prototype' || kind === 'data-class'))
+      )
         warn(`state ${kind}`, lossWarning(name, loss, `${loss.wayOut}; ${SAVE_HINT}`));
     }
-    const text = json ?? writeFlat(saved);
+    const text = json ?? exact ?? (isExact ? writeExact(saved) : writeFlat(saved));
     if (text.length > PLAIN_LENGTH_MAX) return tooLarge();
     if (text.length > PLAIN_LENGTH_WARNING) warn('size', sizeWarning(name, text.length));
     return { text, length: text.length };
@@ -98,9 +119,18 @@ function revivedJson(
   if (rules.load === undefined || lossOf(found, ['cycle', 'deep']) !== undefined) return undefined;
   try {
     const json = JSON.stringify(saved);
-    return isAlike(state, rules.load(JSON.parse(json))) ? json : undefined;
+    return restores(rules, state, json) ? json : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** Whether the rules have a `load` that restores the state from this text. */
+function restores(rules: PlainRules, state: unknown, text: string): boolean {
+  try {
+    return rules.load !== undefined && isAlike(state, rules.load(readText(text)));
+  } catch {
+    return false;
   }
 }
 

@@ -3,6 +3,14 @@ import { ownKey } from './own-keys.ts';
 /** The state key under which the `Head` is stored. */
 export const HEAD = ownKey('head');
 
+/** The cost of undoing a throw, in the unit of work. */
+export interface UndoCost {
+  /** The length of the text from which the object is loaded again. */
+  base: number;
+  /** The work of the commands that are then applied again. */
+  redo: number;
+}
+
 /**
  * The machine's own metadata, stored as JSON. The state root covers the head, so a state fetched from a peer is
  * complete. For the same reason, the field names and the order in which fields are first assigned must not change.
@@ -41,4 +49,8 @@ export interface Head {
    * the next one.
    */
   cost: number;
+  /** Present once a plain object undoes throws: what the next undoing costs. See `PlainObject`. */
+  undo?: UndoCost;
+  /** Set while the order demands that, and the object cannot be saved. */
+  awaitsUndo?: true;
 }

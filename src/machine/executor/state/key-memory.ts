@@ -1,22 +1,28 @@
 import { decodeKey } from '../../../proof/trie/key.ts';
 import { ID_DIGITS } from '../model/messages.ts';
 import type { MachinePlatform } from '../model/platform.ts';
+import { KeptKeys, type KeyUse } from './kept-keys.ts';
 import { deletePieces, ownKey, PIECE_LENGTH, readPieces } from './own-keys.ts';
 import type { PendingState } from './pending.ts';
 
 /** The remembered outcome of a command that had an idempotency key. */
-export interface Remembered {
-  /** The first 32 hexadecimal digits of the SHA-256 of the command's JSON. */
-  readonly command: string;
-  readonly accepted: boolean;
-  /** The JSON of the result, or the code of the refusal. */
+export interface Remembered extends KeyUse {
   readonly output: string;
   /** The length that this entry counts towards its member's limit. */
   readonly length: number;
 }
 
-/** Number of keys that are remembered for each member. */
+/** Number of keys in each member's window. */
 export const KEYS_MAX = 10_000;
+
+/**
+ * How long a key lasts. `forgetful`: it stays in the window only, under an order that forgets keys. `passing`: it stays in
+ * the window only, since its command had no effect. `lasting`: it is also kept for good.
+ */
+export type KeyLife = 'forgetful' | 'passing' | 'lasting';
+
+/** The signs of a refused and of an accepted command in a line. Under an order that forgets keys they are `OLD_SIGNS`. */
+const [SIGNS, OLD_SIGNS] = ['!=', '-+'];
 
 /**
  * Returns the digest that represents an idempotency key in messages. The key is hashed as JSON, which distinguishes
@@ -27,7 +33,7 @@ export function keyDigest(platform: MachinePlatform, key: string): string {
 }
 
 /**
- * The idempotency keys of one member, oldest first. The state stores them as lines of an append-only text, of which
+ * The window of one member: its latest idempotency keys, oldest first. The state stores them as lines of an append-only text, of which
  * only a window is kept. A seal therefore writes the last few pieces of that text instead of a value for each key.
  */
 class MemberKeys {
@@ -61,28 +67,28 @@ class MemberKeys {
 
   get(key: string): Remembered | undefined {
     const line = this.#lines.get(key);
-    if (line === undefined) return undefined;
-    const at = line.indexOf(' ');
-    return {
-      command: line.slice(ID_DIGITS, 2 * ID_DIGITS),
-      length: lengthIn(line),
-      accepted: line[at + 1] === '+',
-      output: line.slice(at + 2),
-    };
+    return line === undefined ? undefined : rememberedIn(line);
   }
 
   /**
-   * Remembers a key with its outcome, and evicts the oldest keys beyond the limits. Returns the length of the stored
-   * line.
+   * Remembers a key with its outcome, and evicts the oldest keys beyond the limits. Returns the work. With `kept`, evicted
+   * keys that date from an order that forgets keys move there, since their lines do not tell whether they had an effect.
    */
-  add(key: string, { command, length, accepted, output }: Remembered, lengthMax: number): number {
+  add(key: string, remembered: Remembered, lengthMax: number, kept: KeptKeys | undefined): number {
+    const { command, length, accepted, output } = remembered;
+    const sign = (kept === undefined ? OLD_SIGNS : SIGNS)[Number(accepted)];
     // `join` makes a copy. A substring would keep its whole source string in memory.
-    const line = [key, command, length, accepted ? ' +' : ' -', output].join('');
+    const line = [key, command, length, ' ', sign, output].join('');
     this.#lines.set(key, line);
     this.#length += length;
     this.#append(line);
-    while (this.#lines.size > 1 && (this.#lines.size > KEYS_MAX || this.#length > lengthMax)) this.#forget();
-    return line.length;
+    let work = line.length;
+    while (this.#lines.size > 1 && (this.#lines.size > KEYS_MAX || this.#length > lengthMax)) {
+      const evicted = this.#evict();
+      if (kept !== undefined && OLD_SIGNS.includes(signIn(evicted)))
+        work += kept.add(this.#name, evicted.slice(0, ID_DIGITS), rememberedIn(evicted));
+    }
+    return work;
   }
 
   save(): void {
@@ -111,13 +117,14 @@ class MemberKeys {
       this.#write(this.#end - this.#tail.length, this.#tail.slice(0, PIECE_LENGTH));
   }
 
-  #forget(): void {
+  #evict(): string {
     const [key, line] = this.#oldest.next().value as [string, string];
     this.#lines.delete(key);
     this.#length -= lengthIn(line);
     const first = this.#start - (this.#start % PIECE_LENGTH);
     this.#start += line.length + 1;
     for (let at = first; at + PIECE_LENGTH <= this.#start; at += PIECE_LENGTH) this.#write(at, undefined);
+    return line;
   }
 
   #write(offset: number, piece: string | undefined): void {
@@ -130,9 +137,23 @@ function lengthIn(line: string): number {
   return Number(line.slice(2 * ID_DIGITS, line.indexOf(' ')));
 }
 
+function signIn(line: string): string {
+  return line.charAt(line.indexOf(' ') + 1);
+}
+
+function rememberedIn(line: string): Remembered {
+  const sign = signIn(line);
+  return {
+    command: line.slice(ID_DIGITS, 2 * ID_DIGITS),
+    length: lengthIn(line),
+    accepted: sign === SIGNS[1] || sign === OLD_SIGNS[1],
+    output: line.slice(line.indexOf(' ') + 2),
+  };
+}
+
 /**
- * Remembers the idempotency keys of all members with their outcomes, in memory and in the state. Each member has its
- * own keys and its own limits.
+ * Remembers the idempotency keys of all members with their outcomes. Each member has its own keys, and a window with the
+ * whole outcomes of its latest ones. Those of commands with an effect are in `KeptKeys` too.
  *
  * For a command with a key, call `slotOf` and `get`, and `add` after the command has run. Call `save` before the state
  * is frozen.
@@ -141,10 +162,12 @@ export class KeyMemory {
   readonly #state: PendingState;
   readonly #platform: MachinePlatform;
   readonly #members = new Map<string, MemberKeys>();
+  readonly #kept: KeptKeys;
 
   constructor(state: PendingState, platform: MachinePlatform) {
     this.#state = state;
     this.#platform = platform;
+    this.#kept = new KeptKeys(state);
     for (const [key, span] of state.range({ prefix: ownKey('keys-span') })) {
       const name = String(decodeKey(key)[1]);
       this.#members.set(name, new MemberKeys(state, name, JSON.parse(span)));
@@ -159,21 +182,27 @@ export class KeyMemory {
     return this.#platform.hexDigest(digest).slice(0, ID_DIGITS);
   }
 
-  get(member: string, slot: string): Remembered | undefined {
-    return this.#members.get(member)?.get(slot);
+  get(member: string, slot: string): KeyUse | undefined {
+    return this.#members.get(member)?.get(slot) ?? this.#kept.get(member, slot);
   }
 
   /**
-   * Remembers a key, and forgets the oldest ones beyond the limits, but never the new one. Returns the work that this
+   * Remembers a key, and evicts the oldest ones beyond the window's limits, but never the new one. Returns the work that this
    * adds to the next seal.
    */
-  add(member: string, slot: string, remembered: Remembered, lengthMax: number): number {
+  add(member: string, slot: string, remembered: Remembered, lengthMax: number, life: KeyLife): number {
     let keys = this.#members.get(member);
     if (keys === undefined) {
       keys = new MemberKeys(this.#state, member);
       this.#members.set(member, keys);
     }
-    return keys.add(slot, remembered, lengthMax);
+    const work = keys.add(slot, remembered, lengthMax, life === 'forgetful' ? undefined : this.#kept);
+    return life === 'lasting' ? work + this.#kept.add(member, slot, remembered) : work;
+  }
+
+  /** Lets a key pass with the window. Returns the work that this adds to the next seal. */
+  release(member: string, slot: string): number {
+    return this.#kept.delete(member, slot);
   }
 
   /** Writes the buffered keys to the pending state. */

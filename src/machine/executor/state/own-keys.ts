@@ -42,7 +42,8 @@ export function describeKey(key: ByteString): string {
   if (!key.startsWith(MACHINE_SPACE)) return JSON.stringify(parts);
   const [kind, which] = parts;
   if (kind === 'object') return `piece ${which} of the plain object`;
-  if (kind === 'keys' || kind === 'keys-span') return `the idempotency keys of ${which}`;
+  if (kind === 'keys' || kind === 'keys-span' || kind === 'kept-keys')
+    return `the idempotency keys of ${which}`;
   if (kind === 'events')
     return parts[2] === undefined ? 'the head of a topic' : `event ${parts[2]} of a topic`;
   if (kind === 'client-ids') return 'the ids of the commands of clients';

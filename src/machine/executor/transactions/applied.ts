@@ -8,7 +8,8 @@ import { REFUSED } from '../model/refusal.ts';
 import type { Revision } from '../model/revision.ts';
 import type { Outcome, QueryOutput } from '../model/steps.ts';
 import type { Warn } from '../rules/plain-values.ts';
-import type { KeyMemory, Remembered } from '../state/key-memory.ts';
+import type { KeyUse } from '../state/kept-keys.ts';
+import type { KeyMemory } from '../state/key-memory.ts';
 import type { PendingState } from '../state/pending.ts';
 
 /** The services that a `Machine` shares with its components, such as `Transactor`, `Deployer` and `AgreedTime`. */
@@ -54,12 +55,17 @@ export function refused(input: string, code: string, error: (() => unknown) | fa
 }
 
 /** Builds the result for a command whose idempotency key was seen before. `digest` is the digest of the new command. */
-export function repetitionOf(known: Remembered, digest: string, input: string, isOwn: boolean): Applied {
+export function repetitionOf(known: KeyUse, digest: string, input: string, isOwn: boolean): Applied {
   if (known.command !== digest) return refused(input, REFUSED.conflict, isOwn && conflict);
   const { accepted, output } = known;
+  const work = COMMAND_WORK + input.length;
+  if (output === undefined) {
+    const outcome = isOwn ? ({ accepted: true, result: undefined, resultGone: true } as const) : undefined;
+    return { input, accepted, output: '', writes: '', repeated: true, resultGone: true, work, outcome };
+  }
   if (!accepted) return { ...refused(input, output, isOwn && refusedBefore), repeated: true };
   const outcome = isOwn ? { accepted, result: readText(output) } : undefined;
-  return { input, accepted, output, writes: '', repeated: true, work: COMMAND_WORK + input.length, outcome };
+  return { input, accepted, output, writes: '', repeated: true, work, outcome };
 }
 
 /**

@@ -5,7 +5,7 @@ import { isRefusal, NoTimeRefusal, REFUSED, Refusal, textOf } from '../model/ref
 import { type Applied, COMMAND_WORK, type Parts, refused, releasedJson, repetitionOf } from './applied.ts';
 import type { Executor } from './executor.ts';
 
-/** A member's oldest idempotency keys are forgotten once their results exceed this total length. */
+/** A member's oldest idempotency keys leave its window once their results exceed this total length. */
 const KEYS_LENGTH_MAX = 4_194_304;
 
 /**
@@ -28,9 +28,17 @@ export class Transactor {
 
   /**
    * Applies one command. `isCurrent` is true if the command was submitted for the version of the rules that is in
-   * force. A command that is refused without calling the rules does not consume its idempotency key.
+   * force. A command that is refused without calling the rules does not consume its idempotency key. `forgetsKeys`
+   * is that quirk of the order.
    */
-  apply(listed: ListedCommand, call: Call, now: number, isCurrent: boolean, isOwn: boolean): Applied {
+  apply(
+    listed: ListedCommand,
+    call: Call,
+    now: number,
+    isCurrent: boolean,
+    isOwn: boolean,
+    forgetsKeys = false,
+  ): Applied {
     const { json, command, key } = listed;
     const { name, keys, platform } = this.#parts;
     const { tickMs } = this.executor.settings;
@@ -65,6 +73,11 @@ export class Transactor {
         slot,
         { command: digest, accepted, output, length: output.length },
         KEYS_LENGTH_MAX,
+        forgetsKeys
+          ? 'forgetful'
+          : accepted && (writes !== '' || events !== undefined)
+            ? 'lasting'
+            : 'passing',
       );
     const mayBeLocal = done.mayBeLocal === true;
     if (!isOwn)

@@ -8,7 +8,7 @@ import { drain, resume } from './drain.ts';
 import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
 import { FEEDS } from './feeds.ts';
-import { dryRun, earlierOutcome, submit, submitMany } from './machine-commands.ts';
+import { dryRun, earlierOutcome, releaseKey, submit, submitMany } from './machine-commands.ts';
 import { MACHINE_EVENTS } from './machine-events.ts';
 import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
@@ -54,6 +54,7 @@ export const ROUTES: readonly Route[] = [
   submitMany,
   dryRun,
   earlierOutcome,
+  releaseKey,
   ...MACHINE_READS,
   ...MACHINE_EVENTS,
   ...BACKUP_READS,

@@ -42,7 +42,7 @@ export const broadcast = route({
     },
     header: {
       'Idempotency-Key': headerText(
-        'the same key with the same bytes broadcasts once while the member remembers it, also across restarts; UTF-8',
+        'the same key with the same bytes broadcasts once, also across restarts; UTF-8',
         256,
         'order-17',
       ),
@@ -200,7 +200,7 @@ export const usedKey = route({
     if (used !== undefined) return respond('UsedKey', { ...used, senderName: node.name });
     throw new HttpProblem(404, `the idempotency key "${key.slice(0, 64)}" was not used by this node`, {
       code: 'ERR_NOT_FOUND',
-      hint: 'or so long ago that the key was dropped: see docs/reference/storage.md',
+      hint: 'a key is known only at the member that it was given to, and is lost with its disk',
     });
   },
 });

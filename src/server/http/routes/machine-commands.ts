@@ -1,11 +1,12 @@
 import * as v from 'valibot';
-import type { AnyMachine } from '../../../cluster/replicate.ts';
+import { TEMPORARY_KEY_PREFIX } from '../../../base/temporary-key.ts';
+import { type AnyMachine, releaseKeyOf } from '../../../cluster/replicate.ts';
 import { PLAIN_DEPTH_MAX } from '../../../machine/executor/model/messages.ts';
 import { parseJson, readJson } from '../body.ts';
 import { flag, headerText, text } from '../fields.ts';
 import { MACHINE, machineOf, problemOfRules, refusal, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
-import { type HttpConnection, jsonResponse, route } from '../route.ts';
+import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { SCHEMAS } from '../schemas.ts';
 import { boundedJson, respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
 import { CLIENT, READING, reading } from './machines.ts';
@@ -31,7 +32,7 @@ export const submit = route({
     query: WAITING,
     header: {
       'Idempotency-Key': headerText(
-        'the same key with the same command is applied once while the machine remembers it; UTF-8',
+        'the same key with the same command is applied once; UTF-8',
         256,
         'order-17',
       ),
@@ -135,9 +136,33 @@ export const earlierOutcome = route({
       if (found !== undefined) return respondText(call, boundedJson({ machine: machine.name, ...found }));
       throw new HttpProblem(404, 'this member knows no outcome with this id', {
         code: 'ERR_NOT_FOUND',
-        hint: 'the command may still be pending, or be too old; an idempotency key is known only at the member that it was given to',
+        hint: 'the command may still be pending, or be old and have changed nothing; an idempotency key is known only at the member that it was given to',
       });
     }),
+});
+
+export const releaseKey = route({
+  method: 'DELETE',
+  path: '/v1/machines/{machine}/outcome',
+  operationId: 'releaseKey',
+  summary: 'Gives up a temporary idempotency key, whose command will never be repeated',
+  description: 'The key then takes no room for good, and counts as unused once it is old.',
+  parameters: {
+    path: { machine: MACHINE },
+    query: {
+      id: text(
+        `a key of this member that begins with \`${TEMPORARY_KEY_PREFIX}\``,
+        256,
+        `${TEMPORARY_KEY_PREFIX}17`,
+      ),
+    },
+  },
+  answers: { 200: jsonResponse('KeyReleased', 'The request is durable at this member') },
+  problems: [404, 429],
+  handle: async ({ api, path, query: { id } }) => {
+    await releaseKeyOf(machineOf(api, path.machine), id);
+    return respond('KeyReleased', { id });
+  },
 });
 
 interface Submitted {

@@ -70,8 +70,8 @@ export interface QuorumOptions extends GivenPlan {
   readonly seed: number;
   /** The timeout, in virtual time, after which an expected event counts as missing. Default: two minutes. */
   readonly patienceMs?: number;
-  /** See `Traffic.keysKept`. */
-  readonly keysKept?: number;
+  /** See `Traffic.repeatsOldCalls`. */
+  readonly repeatsOldCalls?: boolean;
   /** Receives every line that a member logs. */
   readonly log?: (line: string) => void;
 }
@@ -124,7 +124,7 @@ class QuorumRun {
   #names = 0;
   #commands = 0;
 
-  constructor({ seed, log, patienceMs = PATIENCE_MS, keysKept, ...given }: QuorumOptions) {
+  constructor({ seed, log, patienceMs = PATIENCE_MS, repeatsOldCalls = false, ...given }: QuorumOptions) {
     const cluster = new VirtualCluster({ seed, stepMs: STEP_MS, dialMs: LOOK_MS, bend: this.#bend });
     const plan = quorumPlan(seed, given);
     this.#plan = plan;
@@ -133,7 +133,7 @@ class QuorumRun {
     this.#world = { prng: cluster.prng, cluster, auditor: new Auditor(), log };
     this.#liars = new Liars(this.#world);
     this.#traffic = new Traffic(this.#world, plan.hasShortLogs);
-    this.#traffic.keysKept = keysKept;
+    this.#traffic.repeatsOldCalls = repeatsOldCalls;
     cluster.network.bendVisit = (answer, from) =>
       this.#liars.has(from) ? this.#liars.bendVisit(answer) : answer;
     const founders = Array.from({ length: plan.n }, (_, at) => this.#newMember(at >= plan.n - plan.liars));

@@ -17,10 +17,6 @@ const KEY = /^load \d+/;
 interface Sent {
   readonly key: string;
   readonly text: string;
-  /** How many keys its member had used before. */
-  readonly uses: number;
-  /** Whether it was repeated after its key may have been forgotten, so that it may be ordered again. */
-  isStale?: boolean;
   /** The message's number and the sender's epoch, once a call has succeeded. */
   accepted?: { readonly seq: number; readonly epoch: number };
 }
@@ -52,10 +48,8 @@ export class Traffic {
   mayHaveGaps: boolean;
   /** Whether `deliveries()` must follow the total order, as it does in all epochs with `changes: 'quorum'`. */
   deliversInOrder = true;
-  /** How many idempotency keys a member is sure to remember. If this is set, members repeat calls of any age, also with short logs. */
-  keysKept: number | undefined;
-  /** By member: its calls that may have added a key to those that it remembers. */
-  readonly #uses = new Map<QuorumMember, number>();
+  /** Whether members repeat calls of any age, also with short logs. */
+  repeatsOldCalls = false;
   readonly #world: World;
   readonly #hasShortLogs: boolean;
   readonly #sessions = new WeakMap<ClusterNode, Session>();
@@ -97,12 +91,10 @@ export class Traffic {
     const session = this.#sessionOf(node);
     if (session.calls >= CALLS_MAX) return;
     const all = this.#sent.get(member) ?? [];
-    const uses = this.#uses.get(member) ?? 0;
-    const repeated = this.#toRepeat(member, all, uses);
-    if (repeated === undefined || repeated.isStale === true) this.#uses.set(member, uses + 1);
+    const repeated = this.#toRepeat(all);
     const key = `load ${++this.#count}`;
     const bytes = Math.min(PAYLOAD_BYTES.long, node.current.definition.limits.payloadBytes);
-    const sent = repeated ?? { key, uses, text: isLong ? key.padEnd(bytes) : key };
+    const sent = repeated ?? { key, text: isLong ? key.padEnd(bytes) : key };
     if (repeated === undefined) this.#sent.set(member, [...all, sent]);
     session.calls += 1;
     const { epoch } = node.cluster;
@@ -170,7 +162,7 @@ export class Traffic {
           auditor.report(`handover: epoch ${epoch} ends ${name} at ${seq}, its order at ${last}`);
       }
     for (const [member, sent] of this.#sent) {
-      for (const { key, accepted } of member.lies ? [] : sent.filter(({ isStale }) => !isStale)) {
+      for (const { key, accepted } of member.lies ? [] : sent) {
         const seqs = order.flatMap(([, one]) =>
           one.key === key && one.sender === member.name ? [one.seq] : [],
         );
@@ -198,17 +190,10 @@ export class Traffic {
     }
   }
 
-  #toRepeat(member: QuorumMember, all: readonly Sent[], uses: number): Sent | undefined {
+  #toRepeat(all: readonly Sent[]): Sent | undefined {
     const { prng } = this.#world;
-    // Repeat no call if logs are trimmed early: an idempotency key may be forgotten once its message is trimmed.
-    if (this.keysKept === undefined)
-      return !this.#hasShortLogs && prng.chance(1, 3) ? all.at(-1 - prng.below(4)) : undefined;
-    // The first sender soon uses no new key, so its last ones must outlast their messages and their epoch.
-    if (member === this.#sent.keys().next().value)
-      return all.length > 2 * this.keysKept ? all.at(-1 - prng.below(this.keysKept)) : undefined;
-    const sent = prng.chance(1, 3) ? all.at(-1 - prng.below(prng.pick([4, 4 * this.keysKept]))) : undefined;
-    if (sent !== undefined && uses - sent.uses > this.keysKept) sent.isStale = true;
-    return sent;
+    if ((this.#hasShortLogs && !this.repeatsOldCalls) || !prng.chance(1, 3)) return undefined;
+    return all.at(-1 - prng.below(this.repeatsOldCalls ? prng.pick([4, all.length + 1]) : 4));
   }
 
   #sessionOf(node: ClusterNode): Session {

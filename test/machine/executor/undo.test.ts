@@ -1,0 +1,183 @@
+import { expect, test } from 'vitest';
+import { Prng } from '../../../src/base/prng.ts';
+import { writeExact } from '../../../src/machine/executor/json/exact-rows.ts';
+import { readText } from '../../../src/machine/executor/json/flat-json.ts';
+import { epochOf, Member, Order, thrownBy } from '../../kit/executor.ts';
+import { runs } from '../../kit/runs.ts';
+
+function orderOf(rules: object, orderVersion = 8, count = 2) {
+  const order = new Order(...Array.from({ length: count }, () => new Member(rules)));
+  order.epoch = { ...epochOf(4), orderVersion };
+  return order;
+}
+
+async function expectEqualLogs(order: Order) {
+  const [log, ...others] = await order.seal();
+  for (const other of others) expect(other).toEqual(log);
+}
+
+const BANK = {
+  initial: () => ({ anna: { balance: 100 }, ben: { balance: 0 } }),
+  apply(accounts, { from, to, amount }) {
+    accounts[from].balance -= amount;
+    accounts[to].balance += amount;
+  },
+};
+
+test('a command that throws changes nothing, and earlier ones stay', () => {
+  const order = orderOf(BANK);
+  const { state } = order.machine;
+  order.submit({ from: 'anna', to: 'ben', amount: 10 });
+  expect(order.submit({ from: 'anna', to: 'bne', amount: 30 })).toMatchObject({ accepted: false });
+  order.submit({ from: 'anna', to: 'ben', amount: 1 });
+  expect(order.machine.state).toBe(state);
+  expect([state, order.members[0].warnings]).toEqual([{ anna: { balance: 89 }, ben: { balance: 11 } }, []]);
+  expect(order.members[0].of('leaf')).toHaveLength(3);
+});
+
+test('under version 7 of the order it keeps its changes, as in earlier releases', () => {
+  const order = orderOf(BANK, 7);
+  order.submit({ from: 'anna', to: 'bne', amount: 30 });
+  expect(order.machine.state.anna.balance).toBe(70);
+});
+
+/** Each command changes the object in a way that JSON loses, or returns what shows such a loss. */
+const ODD = {
+  initial: () => ({ a: { n: 0 }, list: [], byName: Object.create(null) }),
+  apply(state, { does, throws }) {
+    const acts = {
+      share: () => Object.assign(state, { b: state.a, map: new Map([[state.a, new Date(5)]]) }),
+      renew: () => Object.assign(state, { a: { n: state.a.n } }),
+      count: () => Reflect.set(state.a, 'n', state.a.n + 1),
+      freeze: () => Object.freeze(state.a),
+      blank: () => Object.assign(state, { blank: undefined, zero: -0 }),
+      hole: () => Object.assign(state.list, { [state.list.length + 1]: 1 }),
+    };
+    acts[does]();
+    if (throws) throw new Error('no');
+    const { a, b, map, list, byName, zero } = state;
+    const keys = [state, list].map((one) => Object.keys(one).join());
+    return [a.n, b?.n, a === b, map?.has(a), keys, 'toString' in byName, Object.is(zero, -0)].join();
+  },
+};
+const ACTS = ['share', 'renew', 'count', 'count', 'freeze', 'blank', 'hole'];
+
+test('neither throws nor restarts change what the accepted commands do', async () => {
+  for (let seed = 1; seed <= Math.max(10, runs(300)); seed += 1) {
+    const prng = new Prng(seed);
+    const order = orderOf(ODD);
+    const model = ODD.initial();
+    for (let step = 0; step < 40; step += 1) {
+      const command = { does: prng.pick(ACTS), throws: prng.chance(1, 4) };
+      const { result } = order.submit(command);
+      if (!command.throws) expect(result, `seed ${seed}, step ${step}`).toBe(ODD.apply(model, command));
+      if (prng.chance(1, 5)) await order.members[0].restart(ODD);
+      if (prng.chance(1, 10)) await order.seal();
+    }
+    await expectEqualLogs(order);
+  }
+});
+
+test('members that differ by a restart before the vote are equal after it', async () => {
+  const order = orderOf(ODD, 7);
+  order.submit({ does: 'freeze' });
+  order.submit({ does: 'blank' }, undefined, 'p1');
+  await order.members[0].restart(ODD);
+  order.epoch = { ...epochOf(4, 1, 2), orderVersion: 8 };
+  order.submit({ does: 'count' });
+  await expectEqualLogs(order);
+});
+
+test('the exact text keeps values as they are', () => {
+  const shared = { n: 1n };
+  const value = [
+    new Map([[shared, new Set([shared, Number.NaN])]]),
+    new Date(5),
+    JSON.parse('{"__proto__":1}'),
+  ];
+  const [map, ...rest] = readText(writeExact(value));
+  const [[key, set]] = map;
+  expect([[map, ...rest], set.has(key)]).toStrictEqual([value, true]);
+  expect(writeExact([shared, shared, -0])).toBe(
+    '^[["Array",0,true,[1]],["Array",0,true,[2],[2],["Number","-0"]],["Object",0,true,"n",["BigInt","1"]]]',
+  );
+});
+
+test('cheap throws against a large object pause their sender until it has paid for them', async () => {
+  const rules = {
+    initial: () => ({ text: 'x'.repeat(1_000_000), count: 0 }),
+    apply(state, throws) {
+      state.count += 1;
+      if (throws) throw new Error('no');
+      return state.count;
+    },
+  };
+  const order = orderOf(rules);
+  for (let at = 0; at < 100; at += 1) order.submit(true);
+  const [member] = order.members;
+  expect([member.of('leaf').length, member.of('put-off').length]).toEqual([9, 91]);
+  order.submit(false, undefined, 'p1');
+  order.send('p0', order.machine.resumeMessage(1 << 20));
+  expect(order.submit(false).result).toBe(2);
+  await expectEqualLogs(order);
+});
+
+test('throws do not apply the same commands again and again', () => {
+  let calls = 0;
+  const rules = {
+    initial: () => ({ count: 0 }),
+    apply(state, throws) {
+      calls += 1;
+      if (throws) throw new Error('no');
+      state.count += 1;
+    },
+  };
+  const order = orderOf(rules, 8, 1);
+  for (let at = 0; at < 1_000; at += 1) order.submit(at % 10 === 9);
+  expect([order.machine.state.count, calls]).toEqual([900, 1_900]);
+});
+
+test('a throw is undone while the object cannot be saved, and with `save` and `load`', async () => {
+  class Counter {
+    count = 0;
+    add() {
+      this.count += 1;
+    }
+  }
+  const rules = {
+    initial: () => new Counter(),
+    save: (counter) => ({ ...counter }),
+    load: (saved) => Object.assign(new Counter(), saved),
+    apply(counter, command) {
+      counter.add();
+      if (command === 'spoil') counter.call = () => 1;
+      if (command === 'throw') throw new Error('no');
+    },
+  };
+  const order = orderOf(rules);
+  for (const command of ['add', 'throw', 'spoil']) order.submit(command);
+  await order.seal();
+  for (const command of ['throw', 'add', 'throw']) order.submit(command);
+  expect(order.machine.unsavable).toBeDefined();
+  expect(order.machine.state).toBeInstanceOf(Counter);
+  expect(order.machine.state.count).toBe(3);
+});
+
+test('rules that throw where they have succeeded stop the machine', () => {
+  let calls = 0;
+  const order = orderOf(
+    {
+      initial: () => ({}),
+      apply() {
+        if (++calls > 1) throw new Error('no more');
+      },
+    },
+    8,
+    1,
+  );
+  order.submit(null);
+  expect(thrownBy(() => order.submit(null))).toMatchObject({
+    code: 'ERR_USAGE',
+    message: expect.stringContaining('cannot undo a command'),
+  });
+});
