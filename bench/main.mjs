@@ -18,6 +18,7 @@ const BENCHMARKS = {
   order: ['bench/order/main.mjs', 'the cost of the total order and of its record'],
   state: ['bench/state/main.mjs', 'transactions by state size, and beside etcd and CometBFT'],
   submit: ['bench/state/submit.mjs', 'commands of a plain-object machine'],
+  keys: ['bench/state/keys.mjs', 'what idempotency keys cost, by their number'],
   clients: ['bench/clients/main.mjs', 'signed commands, proven reads and a flooding client'],
   payments: ['bench/payments/main.mjs', 'signed payments under agreed rules, also beside CometBFT'],
   users: ['bench/users/main.mjs', "a signed-in user's payment, beside a plain key's"],

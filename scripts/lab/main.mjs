@@ -40,6 +40,7 @@ const RUNS = {
   nemesis: ['test/system/nemesis/main.mjs', 'real processes: crashes, network faults and disk faults'],
   membership: ['test/system/nemesis/epochs-main.mjs', 'real processes: members join and leave under load'],
   mixed: ['test/system/nemesis/mixed-main.mjs', 'real processes: a rolling upgrade from an earlier release'],
+  retries: ['test/system/nemesis/retries-main.mjs', 'real processes: old idempotency keys across all losses'],
   flood: ['test/system/nemesis/flood-main.mjs', 'real processes: a member or a stranger floods the others'],
   late: ['test/system/nemesis/late-main.mjs', 'real processes: a member falls behind and catches up'],
 };

@@ -77,7 +77,8 @@ export class Member {
     this.#file = file;
   }
 
-  start(program = PROGRAM) {
+  /** @param {string[]} flags of `quorumcast run` */
+  start(program = PROGRAM, ...flags) {
     const files = [
       '--cluster',
       this.#file,
@@ -87,7 +88,7 @@ export class Member {
       `data-${this.name}`,
     ];
     const log = openSync(join(this.#dir, `${this.name}.log`), 'a');
-    const more = ['--history', '--http', this.http, '--exit-with-parent'];
+    const more = ['--history', '--http', this.http, '--exit-with-parent', ...flags];
     this.#child = spawn(process.execPath, [program, 'run', ...files, ...more], {
       cwd: this.#dir,
       env: withToken(this.#dir),
@@ -123,6 +124,18 @@ export class Member {
     } catch {
       return undefined;
     }
+  }
+
+  /** Posts JSON under an idempotency key. Undefined while it does not answer. @param {string} path @param {unknown} body @param {string} key @returns {Promise<any>} */
+  post(path, body, key) {
+    return fetch(`http://${this.http}${path}`, {
+      method: 'POST',
+      headers: { ...BEARER, 'content-type': 'application/json', 'idempotency-key': key },
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(20_000),
+    })
+      .then(async (response) => ({ ok: response.ok, ...JSON.parse(await response.text()) }))
+      .catch(() => undefined);
   }
 
   /** @returns {Promise<{ epoch: number, next?: object | null } | undefined>} */

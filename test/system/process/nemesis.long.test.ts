@@ -1,5 +1,6 @@
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { jsonLines } from '../../kit/cli.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
@@ -84,4 +85,15 @@ describe('the nemesis', () => {
       expect(stderr).toMatch(/npm run lab -- nemesis \[options\]/);
     },
   );
+});
+
+// test/machine/executor/kept-keys.test.ts and test/cluster/epochs/used-names.long.test.ts run in its place.
+test('no retry pays twice across the vote for order 8, kills, a fetch and a recovery', {
+  skip: !FULL_SIZE,
+}, async () => {
+  const main = fileURLToPath(new URL('../nemesis/retries-main.mjs', import.meta.url));
+  const { stdout } = await promisify(execFile)(process.execPath, [main, '--json']);
+  const verdict = jsonLines(stdout).at(-1);
+  expect(verdict).toMatchObject({ violations: [], payments: 72 });
+  expect(verdict?.['gone']).toBeGreaterThan(0);
 });
