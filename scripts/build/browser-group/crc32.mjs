@@ -1,6 +1,2 @@
-// The log's checksum. Without native code, one loop serves every length.
-
-import { crc32 as continued } from './node.mjs';
-
-export const crc32 = (bytes, from, until) => continued(bytes.subarray(from, until));
-export const crc32On = (crc, more) => continued(more, crc);
+// The log's checksum, without native code.
+export { portableCrc32 as crc32 } from '../../../dist/base/crc32.js';

@@ -1,13 +1,15 @@
 // `#runtime-crypto` where the condition `node` holds: in Node, Deno and Bun. Elsewhere it is `keys/portable-crypto.ts`.
 import { createPrivateKey, createPublicKey, diffieHellman, sign, verify } from 'node:crypto';
 import type { Sign } from '../../base/crypto/digest.ts';
-import { u32At } from '../../proof/trie/byte-string.ts';
 import type { Hashing } from '../../protocol/broadcaster/hashing.ts';
-import { nativeSha256, nativeTextHash } from './sha256.ts';
+import { crc32 } from '../storage/crc32.ts';
+import { nativeProduct } from './galois.ts';
+import { nativeSha256 } from './sha256.ts';
 
 export const HASHING: Hashing = {
   sha256: nativeSha256,
-  checksum: (bytes) => u32At(nativeTextHash(bytes), 0),
+  crc32,
+  product: (...factors) => nativeProduct()(...factors),
 };
 
 /** Ed25519 and X25519, synchronous. Each throws for a key that the runtime refuses. */

@@ -17,7 +17,7 @@ import {
 import { runningHashBytes } from '../../base/crypto/running-hash.ts';
 import type { StoreRecord } from '../../node/log/store.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
-import { crc32, crc32On } from './crc32.ts';
+import { crc32 } from './crc32.ts';
 import { topicValue, valueBytes } from './topics.ts';
 
 /** Bytes before a record's body: sentinel u32, CRC u32, length u32, sequence u64, place u32, kind u8. */
@@ -248,7 +248,7 @@ export function writeHead(
   view.setUint32(at + 20, head.place);
   view.setUint8(at + 24, head.kind);
   const crc = crc32(bytes, at + CHECKED_FROM, at + head.length - rest.length);
-  view.setUint32(at + 4, rest.length === 0 || isProven ? crc : crc32On(crc, rest));
+  view.setUint32(at + 4, rest.length === 0 || isProven ? crc : crc32(rest, 0, rest.length, crc));
 }
 
 const NONE = new Uint8Array(0);

@@ -19,6 +19,7 @@ import type { LossyLink } from './lossy-link.ts';
 import { OpenRequests } from './open-requests.ts';
 import type { RetainedStream } from './retained-stream.ts';
 import type { Settings } from './settings.ts';
+import type { Shards } from './shards.ts';
 
 /** The most instances that a member requests ahead, and the most digests that it sends for one FETCH. */
 export const INSTANCES_AHEAD = 1_024;
@@ -37,6 +38,8 @@ interface Slot {
   /** The entry of `named` that has f+1 witnesses. */
   confirmed: Named | undefined;
   payload: Uint8Array | undefined;
+  /** Set once a peer has answered with a shard. Only `Member` can collect those. */
+  hasShards: boolean;
   /** The peers that were asked for the payload, and the tick of the first request. */
   readonly asked: Set<NodeId>;
   askedTick: number;
@@ -58,6 +61,7 @@ export class Lookahead {
   readonly #settings: Settings;
   readonly #sender: NodeId;
   readonly #stream: RetainedStream;
+  readonly #shards: Shards;
   readonly #sources = new Map<NodeId, Source>();
   readonly #slots = new Map<number, Slot>();
   /** No slot is below this instance. */
@@ -71,7 +75,9 @@ export class Lookahead {
     sender: NodeId,
     stream: RetainedStream,
     links: ReadonlyMap<NodeId, LossyLink>,
+    shards: Shards,
   ) {
+    this.#shards = shards;
     this.#settings = settings;
     this.#sender = sender;
     this.#stream = stream;
@@ -131,8 +137,7 @@ export class Lookahead {
     const slot = this.#slots.get(instance);
     const isWanted = slot?.confirmed !== undefined && slot.payload === undefined && slot.asked.has(from);
     const digest = isWanted ? slot.confirmed?.digest : undefined;
-    if (digest && !bytesEqual(this.#settings.hasher.digest(this.#sender, instance, payload), digest))
-      return 'wrong';
+    if (digest && !this.#shards.isPayload(this.#sender, instance, digest, payload)) return 'wrong';
     this.#source(from).pulls.answered(instance, now);
     if (!isWanted) return undefined;
     this.#payloadBytes += (payload.length - this.#payloadBytes) / 8;
@@ -142,11 +147,20 @@ export class Lookahead {
     return undefined;
   }
 
+  /** Notes a SHARD message. If the sender's shards are bad, no peer has more. */
+  receivedShard(from: NodeId, instance: number, now: number): void {
+    const { pulls } = this.#source(from);
+    const slot = pulls.has(instance) ? this.#slots.get(instance) : undefined;
+    if (slot !== undefined) slot.hasShards = true;
+    pulls.answered(instance, now);
+  }
+
   /** Takes over a PULL of `Member` if the instance's digest is confirmed. Otherwise returns false: the caller sends it. */
   takesOver(to: NodeId, instance: number, now: number): boolean {
     const slot = this.#slot(instance);
-    if (slot.confirmed === undefined) this.#noteRequest(this.#source(to), instance, slot, now);
-    return slot.confirmed !== undefined;
+    const isTaken = slot.confirmed !== undefined && !slot.hasShards;
+    if (!isTaken) this.#noteRequest(this.#source(to), instance, slot, now);
+    return isTaken;
   }
 
   /** The evidence for the lowest undelivered instance, and its payload, once both are here. */
@@ -168,7 +182,7 @@ export class Lookahead {
       if (slot?.confirmed === undefined) return;
       const payload = this.#payloadOf(instance, slot);
       room -= payload?.length ?? this.#payloadBytes;
-      const source = payload === undefined ? this.#choose(sources, instance, slot, now) : undefined;
+      const source = payload || slot.hasShards ? undefined : this.#choose(sources, instance, slot, now);
       if (source === undefined) continue;
       this.#noteRequest(source, instance, slot, now);
       this.#send(source, now, {
@@ -232,6 +246,7 @@ export class Lookahead {
       named: [],
       confirmed: undefined,
       payload: undefined,
+      hasShards: false,
       asked: new Set(),
       askedTick: 0,
     };

@@ -1,11 +1,12 @@
 import type { MemberMessage } from '../../base/codec/message.ts';
 import { type Packet, RESTARTED } from './packet.ts';
+import { NARROW_WINDOW } from './settings.ts';
 
 /** The minimum length of a retransmission round in ticks, because `Member` does not retransmit more often anyway. */
 const ROUND_TICKS = 10;
 /** A stream that stands still at the peer for this many rounds is repeated only once in as many. A liar may have stopped it. */
 const STUCK_ROUNDS = 8;
-/** The peer gets this many bytes of digests and repeated payloads for each tick, and can save up `SAVED_TICKS` of them. */
+/** The peer gets this many bytes of digests and repeated messages for each tick, and can save up `SAVED_TICKS` of them. */
 const ALLOWED_BYTES_PER_TICK = 65_536;
 const SAVED_TICKS = 10;
 /**
@@ -40,25 +41,33 @@ export class LossyLink {
   readonly outbox: MemberMessage[] = [];
   /** The tick to echo: the highest in the peer's packets, or `RESTARTED`. */
   peerTick = 0;
+  /** Whether the peer's last packet has shown that it knows version 2, and with that the wide window and shards. */
+  isCurrent = false;
   /** The highest local tick that the peer has echoed. */
   echoedTick = 0;
   /** The tick of the last request. A STATUS follows in the next tick, whose echo shows whether the answer was lost. */
   requestedTick = Number.NEGATIVE_INFINITY;
-  readonly #window: number;
+  readonly #wideWindow: number;
   readonly #progress: readonly Progress[];
   #heardTick = 0;
   #roundTick = 0;
   /** The tick at which the allowance has paid for all that was charged. */
   #paidTick = Number.NEGATIVE_INFINITY;
 
-  constructor(n: number, window: number) {
+  constructor(n: number, wideWindow: number) {
     this.bases = new Array<number>(n).fill(1);
-    this.#window = window;
+    this.#wideWindow = wideWindow;
     this.#progress = this.bases.map(() => ({ roseTick: 0, stuckRounds: 0, toldBefore: 0 }));
   }
 
+  /** How many instances of each stream the peer accepts. */
+  get window(): number {
+    return this.isCurrent ? this.#wideWindow : NARROW_WINDOW;
+  }
+
   /** A valid packet has arrived at the local tick `now`. */
-  received({ tick, echoedTick }: Packet, now: number): void {
+  received({ tick, echoedTick, isCurrent }: Packet, now: number): void {
+    this.isCurrent = isCurrent;
     this.peerTick = Math.max(this.peerTick, tick);
     this.echoedTick = Math.max(this.echoedTick, Math.min(echoedTick, now));
     this.#heardTick = now;
@@ -79,7 +88,7 @@ export class LossyLink {
     }
   }
 
-  /** Whether the peer may be sent digests or a payload that it was sent before. This bounds what short requests can cause. */
+  /** Whether the peer may be sent digests, or messages that it was sent before. This bounds what short requests can cause. */
   hasAllowance(now: number): boolean {
     return this.#paidTick <= now;
   }
@@ -98,7 +107,7 @@ export class LossyLink {
     this.#roundTick = now;
     const last = this.#progress.map((progress, sender) => {
       const [base, { toldBefore }] = [this.bases[sender] ?? 1, progress];
-      progress.toldBefore = Math.min(spoken[sender] ?? 0, base + this.#window - 1);
+      progress.toldBefore = Math.min(spoken[sender] ?? 0, base + this.window - 1);
       if (base > toldBefore) return 0;
       progress.stuckRounds += 1;
       return progress.stuckRounds < STUCK_ROUNDS || progress.stuckRounds % STUCK_ROUNDS === 0

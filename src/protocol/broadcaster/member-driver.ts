@@ -1,7 +1,7 @@
 import { concatBytes, copyBytes } from '../../base/bytes.ts';
 import { decodeBatch } from '../../base/codec/batch.ts';
-import type { InstanceMessage, MemberMessage } from '../../base/codec/message.ts';
-import { isVote } from '../../base/codec/message-codec.ts';
+import type { CodedMessage, InstanceMessage, MemberMessage } from '../../base/codec/message.ts';
+import { encodedBytes, isVote } from '../../base/codec/message-codec.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 import { QuorumcastError, UsageError } from '../../base/quorumcast-error.ts';
@@ -16,12 +16,15 @@ import { LossyLink } from './lossy-link.ts';
 import type { Broadcaster, BroadcasterOptions } from './options.ts';
 import { bytesIn, DIGESTS_MAX, type Packet, PacketCodec, RESTARTED } from './packet.ts';
 import { RetainedStream, type Retention } from './retained-stream.ts';
-import { memberOf, RETENTION, type Settings, settingsOf } from './settings.ts';
+import { memberOf, NARROW_WINDOW, RETENTION, type Settings, settingsOf } from './settings.ts';
+import { Shards } from './shards.ts';
 
 /** Call `tick` at this interval. */
 export const TICK_MS = 25;
 /** A gap within this many ticks of the last shows that peers drop messages faster than this member can resume with them. */
 const NEXT_GAP_TICKS = 200;
+/** The wide window is for short messages. More bytes in flight would soon displace what a slow peer needs. */
+const WIDE_BYTES_MAX = 1_048_576;
 
 /** An instance of a sender's stream. */
 type Place = { readonly sender: NodeId; readonly instance: number };
@@ -40,6 +43,7 @@ export class MemberDriver implements Broadcaster {
   readonly #settings: Settings;
   readonly #member: Member;
   readonly #codec: PacketCodec;
+  readonly #shards: Shards;
   readonly #links = new Map<NodeId, LossyLink>();
   /** The same as a list, which is faster to walk after every packet. */
   readonly #peers: { readonly peer: NodeId; readonly link: LossyLink }[] = [];
@@ -54,7 +58,11 @@ export class MemberDriver implements Broadcaster {
   readonly #fetched = new Set<NodeId>();
   /** The peers that have sent FETCH. Those of earlier releases never do. */
   readonly #fetchers = new Set<NodeId>();
-  readonly #callbacks = new CallbackQueue();
+  /** In `broadcast` a packet that fails counts as lost. If `send` keeps throwing, its repetition brings the exception to light. */
+  readonly #callbacks = new CallbackQueue(
+    (to, packet) => this.#options.send(to, packet),
+    () => this.#isInBroadcast,
+  );
   readonly #blame: Blame;
   /**
    * The last `keep` effect (a payload to store). It names no instance, so it is held until the next proposal or ECHO
@@ -68,8 +76,6 @@ export class MemberDriver implements Broadcaster {
   /** Whether nothing has happened since the last whole turn, but for votes that crossed no threshold. Most votes cross none. */
   #isQuiet = false;
   #isInBroadcast = false;
-  /** In `broadcast` a packet that fails counts as lost. If `send` keeps throwing, its repetition brings the exception to light. */
-  readonly #isLoss = (): boolean => this.#isInBroadcast;
   #tick = 0;
   #isClosed = false;
 
@@ -79,10 +85,12 @@ export class MemberDriver implements Broadcaster {
     retention: Retention = RETENTION,
     hashing: Hashing = PORTABLE_HASHING,
   ) {
-    this.#settings = settingsOf(options, hashing.sha256);
+    this.#settings = settingsOf(options, hashing);
     const { committee, self, limits, digest } = this.#settings;
     this.#options = options;
-    this.#member = new Member(this.#settings);
+    this.#shards = new Shards(this.#settings);
+    this.#member = new Member({ ...this.#settings, coding: this.#shards.coding });
+    this.#member.narrow(NARROW_WINDOW, WIDE_BYTES_MAX);
     this.#codec = new PacketCodec({ committee, limits, epoch: 1 }, digest, hashing);
     this.#retained = committee.ids.map(() => new RetainedStream(retention));
     this.#blame = new Blame(committee, self, (accused, code) =>
@@ -116,6 +124,7 @@ export class MemberDriver implements Broadcaster {
       );
     }
     const seq = this.#member.submit(copyBytes(message));
+    if (this.#shards.submitted(seq, message.length, this.#tick)) this.#greet();
     // The message is accepted, so nothing may be thrown: the caller would broadcast it again.
     const wasInBroadcast = this.#isInBroadcast;
     this.#isInBroadcast = true;
@@ -144,22 +153,47 @@ export class MemberDriver implements Broadcaster {
     this.#tick += 1;
     this.#blame.tick(this.#tick);
     this.#carryOut(this.#member.tick());
-    const bases = this.#retained.map(({ base }) => base);
     const links = [...this.#links.values()];
-    const status = { kind: 'status', bases, resync: false } as const;
+    const status = this.#status();
     for (const link of links) if (link.isStatusDue(this.#tick, this.#spoken)) link.outbox.push(status);
     const { ids, f } = this.#settings.committee;
     for (const sender of ids) {
       const stream = this.#stream(sender);
       stream.dropBelow(Math.min(...links.map((link) => link.bases[sender] ?? 1)));
+      if (this.#shards.areOn) this.#notePassed(sender);
       const mayBegin = sender !== this.#settings.self && !this.#lookaheads.has(sender);
       if (mayBegin && Lookahead.isNeeded(f, sender, stream.base, links))
-        this.#lookaheads.set(sender, new Lookahead(this.#settings, sender, stream, this.#links));
+        this.#lookaheads.set(
+          sender,
+          new Lookahead(this.#settings, sender, stream, this.#links, this.#shards),
+        );
       this.#supply(sender);
       this.#lookaheads.get(sender)?.tick(this.#tick);
     }
+    // The f slowest peers hold up no sender. But it slows down before one of them would miss messages, so that it can catch up.
+    const { self } = this.#settings;
+    const isTooFast = links.some((link) => this.#stream(self).isAtRisk(link.bases[self] ?? 1));
+    this.#member.narrow(NARROW_WINDOW, isTooFast ? 0 : WIDE_BYTES_MAX);
     this.#endTurn();
     this.#callbacks.rethrow();
+  }
+
+  #status(): MemberMessage {
+    return { kind: 'status', bases: this.#retained.map(({ base }) => base), resync: false };
+  }
+
+  /** Sends all peers a packet in this turn. */
+  #greet(): void {
+    const status = this.#status();
+    this.#isQuiet = false;
+    for (const { link } of this.#peers) link.outbox.push(status);
+  }
+
+  #notePassed(sender: NodeId): void {
+    const stream = this.#stream(sender);
+    const bases = [stream.base, ...this.#peers.map(({ link }) => link.bases[sender] ?? 1)];
+    stream.passed = bases.sort((a, b) => a - b)[this.#settings.committee.f] ?? 1;
+    stream.trim();
   }
 
   close(): void {
@@ -182,10 +216,12 @@ export class MemberDriver implements Broadcaster {
   #handlePacket(peer: NodeId, link: LossyLink, packet: Packet): void {
     const { echoedTick, messages } = packet;
     this.#blame.validPacket();
-    if (echoedTick === RESTARTED || messages.some((message) => this.#isOfEarlierRun(message)))
-      this.#blame.knowsEarlierRun(peer);
+    if (echoedTick === RESTARTED) this.#blame.knowsEarlierRun(peer);
+    for (const message of messages) if (this.#isOfEarlierRun(message)) this.#blame.knowsEarlierRun(peer);
     if (this.#blame.hasRestarted) return;
     link.received(packet, this.#tick);
+    this.#member.setWindow(peer, link.window);
+    if (this.#shards.heard(peer, packet)) this.#greet();
     for (const message of messages) this.#handle(peer, link, message, echoedTick);
     if (echoedTick > this.#tick) this.#blame.excuseFlood(peer);
   }
@@ -195,12 +231,17 @@ export class MemberDriver implements Broadcaster {
     const { self } = this.#settings;
     if (message.kind === 'status') return (message.bases[self] ?? 1) > this.#proposed + 1;
     if (message.kind !== 'instance' || message.sender !== self) return false;
-    const [own, { instance, body }] = [this.#stream(self), message];
+    const own = this.#stream(self);
+    const { instance, body } = message;
     return 'digest' in body && instance >= own.base && own.payload(instance, body.digest) === undefined;
   }
 
   #handle(peer: NodeId, link: LossyLink, message: MemberMessage, echoedTick: number): void {
-    if (!isVote(message)) this.#isQuiet = false;
+    if (isVote(message)) {
+      this.#carryOut(this.#member.handle(peer, message));
+      return;
+    }
+    this.#isQuiet = false;
     if (message.kind === 'status' && message.bases.length === link.bases.length) {
       // Ignore the peer's own `resync` flag: this member's `LossyLink` decides when to retransmit.
       link.reported(message.bases, echoedTick, this.#tick);
@@ -214,8 +255,8 @@ export class MemberDriver implements Broadcaster {
         this.#fetching(sender)?.named(peer, instance, body.digests, this.#tick);
     } else if (message.kind === 'instance' && message.body.kind === 'pull') {
       this.#answerPull(peer, link, message, message.body.digest, echoedTick);
-    } else if (message.kind === 'instance' && message.body.kind === 'payload') {
-      this.#handlePayload(peer, message, message.body.payload);
+    } else if (message.kind === 'instance' && ('payload' in message.body || 'shard' in message.body)) {
+      this.#handleBytes(peer, message);
     } else if (message.kind === 'history' && message.body.kind === 'horizon') {
       this.#carryOut(this.#member.handle(peer, { ...message, instance: this.#resumeAt(link, message) }));
     } else this.#carryOut(this.#member.handle(peer, message));
@@ -237,8 +278,7 @@ export class MemberDriver implements Broadcaster {
     this.#carryOut(this.#passStatus(peer, link, true));
     for (const message of link.outbox.splice(before)) {
       if (message.kind === 'instance' && message.instance > (last[message.sender] ?? 0)) continue;
-      if (message.kind === 'instance' && message.body.kind === 'initial')
-        link.charge(message.body.payload.length, this.#tick);
+      link.charge(encodedBytes(message), this.#tick);
       link.outbox.push(message);
     }
   }
@@ -250,7 +290,7 @@ export class MemberDriver implements Broadcaster {
   #resumeAt(link: LossyLink, { sender, instance }: Place): number {
     const sinceGap = this.#tick - (this.#gapTicks.get(sender) ?? Number.NEGATIVE_INFINITY);
     if (sinceGap > NEXT_GAP_TICKS || instance <= this.#stream(sender).base) return instance;
-    return Math.max(instance, (link.bases[sender] ?? 1) - this.#settings.limits.window);
+    return Math.max(instance, (link.bases[sender] ?? 1) - NARROW_WINDOW);
   }
 
   /**
@@ -260,15 +300,15 @@ export class MemberDriver implements Broadcaster {
   #answerPull(peer: NodeId, link: LossyLink, place: Place, digest: Digest, echoedTick: number): void {
     const { sender, instance } = place;
     const stream = this.#stream(sender);
-    const payload = stream.payload(instance, digest);
-    if (payload === undefined || instance < (link.bases[sender] ?? 1)) return;
+    const answer = stream.answer(instance, digest);
+    if (answer === undefined || instance < (link.bases[sender] ?? 1)) return;
     const answeredTick = stream.answeredTick(instance, peer);
     if (answeredTick !== undefined) {
       if (echoedTick <= answeredTick || !link.hasAllowance(this.#tick)) return;
-      link.charge(payload.length, this.#tick);
+      link.charge((answer.kind === 'shard' ? answer.shard : answer.payload).length, this.#tick);
     }
     stream.answered(instance, peer, this.#tick);
-    this.#send(peer, sender, instance, { kind: 'payload', payload });
+    this.#send(peer, sender, instance, answer);
   }
 
   /** Answers with digests only. Broadcasters request payloads one by one. */
@@ -287,8 +327,14 @@ export class MemberDriver implements Broadcaster {
     }
   }
 
-  #handlePayload(peer: NodeId, message: MemberMessage & Place, payload: Uint8Array): void {
-    if (this.#fetching(message.sender)?.received(peer, message.instance, payload, this.#tick) === 'wrong')
+  /** Handles an INITIAL, a PAYLOAD or a SHARD. */
+  #handleBytes(peer: NodeId, message: Extract<MemberMessage, { readonly kind: 'instance' }>): void {
+    const { sender, instance, body } = message;
+    // Only a faulty sender gets this far ahead of n−f members. Its messages are repeated once they have caught up.
+    if (this.#stream(sender).excessBytes > 2 * this.#settings.limits.bytesPerSender) return;
+    if (body.kind === 'shard') this.#fetching(sender)?.receivedShard(peer, instance, this.#tick);
+    const lookahead = body.kind === 'payload' ? this.#fetching(sender) : undefined;
+    if ('payload' in body && lookahead?.received(peer, instance, body.payload, this.#tick) === 'wrong')
       this.#blame.fault(peer, 'wrong-payload', this.#tick);
     else this.#carryOut(this.#member.handle(peer, message));
   }
@@ -346,13 +392,16 @@ export class MemberDriver implements Broadcaster {
     this.#spokeAbout(sender, instance);
     if (statement === 'initial') this.#proposed = instance;
     if (statement === 'echo') this.#stream(sender).echoed(instance, digest);
-    if (statement !== 'ready' && this.#kept?.digest === digest)
-      this.#stream(sender).hold(instance, digest, this.#kept.payload);
+    if (statement === 'ready' || this.#kept?.digest !== digest || this.#kept.replaces) return;
+    const { payload } = this.#kept;
+    const shard = this.#shards.ownShardIn(sender, instance, digest, payload);
+    this.#stream(sender).hold(instance, digest, shard ?? { kind: 'payload', payload });
   }
 
   #deliver({ sender, instance, digest, payload }: Effect<'deliver'>): void {
     this.#spokeAbout(sender, instance);
-    this.#stream(sender).delivered(digest, payload);
+    if (payload.length > 0) this.#stream(sender).delivered(digest, payload, payload.length);
+    else this.#stream(sender).delivered(digest, undefined, this.#settings.limits.payloadBytes);
     // Only a faulty sender makes an instance without a message. All correct members deliver that as an empty one.
     const batch = decodeBatch(payload, this.#settings.limits);
     const message = copyBytes((batch.ok ? batch.value[0] : undefined) ?? new Uint8Array(0));
@@ -380,17 +429,23 @@ export class MemberDriver implements Broadcaster {
         ?.outbox.push({ kind: 'history', sender, instance: stream.horizon, body: { kind: 'horizon' } });
     const isFull = effect.kind === 'recall' && effect.full;
     const { self, limits } = this.#settings;
+    const window = this.#links.get(to)?.window ?? NARROW_WINDOW;
     // Requests alone would keep a peer some round trips behind a busy sender for ever. So the sender adds the payloads of its last
     // window, and all for a peer that does not fetch ahead, if they are so short that the peer has room for a window of them.
-    const isWanted = stream.base - from <= limits.window || !this.#fetchers.has(to);
-    const bytesMax = isFull ? Number.POSITIVE_INFINITY : isWanted ? limits.bytesPerSender / limits.window : 0;
-    for (let instance = from; instance < until; instance += 1)
-      for (const body of stream.repeat(instance, isFull, sender === self))
-        if (body.kind !== 'initial' || body.payload.length <= bytesMax)
+    const isWanted = stream.base - from <= window || !this.#fetchers.has(to);
+    const places = stream.base - from <= NARROW_WINDOW ? NARROW_WINDOW : window;
+    const bytesMax = isFull ? Number.POSITIVE_INFINITY : isWanted ? limits.bytesPerSender / places : 0;
+    for (let instance = from; instance < until; instance += 1) {
+      const [digest] = sender === self ? stream.digests(instance, instance + 1) : [];
+      const payload = digest && stream.payload(instance, digest);
+      if (digest && payload && payload.length <= bytesMax)
+        for (const body of this.#shards.beginning(instance, digest, payload, to))
           this.#send(to, sender, instance, body);
+      for (const body of stream.votes(instance, isFull)) this.#send(to, sender, instance, body);
+    }
   }
 
-  #send(to: NodeId, sender: NodeId, instance: number, body: InstanceMessage): void {
+  #send(to: NodeId, sender: NodeId, instance: number, body: CodedMessage): void {
     this.#links.get(to)?.outbox.push({ kind: 'instance', sender, instance, body });
   }
 
@@ -406,17 +461,21 @@ export class MemberDriver implements Broadcaster {
     this.#isQuiet = true;
     if (this.#fetched.size > 0) this.#goOnFetching();
     this.#releaseOwnProgress();
+    this.#member.closeFrom(this.#shards.waitingSeq(this.#tick));
     this.#carryOut(this.#member.flush());
     for (const { peer, link } of this.#peers) {
-      const { outbox, peerTick } = link;
+      const { outbox, peerTick, isCurrent } = link;
       if (outbox.length === 0) continue;
       const packets = this.#codec.encode({
         tick: this.#tick,
         echoedTick: peerTick,
-        messages: outbox.splice(0),
+        messages: outbox,
+        isCurrent,
+        takesShards: this.#shards.isTaking,
       });
-      for (const packet of packets)
-        this.#callbacks.addSend(() => this.#options.send(peer, packet), this.#isLoss);
+      // Unlike `splice`, `pop` leaves the outbox its memory.
+      while (outbox.length > 0) outbox.pop();
+      for (const packet of packets) this.#callbacks.add({ to: peer, packet });
     }
     this.#callbacks.run();
   }
@@ -432,7 +491,8 @@ export class MemberDriver implements Broadcaster {
   /** Passes on the peers' progress that `#passStatus` has held back, so that the send window moves. */
   #releaseOwnProgress(): void {
     const { self } = this.#settings;
-    const [before, { base }] = [this.#ownBase, this.#stream(self)];
+    const before = this.#ownBase;
+    const { base } = this.#stream(self);
     this.#ownBase = base;
     if (base === before) return;
     for (const [peer, link] of this.#links)

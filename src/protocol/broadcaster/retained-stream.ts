@@ -1,5 +1,5 @@
 import { bytesEqual } from '../../base/bytes.ts';
-import type { InstanceMessage } from '../../base/codec/message.ts';
+import type { InstanceMessage, ShardMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 
@@ -7,17 +7,22 @@ import type { Digest } from '../../base/crypto/digest.ts';
 export interface Retention {
   readonly bytes: number;
   readonly instances: number;
-  /** The window of the stream. This many instances are always retained: correct members may still be voting on them. */
+  /** This many instances are always retained: correct members may still be voting on them. */
   readonly window: number;
 }
+
+/** What a member sends to a peer that requests a payload. It has only its shard if it has not decoded the others, or they are bad. */
+export type Answer = Extract<InstanceMessage, { readonly kind: 'payload' }> | ShardMessage;
 
 /** This member's part in one instance. */
 interface Entry {
   /** The digest for which this member sent its ECHO vote. */
   echoed: Digest | undefined;
   delivered: Digest | undefined;
-  /** The payload that this member proposed or echoed. After delivery: the delivered payload, until that is dropped. */
-  held: { readonly digest: Digest; readonly payload: Uint8Array } | undefined;
+  /** What this member proposed or echoed. After delivery: what it has of the delivered digest, until that is dropped. */
+  held: { readonly digest: Digest; readonly answer: Answer } | undefined;
+  /** The bytes that the stream had delivered before this instance. */
+  offset: number;
   /** By peer, the tick at which its request for the payload was last answered. */
   answered?: Map<NodeId, number>;
 }
@@ -29,6 +34,9 @@ interface Entry {
  * digests only one window after the highest possible number of payloads. A member that delivers an instance knows that f+1 correct
  * members are at most a window behind. So a lagging member always gets f+1 DONEs and a payload, or f+1 reports that the payload is
  * gone, and never waits for ever.
+ *
+ * That needs f+1 correct holders, of which each keeps the payload or reports it as gone. Of shards, a member needs every such holder.
+ * So with them, bytes are dropped only below `passed`.
  */
 export class RetainedStream {
   readonly #retention: Retention;
@@ -38,8 +46,10 @@ export class RetainedStream {
   #horizon = 1;
   /** The lowest undelivered instance. */
   #base = 1;
-  /** The bytes of delivered payloads that are still here. */
-  #bytes = 0;
+  /** The bytes of all delivered payloads. */
+  #delivered = 0;
+  /** The lowest instance that n−f members may not have delivered. */
+  passed: number = Number.POSITIVE_INFINITY;
 
   constructor(retention: Retention) {
     this.#retention = retention;
@@ -55,25 +65,49 @@ export class RetainedStream {
     return this.#base;
   }
 
-  /** Retains a payload that this member has proposed, echoed or delivered, so that peers can request it. */
-  hold(instance: number, digest: Digest, payload: Uint8Array): void {
-    this.#entry(instance).held = { digest, payload };
+  /** How many bytes are retained beyond the limit only because of `passed`. */
+  get excessBytes(): number {
+    const { bytes, window } = this.#retention;
+    return this.#horizon < this.#base - window ? Math.max(0, this.#bytesFrom(this.#horizon) - bytes) : 0;
+  }
+
+  /** Whether a peer that needs this instance can still get it, but has used up half of the retention. */
+  isAtRisk(instance: number): boolean {
+    const { bytes, instances } = this.#retention;
+    if (instance < this.#horizon) return false;
+    return 2 * (this.#base - instance) >= instances || 2 * this.#bytesFrom(instance) >= bytes;
+  }
+
+  /** Retains what this member has proposed or echoed, so that peers can request it. */
+  hold(instance: number, digest: Digest, answer: Answer): void {
+    this.#entry(instance).held = { digest, answer };
   }
 
   echoed(instance: number, digest: Digest): void {
     this.#entry(instance).echoed = digest;
   }
 
-  /** Records the delivery of the lowest undelivered instance, and drops what then exceeds the retention limits. */
-  delivered(digest: Digest, payload: Uint8Array): void {
-    this.hold(this.#base, digest, payload);
-    this.#entry(this.#base).delivered = digest;
+  /**
+   * Records the delivery of the lowest undelivered instance, and drops what then exceeds the retention limits. `payload` is undefined
+   * if the shards were bad. All members must count the same `length` for it, so that they come to drop the same.
+   */
+  delivered(digest: Digest, payload: Uint8Array | undefined, length: number): void {
+    const entry = this.#entry(this.#base);
+    if (payload !== undefined) entry.held = { digest, answer: { kind: 'payload', payload } };
+    else if (this.answer(this.#base, digest)?.kind !== 'shard') entry.held = undefined;
+    entry.delivered = digest;
+    entry.offset = this.#delivered;
     this.#base += 1;
-    this.#bytes += payload.length;
-    const { bytes, instances, window } = this.#retention;
-    while (this.#bytes > bytes && this.#horizon < this.#base - window) this.#dropPayloads(this.#horizon + 1);
+    this.#delivered += length;
+    const { instances, window } = this.#retention;
+    this.trim();
     this.#dropPayloads(this.#base - instances);
     this.dropBelow(this.#base - instances - window);
+  }
+
+  /** Drops the payloads beyond the limit of bytes. */
+  trim(): void {
+    while (this.#horizon < this.passed && this.excessBytes > 0) this.#dropPayloads(this.#horizon + 1);
   }
 
   /** Drops the delivered instances below this one. */
@@ -86,13 +120,19 @@ export class RetainedStream {
   /** The stream continues at this instance, after a gap. */
   skipTo(instance: number): void {
     for (const known of this.#entries.keys()) if (known < instance) this.#entries.delete(known);
-    [this.#firstEntry, this.#horizon, this.#base, this.#bytes] = [instance, instance, instance, 0];
+    [this.#firstEntry, this.#horizon, this.#base] = [instance, instance, instance];
   }
 
-  /** Returns undefined unless the payload with this digest is here. */
-  payload(instance: number, digest: Digest): Uint8Array | undefined {
+  /** Returns undefined unless something of this digest is here. */
+  answer(instance: number, digest: Digest): Answer | undefined {
     const held = this.#entries.get(instance)?.held;
-    return held !== undefined && bytesEqual(held.digest, digest) ? held.payload : undefined;
+    return held !== undefined && bytesEqual(held.digest, digest) ? held.answer : undefined;
+  }
+
+  /** Returns undefined unless the whole payload with this digest is here. */
+  payload(instance: number, digest: Digest): Uint8Array | undefined {
+    const answer = this.answer(instance, digest);
+    return answer?.kind === 'payload' ? answer.payload : undefined;
   }
 
   /** The tick at which `peer` was last sent the payload on request; undefined if it never was. */
@@ -117,29 +157,33 @@ export class RetainedStream {
   }
 
   /**
-   * The messages that let a peer deliver an instance that is delivered here. DONE is enough once 2f+1 members have delivered it.
-   * Before that, pass `withEcho`, and `withInitial` if this member is the sender.
+   * The votes that let a peer deliver an instance that is delivered here. DONE is enough once 2f+1 members have delivered it.
+   * Before that, pass `withEcho`.
    */
-  repeat(instance: number, withEcho: boolean, withInitial: boolean): InstanceMessage[] {
-    const { echoed, delivered, held } = this.#entries.get(instance) ?? {};
+  votes(instance: number, withEcho: boolean): InstanceMessage[] {
+    const { echoed, delivered } = this.#entries.get(instance) ?? {};
     if (delivered === undefined) return [];
-    const messages: InstanceMessage[] = [];
-    if (withInitial && held !== undefined) messages.push({ kind: 'initial', payload: held.payload });
-    if (withEcho && echoed !== undefined) messages.push({ kind: 'echo', digest: echoed });
-    return [...messages, { kind: 'done', digest: delivered }];
+    const done = { kind: 'done', digest: delivered } as const;
+    return withEcho && echoed !== undefined ? [{ kind: 'echo', digest: echoed }, done] : [done];
+  }
+
+  /** The bytes of the delivered payloads from this retained instance on. */
+  #bytesFrom(instance: number): number {
+    return instance < this.#base ? this.#delivered - this.#entry(instance).offset : 0;
   }
 
   #dropPayloads(until: number): void {
     for (; this.#horizon < until; this.#horizon += 1) {
       const entry = this.#entry(this.#horizon);
-      this.#bytes -= entry.held?.payload.length ?? 0;
       entry.held = undefined;
       entry.answered?.clear();
     }
   }
 
   #entry(instance: number): Entry {
-    const entry = this.#entries.get(instance) ?? { echoed: undefined, delivered: undefined, held: undefined };
+    const known = this.#entries.get(instance);
+    if (known !== undefined) return known;
+    const entry = { echoed: undefined, delivered: undefined, held: undefined, offset: 0 };
     this.#entries.set(instance, entry);
     return entry;
   }

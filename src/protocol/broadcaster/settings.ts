@@ -2,23 +2,29 @@
 
 import { Committee } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
-import { PayloadHasher, portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
+import { PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
+import { CODED_BYTES_MIN } from '../member/coding.ts';
 import type { MemberOptions } from '../member/options.ts';
+import { type Hashing, PORTABLE_HASHING } from './hashing.ts';
 import type { BroadcasterOptions } from './options.ts';
 import type { Retention } from './retained-stream.ts';
 
 const MIB = 1_048_576;
 const PAYLOAD_BYTES_DEFAULT = 65_536;
-const WINDOW = 64;
+/** The window of a peer that knows only version 1 of the packets, and the least of any. */
+export const NARROW_WINDOW = 64;
+const WINDOW_MAX = 1_024;
+/** Each liar can vote in every instance of every stream. Wide windows together have room for so many of those. */
+const FALSE_VOTES = 65_536;
 /** The payloads of one sender's undelivered instances may take as much memory as this many longest messages. */
 const OPEN_PAYLOADS = 16;
 const CALLBACKS = ['send', 'onDeliver', 'onFault', 'onGap'] as const;
 const OPTIONS: readonly string[] = ['committee', 'self', 'payloadBytes', ...CALLBACKS];
 
 /** The limits on retained messages of each sender. They also apply to own messages that wait to be sent. */
-export const RETENTION: Retention = { bytes: 16 * MIB, instances: 16_384, window: WINDOW };
+export const RETENTION: Retention = { bytes: 16 * MIB, instances: 16_384, window: NARROW_WINDOW };
 
 /** The options of a broadcaster's `Member`, and the digest of all that members must have in common. */
 export interface Settings extends MemberOptions {
@@ -28,7 +34,10 @@ export interface Settings extends MemberOptions {
 }
 
 /** @throws UsageError or RangeError for an invalid option */
-export function settingsOf(options: BroadcasterOptions, sha256: Sha256 = portableSha256): Settings {
+export function settingsOf(
+  options: BroadcasterOptions,
+  { sha256, product }: Hashing = PORTABLE_HASHING,
+): Settings {
   checkTypes(options);
   const { committee, self, payloadBytes = PAYLOAD_BYTES_DEFAULT } = options;
   const { n, f, quorums } = committee;
@@ -37,7 +46,7 @@ export function settingsOf(options: BroadcasterOptions, sha256: Sha256 = portabl
   // One message in each instance, so that the instance is the message's number.
   const limits: Limits = {
     payloadBytes,
-    window: WINDOW,
+    window: Math.max(NARROW_WINDOW, Math.min(WINDOW_MAX, Math.floor(FALSE_VOTES / (n * f)))),
     bytesPerSender: OPEN_PAYLOADS * Math.max(payloadBytes, PAYLOAD_BYTES_DEFAULT),
     messagesPerInstance: 1,
   };
@@ -52,7 +61,9 @@ export function settingsOf(options: BroadcasterOptions, sha256: Sha256 = portabl
     form: 'early',
     limits,
     hasher: new PayloadHasher(sha256, digest),
-    coding: { membersMin: Number.POSITIVE_INFINITY },
+    firstWindow: NARROW_WINDOW,
+    // An instance that is ready for shards costs more, also for a short message.
+    coding: payloadBytes > CODED_BYTES_MIN ? { product } : { membersMin: Number.POSITIVE_INFINITY },
     digest,
     bytesAhead: Math.max(RETENTION.bytes / 2, 2 * limits.bytesPerSender),
   };

@@ -29,6 +29,8 @@ export class PeerState {
    * link.
    */
   readonly horizon: number[];
+  /** How many instances from its base on the peer accepts in each stream. */
+  window: number;
   /** The tick of the last full retransmission to this peer. */
   resyncedTick = Number.NEGATIVE_INFINITY;
   /**
@@ -37,8 +39,9 @@ export class PeerState {
    */
   repeatFrom: readonly number[] | undefined;
 
-  constructor(id: NodeId, committee: Committee) {
+  constructor(id: NodeId, committee: Committee, window: number) {
     this.id = id;
+    this.window = window;
     this.bases = new Array<number>(committee.n).fill(1);
     this.horizon = new Array<number>(committee.n).fill(1);
   }

@@ -83,9 +83,10 @@ test.each([
     network.cutOff = new Set(network.correct.slice(1, 1 + f));
     network.member(0).broadcast('m151');
     network.until(() => late.every((id) => network.delivered[id][0].at(-1) === '151 m151'));
+    // They vote for the last message at once, so that displaces one more.
     for (const id of late) {
-      expect(network.gaps[id]).toEqual([{ sender: 0, fromSeq: 1, nextSeq: 151 - retained }]);
-      expect(network.delivered[id][0]).toEqual(numbered(151 - retained, 151, (seq) => `m${seq}`));
+      expect(network.gaps[id]).toEqual([{ sender: 0, fromSeq: 1, nextSeq: 152 - retained }]);
+      expect(network.delivered[id][0]).toEqual(numbered(152 - retained, 151, (seq) => `m${seq}`));
     }
   },
 );

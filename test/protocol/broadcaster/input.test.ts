@@ -33,10 +33,19 @@ function four(optionsOf) {
   return members;
 }
 
-test('anything but a valid packet is a fault of the peer', () => {
-  const sender = lonely({ self: 1 });
+/** What member 1 sends to member 0 when it broadcasts, before or after it has heard from that member. */
+function packetOf(version, options = {}) {
+  const [sender, peer] = [lonely({ ...options, self: 1 }), lonely(options)];
+  for (let tick = 0; tick < 20; tick += 1) peer.member.tick();
+  if (version === 2) sender.member.receive(0, peer.sent[0].bytes);
   sender.member.broadcast('hello');
   const [{ bytes }] = sender.sent;
+  expect(bytes[0]).toBe(version);
+  return bytes;
+}
+
+test.each([1, 2])('anything but a valid packet of version %i is a fault of the peer', (version) => {
+  const bytes = packetOf(version);
   const flipped = Array.from(bytes, (byte, at) => bytes.with(at, byte ^ 1));
   const truncated = Array.from(bytes, (_, at) => bytes.subarray(0, at));
   const invalid = [...flipped, ...truncated, 'text', 1e9, null, undefined, {}, new Uint8Array(10_000_000)];
@@ -48,11 +57,9 @@ test('anything but a valid packet is a fault of the peer', () => {
   expect(sent).toHaveLength(3);
 });
 
-test('the packets of a member with other settings are refused', () => {
-  const other = lonely({ self: 1, payloadBytes: 100 });
-  other.member.broadcast('hello');
+test.each([1, 2])('the packets of version %i of a member with other settings are refused', (version) => {
   const { member, faults } = lonely();
-  member.receive(1, other.sent[0].bytes);
+  member.receive(1, packetOf(version, { payloadBytes: 100 }));
   expect(faults).toEqual([{ accused: 1, code: 'malformed-message' }]);
 });
 
@@ -83,8 +90,8 @@ test('well-formed packets with arbitrary messages cause no exception, no deliver
   });
   member.broadcast('hello');
   for (let run = 0; run < runs(50_000); run += 1) {
-    for (const packet of codec.encode({ tick: number(), echoedTick: number(), messages: [arbitrary()] }))
-      member.receive(3, packet);
+    const header = { tick: number(), echoedTick: number(), isCurrent: prng.chance(1, 2) };
+    for (const packet of codec.encode({ ...header, messages: [arbitrary()] })) member.receive(3, packet);
     if (run % 5 === 0) member.tick();
   }
   expect(new Set(faults.map(({ accused }) => accused))).toEqual(new Set([3]));
@@ -96,10 +103,10 @@ test('a stream that no peer acknowledges retains a bounded number of payloads an
   const retained = () => {
     const instances = Array.from({ length: stream.base }, (_, at) => at);
     const payloads = instances.filter((instance) => stream.payload(instance, digest) !== undefined);
-    return [payloads.length, instances.flatMap((instance) => stream.repeat(instance, false, false)).length];
+    return [payloads.length, instances.flatMap((instance) => stream.votes(instance, false)).length];
   };
   const deliver = (bytes) => {
-    for (let count = 0; count < 100; count += 1) stream.delivered(digest, new Uint8Array(bytes));
+    for (let count = 0; count < 100; count += 1) stream.delivered(digest, new Uint8Array(bytes), bytes);
     return retained();
   };
   expect([deliver(1), deliver(100), deliver(900)]).toEqual([

@@ -81,7 +81,7 @@ test('a vote far beyond the window is still reported', () => {
   const vote = {
     kind: 'instance',
     sender: 2,
-    instance: 999,
+    instance: 9_999,
     body: { kind: 'echo', digest: new Uint8Array(32) },
   };
   network.member(0).receive(3, network.codec.encode({ tick: 0, echoedTick: 0, messages: [vote] })[0]);

@@ -1,3 +1,4 @@
+import { HASHING } from '../../../src/host/platform/node-crypto.ts';
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
 import { PacketCodec } from '../../../src/protocol/broadcaster/packet.ts';
 import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
@@ -54,7 +55,7 @@ export class Network {
         const start = () => {
           const callbacks =
             face === undefined ? this.#recording(self, n) : { onDeliver() {}, onGap() {}, onFault() {} };
-          return new MemberDriver({ ...options, ...callbacks }, retention);
+          return new MemberDriver({ ...options, ...callbacks }, retention, HASHING);
         };
         return { self, face, start, driver: start() };
       }),
@@ -67,7 +68,7 @@ export class Network {
       onDeliver() {},
       onGap() {},
     });
-    this.codec = new PacketCodec({ committee, limits, epoch: 1 }, digest);
+    this.codec = new PacketCodec({ committee, limits, epoch: 1 }, digest, HASHING);
   }
 
   /** Replaces a correct member by one that knows nothing. */
@@ -99,7 +100,7 @@ export class Network {
     this.gaps[self] = [];
     return {
       onDeliver: ({ sender, seq, payload }) =>
-        this.delivered[self][sender].push(`${seq} ${text.decode(payload)}`),
+        this.delivered[self][sender].push(`${seq} ${text.decode(payload).trimEnd()}`),
       onGap: (gap) => this.gaps[self].push(gap),
       onFault: (fault) => this.faults.push(fault),
     };

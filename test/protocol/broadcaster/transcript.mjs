@@ -35,7 +35,7 @@ export function transcriptOf(committee, makeMember, seed) {
   );
   for (let step = 0; step < 200; step += 1) {
     const sender = members[below(members.length)];
-    // One burst is longer than the window.
+    // One burst is longer than the narrow window.
     for (let count = step === 5 ? 70 : Number(step < 20); count > 0; count -= 1)
       sender.broadcast(new Uint8Array(SIZES[below(SIZES.length)]).fill(step));
     for (let left = queue.length; left > 0; left -= 1) {

@@ -15,7 +15,7 @@ test('a chain longer than its anchors reach is proven within bounded memory', ()
   const hashes = new StreamHashes((instance) => digestsOf(instance));
   for (let instance = 1; instance <= COUNT; instance += 1) hashes.add(digestsOf(instance));
   const peers = committee.ids.map((id) =>
-    Object.assign(new PeerState(id, committee), {
+    Object.assign(new PeerState(id, committee, 64), {
       synced: id < 2,
       wireVersion: WIRE_VERSION_MAX,
       bases: [COUNT + 1],

@@ -12,6 +12,7 @@ import { STATES } from '../data/states.mjs';
 import { answering, drawnOf, endOf, gatheredOf, hex, namesAt, patterned, PEOPLE, resultOf, shown, summaryOf, upTo } from '../data/views.mjs';
 import { bundleScreens } from './copies.mjs';
 import { alike, bounded, ends, say, take, until } from './kit.mjs';
+import { checkBroadcasters } from './mixed-broadcasters.mjs';
 import { sayDigits, sayMoves } from './mixed-screens.mjs';
 import { sayEarlyMoves, sayLiars, saySecrets } from './mixed-secrets.mjs';
 import { sayBundles, sayEvening } from './mixed-tables.mjs';
@@ -191,4 +192,6 @@ await sayLiars('this release lies', RELEASED, NODE);
   await sayStoredGame('the later release is watched', relay, [later, own, own]);
   await sayStoredWolves('secrets on the screens', relay, [later, own]);
 }
+await checkBroadcasters(1, [true, true, false, false]);
+await checkBroadcasters(2, [true, false, false, false, false, false, false]);
 process.exit();
