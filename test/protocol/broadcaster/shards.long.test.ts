@@ -97,8 +97,8 @@ test('a member that was cut off catches up on messages that went in shards', () 
   expect([network.delivered[6][0], network.faults]).toEqual([numbered(1, 30, (seq) => `m${seq}`), []]);
 });
 
-/** Member 6 sends the shards of these messages to members 0 to 4. With `isBad` they do not decode. */
-function disperse(network, instances, isBad) {
+/** Member 6 sends the shards of these messages to the `holders`, and member 5 echoes. With `isBad` they do not decode. */
+function disperse(network, instances, isBad, holders = [0, 1, 2, 3, 4]) {
   const committee = new Committee(7, 2);
   const { hasher } = settingsOf({
     committee,
@@ -113,12 +113,13 @@ function disperse(network, instances, isBad) {
   if (isBad) code.encode = (payload) => encode(payload).map((shard, at) => shard.with(20, at * at * at));
   for (const instance of instances) {
     const word = codingOf(hasher, code, 6, instance).encode(encodeBatch([Buffer.from(long(`m${instance}`))]));
-    for (const to of [0, 1, 2, 3, 4]) {
-      const messages = [{ kind: 'instance', sender: 6, instance, body: word.shardOf(to) }];
-      network
-        .member(to)
-        .receive(6, network.codec.encode({ tick: 1, echoedTick: 1, isCurrent: true, messages })[0]);
-    }
+    const send = (from, to, body) => {
+      const messages = [{ kind: 'instance', sender: 6, instance, body }];
+      const [packet] = network.codec.encode({ tick: 1, echoedTick: 1, isCurrent: true, messages });
+      network.member(to).receive(from, packet);
+    };
+    for (const to of holders) send(6, to, word.shardOf(to));
+    for (const to of [0, 1, 2, 3, 4]) send(5, to, { kind: 'echo', digest: word.digest });
   }
 }
 
@@ -145,7 +146,7 @@ test('a member that alone has decoded a liar’s messages keeps them until the o
   network.alter = (_, to, messages) =>
     to === 0 ? undefined : messages.filter(({ body }) => !body?.shard && !body?.payload);
   for (let instance = 1; instance <= 8; instance += 1) {
-    disperse(network, [instance], false);
+    disperse(network, [instance], false, [0, 1, 2]);
     network.pass(4);
   }
   expect(network.correct.map((id) => network.delivered[id][6].length)).toEqual([8, 0, 0, 0, 0, 0]);
