@@ -21,7 +21,7 @@ export const REPLACED = {
   'group/platforms/node.js': 'dist/group/platforms/browser.js',
   'host/platform/clock.js': NODE,
   'host/platform/sha256.js': NODE,
-  'host/storage/crc32.js': CRC32,
+  'host/platform/crc32.js': CRC32,
   'host/storage/disk.js': NODE,
 };
 

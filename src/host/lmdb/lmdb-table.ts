@@ -7,7 +7,7 @@ import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { damagedState } from '../../proof/trie/errors.ts';
 import type { WritableTable } from '../../proof/trie/records.ts';
 import type { Snapshot } from '../../proof/trie/store.ts';
-import { crc32 } from '../storage/crc32.ts';
+import { crc32 } from '../platform/crc32.ts';
 import { needsRestart } from './failures.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';
 

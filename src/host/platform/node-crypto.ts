@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, diffieHellman, sign, verify } from 'node:crypto';
 import type { Sign } from '../../base/crypto/digest.ts';
 import type { Hashing } from '../../protocol/broadcaster/hashing.ts';
-import { crc32 } from '../storage/crc32.ts';
+import { crc32 } from './crc32.ts';
 import { nativeProduct } from './galois.ts';
 import { nativeSha256 } from './sha256.ts';
 

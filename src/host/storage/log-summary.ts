@@ -7,7 +7,7 @@ import { runningHashBytes } from '../../base/crypto/running-hash.ts';
 import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
 import type { StreamMemory } from '../../node/log/store.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
-import { crc32 } from './crc32.ts';
+import { crc32 } from '../platform/crc32.ts';
 import { readArchive, readTopics, writeArchive, writeTopics } from './topics.ts';
 
 const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];

@@ -17,7 +17,7 @@ import {
 import { runningHashBytes } from '../../base/crypto/running-hash.ts';
 import type { StoreRecord } from '../../node/log/store.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
-import { crc32 } from './crc32.ts';
+import { crc32 } from '../platform/crc32.ts';
 import { topicValue, valueBytes } from './topics.ts';
 
 /** Bytes before a record's body: sentinel u32, CRC u32, length u32, sequence u64, place u32, kind u8. */

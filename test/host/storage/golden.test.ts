@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { crc32 } from '../../../src/host/storage/crc32.ts';
+import { crc32 } from '../../../src/host/platform/crc32.ts';
 import { openStore, someHistory, temporaryDirectory, told } from '../../kit/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { dump, undump } from './golden/dump.ts';

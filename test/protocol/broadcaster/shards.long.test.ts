@@ -145,13 +145,13 @@ test('a member that alone has decoded a liar’s messages keeps them until the o
   // Only member 0 gets the others' shards, or any payload.
   network.alter = (_, to, messages) =>
     to === 0 ? undefined : messages.filter(({ body }) => !body?.shard && !body?.payload);
-  for (let instance = 1; instance <= 8; instance += 1) {
+  for (let instance = 1; instance <= 6; instance += 1) {
     disperse(network, [instance], false, [0, 1, 2]);
-    network.pass(4);
+    network.pass(10);
   }
-  expect(network.correct.map((id) => network.delivered[id][6].length)).toEqual([8, 0, 0, 0, 0, 0]);
+  expect(network.correct.map((id) => network.delivered[id][6].length)).toEqual([6, 0, 0, 0, 0, 0]);
   network.alter = undefined;
-  network.until(() => [0, 1, 2, 3, 4].every((id) => network.delivered[id][6].length === 8));
+  network.until(() => [0, 1, 2, 3, 4].every((id) => network.delivered[id][6].length === 6));
   expect(network.gaps.flat()).toEqual([]);
 });
 

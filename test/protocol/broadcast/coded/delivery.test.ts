@@ -64,10 +64,9 @@ describe.each(SIZES)('n=%d', (n) => {
       'fault p0 inconsistent-shards',
     ]);
     const { proof, shard } = setting.words.crooked.shardOf(1);
-    expect(member.bytesHeld, 'what was vouched for').toBe(7 + 2 + proof.length + shard.length);
-    expect(shown(setting.words.crooked, setting)).toHaveLength(
-      7 + dataShards * (2 + proof.length + shard.length),
-    );
+    const each = 2 + proof.length + shard.length;
+    expect(shown(setting.words.crooked, setting)).toHaveLength(7 + dataShards * each);
+    expect(member.bytesHeld, 'what was vouched for, and the witness').toBe(7 + each + 7 + dataShards * each);
   });
 
   test('requests the shard that is missing, and delivers with it', () => {
