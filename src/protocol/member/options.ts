@@ -21,7 +21,7 @@ export interface MemberOptions {
   readonly self: NodeId;
   readonly form: BroadcastForm;
   readonly limits: Limits;
-  /** The window of each peer until `Member.setWindow` names another. Default: `limits.window`. */
+  /** The window of each peer until `Member.setWindow` names another. Default: `limits.window`. @internal */
   readonly firstWindow?: number;
   readonly hasher: PayloadHasher;
   /**
