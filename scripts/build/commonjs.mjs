@@ -48,7 +48,10 @@ async function bundled(entry, banner, output, licenses) {
       write: false,
       target: 'node20',
       license: { fileName: licenses },
-      rolldownOptions: { input: ENTRY, output: { banner, entryFileNames: output } },
+      rolldownOptions: {
+        input: ENTRY,
+        output: { banner, entryFileNames: output, comments: { jsdoc: false } },
+      },
     },
   });
   if (!('output' in result)) throw new Error('one build has one output');
@@ -65,7 +68,7 @@ async function buildPackage({ name, names, licenses }) {
   const output = `${name}.mjs`;
   const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`);
   const { main, version } = JSON.parse(readFileSync(manifest, 'utf8'));
-  const banner = `// ${name} ${version}, with what it needs. Licenses: ${licenses}`;
+  const banner = `// ${name} ${version}, with what it needs, and without docstrings. Licenses: ${licenses}`;
   const made = join(folder, output);
   if (existsSync(made) && readFileSync(made, 'utf8').startsWith(banner)) return;
   const entry = `export { ${names} } from ${JSON.stringify(join(dirname(manifest), main))};`;

@@ -129,8 +129,9 @@ test('a cheat is still named after a reload in the break, and a damaged note is 
   await anna.reads(/The page of Ben tried to cheat/);
   expect(anna.text).not.toContain('The page of Dan');
   anna.texts = de[TEXTS];
-  await reload(anna);
-  expect(anna.text).toContain('Die Seite von Ben hat zu betrügen versucht');
+  anna.close();
+  await anna.open();
+  await anna.reads(/Die Seite von Ben hat zu betrügen versucht/);
 });
 
 test('a false shuffle at a unanimous table is named, and a new table is offered', async () => {

@@ -46,7 +46,7 @@ const STATES = {
   knocking: [{ state: 'knocking', checks: { own: DIGITS, canRenew: true } }, { hasSat: false }],
   knocks: [{ knocks: KNOCKS, checks: { knocks: { A: DIGITS, B: DIGITS } } }],
   playing: [
-    { state: 'playing', knocks: KNOCKS },
+    { state: 'playing', knocks: KNOCKS, checks: { knocks: { A: DIGITS } } },
     { giveUp() {}, gaveUp: ['id-Anna'] },
   ],
   ready: [{ result: resultOf(['Ben', 'Cleo', 'Maximilian']), seats: everybody({ plays: true }) }],
@@ -64,7 +64,7 @@ const STATES = {
   otherRules: [{ data: '' }],
 };
 
-/** Returns a function that draws them again, with every fold open. */
+/** Returns a function that draws them again, with every fold open or closed. The open fold of a vote hides other parts. */
 globalThis.openGallery = (tag: string) => {
   const redraws = Object.entries(STATES).map(([id, [status, state]]) => {
     const seat = { ...fakeSeat('test 1', NAMES, LANGUAGES[tag]), isHost: true, watchers: { sceneOf() {} } };
@@ -72,13 +72,13 @@ globalThis.openGallery = (tag: string) => {
     if (state?.check) state.check.roster = seat.status();
     const element = document.body.appendChild(Object.assign(document.createElement('main'), { id }));
     const root = element.attachShadow({ mode: 'open' });
-    return () => {
+    return (isOpen: boolean) => {
       draw(h(App, { setup: seat, seat, ways: {}, pageLang: 'en' }), root);
       addStyle(root);
-      for (const fold of root.querySelectorAll('details')) fold.open = true;
+      for (const fold of root.querySelectorAll('details')) fold.open = isOpen;
     };
   });
-  return () => {
-    for (const redraw of redraws) redraw();
+  return (isOpen: boolean) => {
+    for (const redraw of redraws) redraw(isOpen);
   };
 };

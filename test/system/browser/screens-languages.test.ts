@@ -109,8 +109,11 @@ test.each(['en', 'de', 'es', 'fr', 'ja'])('nothing is cut off at 320 px in %s', 
   // Notices about absent players and overdue digits come late.
   for (const ms of [0, 1_000, 15_000, 15_000]) {
     await page.clock.fastForward(ms);
-    await page.evaluate('redraw()');
+    await page.evaluate('redraw(false)');
   }
   await page.locator('#stopped #notices').waitFor();
-  expect([...complaints, ...(await page.evaluate(cutTexts))]).toEqual([]);
+  await page.locator('#knocks .digits').first().waitFor();
+  const cut = await page.evaluate(cutTexts);
+  await page.evaluate('redraw(true)');
+  expect([...complaints, ...cut, ...(await page.evaluate(cutTexts))]).toEqual([]);
 });
