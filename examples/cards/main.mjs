@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 const USAGE = `usage: npm run cards -- [--liar] [--json]
        npm run cards -- --serve | --phones
 
-Three processes play a hand of Thirty-One without a dealer, and hold a secret ballot. The example is unaudited: play for no stakes.
+Three processes play a hand of Thirty-One without a dealer. The cryptography is unaudited: play for no stakes.
 
   --liar     one of them cheats, and the others name it
   --json     prints only the outcome, as JSON
@@ -46,14 +46,16 @@ async function main({ help, serve, phones = false, liar = false, json }) {
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-cards-'));
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
   const say = json ? () => {} : console.log;
-  say('This example is unaudited. Play for no stakes.\n');
+  say('The cryptography is unaudited. Play for no stakes.\n');
   const { runInTerminal } = await import('./terminal/run.mjs');
   const outcome = await runInTerminal({ folder, hasLiar: liar, say });
   if (json) console.log(JSON.stringify(outcome));
-  else if ('cheat' in outcome) say(`\nBoth others name ${outcome.cheat} as a cheat. No card was dealt.`);
+  else if ('refusal' in outcome) say('\nBoth others have refused that shuffle. No card was dealt.');
   else
     say(
-      `\nAll three have the same scores, and count ${outcome.votes.yes} for another hand and ${outcome.votes.no} against.`,
+      `\nAll three agree on the chips: ${Object.entries(outcome.chips)
+        .map((entry) => entry.join(' '))
+        .join(', ')}.`,
     );
 }
 

@@ -39,7 +39,7 @@ test.each([
   ['src/node/log/decision-archive.ts', 'host/storage/archive.test.ts'],
   ['template-group', 'screens/page.test.ts'],
   ['template-group/game.ts', 'system/examples/dice-rules.test.ts'],
-  ['examples/cards', 'system/examples/cards/shuffle.test.ts'],
+  ['examples/cards', 'system/examples/cards/page.test.ts'],
   ['examples/signing', 'system/examples/signing/sign.test.ts'],
 ])('%s also stands for %s, which loads it', (path, file) => {
   const { files } = select(path);

@@ -1,5 +1,7 @@
 import type { ReactNode } from 'react';
 import { faceOf, type Suit } from '../game.ts';
+import { useTexts } from './language.ts';
+import type { Texts } from './texts/en.ts';
 
 /** Drawn in a square of 20, since phones turn the characters for suits into emoji. */
 const SHAPES: Record<Suit, string> = {
@@ -9,24 +11,29 @@ const SHAPES: Record<Suit, string> = {
   hearts: 'M10 20C7 14.5 0.5 11 0.5 6C0.5 0 8.5 -1 10 5C11.5 -1 19.5 0 19.5 6C19.5 11 13 14.5 10 20Z',
   diamonds: 'M10 0Q13.5 5.5 18 10Q13.5 14.5 10 20Q6.5 14.5 2 10Q6.5 5.5 10 0Z',
 };
-const RANK_NAMES: Record<string, string> = { J: 'jack', Q: 'queen', K: 'king', A: 'ace' };
 
 export const scoreText = (score: number): string => `${score}`.replace('.5', '½');
 
-export function cardName(value: number): string {
+export function cardName(texts: Texts, value: number): string {
   const { rank, suit } = faceOf(value);
-  return `${RANK_NAMES[rank] ?? rank} of ${suit}`;
+  return texts.card(rank, suit);
 }
 
 /** Without a value it lies face down. */
 export function Card({ value }: { value?: number }): ReactNode {
+  const texts = useTexts();
   if (value === undefined) return <span className="card back" />;
   const { rank, suit } = faceOf(value);
   return (
     // A translator would take the "A" of an ace for a word. SVG has no attribute that forbids it.
-    <svg className={`card notranslate ${suit}`} viewBox="0 0 50 70" role="img" aria-label={cardName(value)}>
+    <svg
+      className={`card notranslate ${suit}`}
+      viewBox="0 0 50 70"
+      role="img"
+      aria-label={cardName(texts, value)}
+    >
       <text x="5" y="19">
-        {rank}
+        {texts.letters[rank]}
       </text>
       <path d={SHAPES[suit]} transform="translate(6 23) scale(.5)" />
       <path d={SHAPES[suit]} transform="translate(17 36) scale(1.4)" />

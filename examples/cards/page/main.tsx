@@ -1,25 +1,41 @@
 import { mountTable } from 'quorumcast/screens';
+import type { ReactNode } from 'react';
 import { createRoot } from 'react-dom/client';
-import { computeInWorker } from '../lib/in-worker.ts';
-import { tableOptions } from '../table.ts';
+import { PLAYERS_MAX, play, VERSION } from '../game.ts';
 import { Rules, Stage, Welcome } from './board.tsx';
-import { localCache } from './cache.ts';
+import { TextsContext, textsFor } from './language.ts';
 import { withLastHand } from './last-hand.ts';
+import type { Texts } from './texts/en.ts';
 import { SCENE, sceneOf, Watching } from './watching.tsx';
 
 const byId = (id: string) => document.getElementById(id) as HTMLElement;
-createRoot(byId('welcome')).render(<Welcome />);
-createRoot(byId('rules')).render(<Rules />);
-const root = createRoot(byId('game'));
 
-mountTable(byId('table'), {
-  ...tableOptions({ cache: localCache, compute: computeInWorker() }),
-  relay: import.meta.env.VITE_RELAY || undefined,
-  relays: import.meta.env.VITE_RELAYS?.match(/[^\s,]+/g) ?? undefined,
-  onChange: (board) => root.render(<Stage board={withLastHand(board)} />),
-  watchers: {
-    schema: SCENE,
-    sceneOf: (board) => sceneOf(withLastHand(board)),
-    onChange: (scene, isLive) => root.render(<Watching scene={scene} isLive={isLive} />),
-  },
-});
+function start(texts: Texts): void {
+  function drawerOf(id: string): (content: ReactNode) => void {
+    const root = createRoot(byId(id));
+    return (content) => root.render(<TextsContext value={texts}>{content}</TextsContext>);
+  }
+  document.documentElement.lang = texts.tag;
+  document.title = texts.title;
+  byId('title').textContent = texts.title;
+  drawerOf('welcome')(<Welcome />);
+  drawerOf('rules')(<Rules />);
+  const draw = drawerOf('game');
+
+  mountTable(byId('table'), {
+    version: VERSION,
+    play,
+    seatsMax: PLAYERS_MAX,
+    language: texts.screens,
+    relay: import.meta.env.VITE_RELAY || undefined,
+    relays: import.meta.env.VITE_RELAYS?.match(/[^\s,]+/g) ?? undefined,
+    onChange: (board) => draw(<Stage board={withLastHand(board)} />),
+    watchers: {
+      schema: SCENE,
+      sceneOf: (board) => sceneOf(withLastHand(board)),
+      onChange: (scene, isLive) => draw(<Watching scene={scene} isLive={isLive} />),
+    },
+  });
+}
+
+void textsFor(navigator.languages).then(start);

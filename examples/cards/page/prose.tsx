@@ -1,15 +1,12 @@
 // Texts with names in them.
 import type { Board } from 'quorumcast/screens';
 import type { ReactNode } from 'react';
-import type { Move } from '../game.ts';
-import type { TableView } from '../table.ts';
+import type { Move, View } from '../game.ts';
 
-export type CardsBoard = Board<TableView, Move>;
+export type CardsBoard = Board<View, Move>;
 
-export const STOPPED = 'The game has stopped';
-
-/** A member's typed name, marked for `Prose`. No name can contain these marks. */
-export const nameIn = (board: CardsBoard, member: string): string => `\u2068${board.nameOf(member)}\u2069`;
+/** A typed name, marked for `Prose`. No name can contain these marks. */
+export const marked = (name: string): string => `\u2068${name}\u2069`;
 
 /**
  * Sets the marked names apart, so that none can pose as the page's own words. Each new text gets a new element: a browser that

@@ -1,18 +1,20 @@
-// The end of a hand: everybody's cards. The screens name the winners, and count their wins.
+// The end of a hand: everybody's cards. The screens name the winners, and list wins and chips.
 import type { ReactNode } from 'react';
-import { type Hand, resultOf } from '../game.ts';
+import { shownBy, type View, winnersOf } from '../game.ts';
 import { Card, scoreText } from './card.tsx';
+import { useTexts } from './language.ts';
 import type { CardsBoard } from './prose.tsx';
 
-export function Showdown({ board, hand }: { board: CardsBoard; hand: Hand }): ReactNode {
-  const { winners = [] } = resultOf(hand);
-  const rows = [...hand.hands].map(([player, backs]) => {
-    const score = hand.scores?.get(player);
-    const values = score === undefined ? [] : backs.flatMap((back) => hand.open.get(back) ?? []);
-    return { player, score, values: values.sort((one, other) => one - other) };
-  });
+export function Showdown({ board, hand }: { board: CardsBoard; hand: View }): ReactNode {
+  const texts = useTexts();
+  const winners = winnersOf(hand.scores ?? new Map());
+  const rows = [...hand.hands.keys()].map((player) => ({
+    player,
+    score: hand.scores?.get(player),
+    values: shownBy(player, hand).sort((one, other) => one - other),
+  }));
   return (
-    <ul className="felt" id="showdown" aria-label="The cards">
+    <ul className="felt" id="showdown" aria-label={texts.showdown}>
       {rows
         .sort((one, other) => (other.score ?? 0) - (one.score ?? 0))
         .map(({ player, score, values }) => (
@@ -21,7 +23,7 @@ export function Showdown({ board, hand }: { board: CardsBoard; hand: Hand }): Re
             {values.map((value) => (
               <Card key={value} value={value} />
             ))}
-            {score === undefined ? <small>gave up</small> : <b>{scoreText(score)}</b>}
+            {score === undefined ? <small>{texts.notes.gaveUp}</small> : <b>{scoreText(score)}</b>}
           </li>
         ))}
     </ul>

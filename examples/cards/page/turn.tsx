@@ -1,9 +1,10 @@
 // The table while the players move.
 import { type ReactNode, useEffect, useState } from 'react';
 import { type Move, scoreOf, swap, type View } from '../game.ts';
-import type { Back } from '../lib/cards.ts';
 import { Card, cardName, Fan, scoreText } from './card.tsx';
-import { type CardsBoard, nameIn, Prose, STOPPED } from './prose.tsx';
+import { useTexts } from './language.ts';
+import { type CardsBoard, marked, Prose } from './prose.tsx';
+import type { Texts } from './texts/en.ts';
 
 /** An ordinary step between two moves takes less than this. */
 const MOMENT_MS = 3_000;
@@ -13,42 +14,34 @@ interface Props {
   readonly game: View;
 }
 
-function newsOf({ board, game: { last, knocker, number, hands, middle, open } }: Props): string {
-  if (last === undefined) return `Hand ${number} is dealt.`;
-  if (last.isRenewed) return 'All have passed, so the middle is new.';
-  const { player, move = 'invalid' } = last;
-  const who = player === board.member ? 'You' : nameIn(board, player);
+const namesOf = (texts: Texts, ...cards: (number | undefined)[]): string =>
+  cards.flatMap((card) => (card === undefined ? [] : cardName(texts, card))).join(', ');
+
+function newsOf(texts: Texts, { board, game: { last, knocker, number, hands, middle } }: Props): string {
+  if (last === undefined) return texts.dealt(number);
+  if (last.isRenewed) return texts.renewed;
+  const { player, move } = last;
+  const name = marked(board.nameOf(player));
   // Both sides of a swap have lain in the middle, so they are open.
-  const named = (...backs: Back[]): string =>
-    backs
-      .flatMap((back) => open.get(back) ?? [])
-      .map(cardName)
-      .join(', ');
   const hand = hands.get(player) ?? [];
   if (typeof move === 'object')
-    return `${who} swapped the ${named(middle[move.take])} for the ${named(hand[move.give])}.`;
-  if (move === 'all') return `${who} swapped all three for ${named(...hand)}.`;
-  const deeds = {
-    'give up': 'gave up',
-    invalid: 'missed the move',
-    pass: 'passed',
-    knock: player === knocker ? 'knocked' : 'passed',
-  };
-  return `${who} ${deeds[move]}.`;
+    return texts.swapped(name, namesOf(texts, middle[move.take]), namesOf(texts, hand[move.give]));
+  if (move === 'all') return texts.swappedAll(name, namesOf(texts, ...hand));
+  if (move === undefined) return texts.missed(name);
+  if (move === 'give up') return texts.gaveUp(name);
+  return move === 'knock' && player === knocker ? texts.knocked(name) : texts.passed(name);
 }
 
 export function Turn({ board, game }: Props): ReactNode {
+  const texts = useTexts();
   const { member = '', isStopped } = board;
-  const { turn, knocker, player = '' } = game;
+  const { turn, knocker, middle, stockCount, player = '' } = game;
   const answer = board.move?.answer;
   const isPlayer = game.hands.has(member) && !game.gaveUp.includes(member);
   const [picked, setPicked] = useState<{ turn: number; give?: number; take?: number }>({ turn });
   const { give, take } = picked.turn === turn ? picked : {};
   const chosen = give === undefined || take === undefined ? undefined : { give, take };
-  const valuesOf = (backs: readonly Back[] = []): number[] =>
-    backs.flatMap((back) => game.open.get(back) ?? game.dealt.get(back) ?? []);
-  const hand = valuesOf(game.hands.get(member));
-  const middle = valuesOf(game.middle);
+  const hand = (game.hands.get(member) ?? []).filter((card) => card !== undefined);
 
   function scoreAfter(move: Move): string {
     const changed = [...hand];
@@ -87,11 +80,11 @@ export function Turn({ board, game }: Props): ReactNode {
 
   const isAwaited = board.move?.awaited.includes(player) === true || board.move?.own !== undefined;
   const isHeldUp = useIsHeldUp(player === member ? answer !== undefined : isAwaited);
-  let heading = player === member ? 'Your turn' : `${nameIn(board, player)} is playing`;
-  // After a move, any member can withhold its shares.
-  if (isHeldUp) heading = isAwaited ? 'One moment…' : 'Turning cards up…';
-  if (isStopped) heading = STOPPED;
-  const lastMoves = knocker ? ' Last moves!' : '';
+  let heading = player === member ? texts.yourTurn : texts.playing(marked(board.nameOf(player)));
+  // After a move, the game waits for enough pages to turn the cards up.
+  if (isHeldUp) heading = isAwaited ? texts.moment : texts.turningUp;
+  if (isStopped) heading = texts.stopped;
+  const lastMoves = knocker === undefined ? [] : [texts.lastMoves];
   return (
     <>
       <section className={`felt ${isStopped ? 'stopped' : answer ? 'own-turn' : ''}`}>
@@ -99,45 +92,61 @@ export function Turn({ board, game }: Props): ReactNode {
           <Prose text={heading} />
         </h2>
         <Opponents board={board} game={game} />
-        <fieldset id="middle" aria-label="The middle">
-          <span className="card back" role="img" aria-label={`${game.stock.length} cards in the stock`}>
-            <b>{game.stock.length}</b>
+        <fieldset id="middle" aria-label={texts.middle}>
+          <span className="card back" role="img" aria-label={texts.stock(stockCount)}>
+            <b translate="no">{stockCount}</b>
           </span>
           {cardsTo('take', middle)}
         </fieldset>
         <p role="status" className="news">
-          <Prose text={newsOf({ board, game })} />
+          <Prose text={newsOf(texts, { board, game })} />
           <span className="spoken">
-            <Prose text={` The middle has ${middle.map(cardName).join(', ')}. ${heading}.${lastMoves}`} />
+            <Prose
+              text={['', texts.middleHas(namesOf(texts, ...middle)), `${heading}.`, ...lastMoves].join(' ')}
+            />
           </span>
         </p>
         {isPlayer && (
-          <fieldset id="hand" aria-label="Your hand">
+          <fieldset id="hand" aria-label={texts.hand}>
             {cardsTo('give', hand)}
           </fieldset>
         )}
         {isPlayer ? (
-          // With a new key, a translator gets a new sentence.
-          <p key={`${scoreAfter('pass')}${lastMoves}`}>
-            You have <b>{scoreAfter('pass')}</b> points{knocker && <b> · Last moves!</b>}
+          <p>
+            <Prose text={[texts.points(scoreAfter('pass')), ...lastMoves].join(' · ')} />
           </p>
         ) : (
-          <small>You are out of this hand. Keep this page open: every card needs its key.</small>
+          <small>{texts.out}</small>
         )}
+        <small id="stakes">
+          {game.chips.has(member) && <Prose text={texts.stakes(game.chips.get(member) ?? 0, game.pot)} />}
+          {board.move?.dueAt !== undefined && <Clock dueAt={board.move.dueAt} />}
+        </small>
       </section>
       {isPlayer && (answer || !isStopped) && (
         <div id="moves">
-          {buttonFor(
-            chosen,
-            chosen ? `Swap, for ${scoreAfter(chosen)} points` : 'Pick a card in each row to swap',
-            'main',
-          )}
-          {buttonFor('all', 'Swap all')}
-          {buttonFor('pass', 'Pass')}
-          {buttonFor(knocker === undefined ? 'knock' : undefined, 'Knock')}
+          {buttonFor(chosen, chosen ? texts.swapFor(scoreAfter(chosen)) : texts.pick, 'main')}
+          {buttonFor('all', texts.swapAll)}
+          {buttonFor('pass', texts.pass)}
+          {buttonFor(knocker === undefined ? 'knock' : undefined, texts.knock)}
         </div>
       )}
     </>
+  );
+}
+
+/** Only a table of four or more has a time limit. */
+function Clock({ dueAt }: { dueAt: number }): ReactNode {
+  const texts = useTexts();
+  const [now, setNow] = useState(Date.now);
+  useEffect(() => {
+    const timer = setInterval(() => setNow(Date.now()), 250);
+    return () => clearInterval(timer);
+  }, []);
+  return (
+    <span role="timer">
+      <Prose text={texts.secondsLeft(Math.max(0, Math.ceil((dueAt - now) / 1_000)))} />
+    </span>
   );
 }
 
@@ -154,13 +163,14 @@ function useIsHeldUp(isThinking: boolean): boolean {
 
 /** The others, beginning with the one who moves after this player. */
 function Opponents({ board, game }: Props): ReactNode {
+  const { notes, chips } = useTexts();
   const members = [...game.hands.keys()];
   const own = members.indexOf(board.member ?? '');
   const others = own < 0 ? members : [...members.slice(own + 1), ...members.slice(0, own)];
   function noteOn(member: string): string {
-    if (board.standings.some((row) => row.member === member && row.isAway)) return 'away';
-    if (game.gaveUp.includes(member)) return 'gave up';
-    return member === game.knocker ? 'knocked' : '';
+    if (board.standings.some((row) => row.member === member && row.isAway)) return notes.away;
+    if (game.gaveUp.includes(member)) return notes.gaveUp;
+    return member === game.knocker ? notes.knocked : chips(game.chips.get(member) ?? 0);
   }
   return (
     <div id="opponents">
@@ -170,7 +180,9 @@ function Opponents({ board, game }: Props): ReactNode {
           <bdi aria-current={member === game.player} translate="no">
             {board.nameOf(member)}
           </bdi>
-          <small>{noteOn(member)}</small>
+          <small>
+            <Prose text={noteOn(member)} />
+          </small>
         </div>
       ))}
     </div>

@@ -1,55 +1,75 @@
-// What people without a seat see. It is made only from `open`, the cards that all players have seen, and never from `dealt`.
+// What people without a seat see: the middle and the showdown. A scene has no sentences, so each watcher reads its own language.
 import type { ReactNode } from 'react';
 import * as v from 'valibot';
-import { DECK } from '../game.ts';
+import { DECK, shownBy } from '../game.ts';
 import { Card, scoreText } from './card.tsx';
-import { type CardsBoard, nameIn, Prose, STOPPED } from './prose.tsx';
+import { useTexts } from './language.ts';
+import { type CardsBoard, marked, Prose } from './prose.tsx';
+import type { Texts } from './texts/en.ts';
 
-const TEXT = v.pipe(v.string(), v.maxLength(1_000));
+const NAME = v.pipe(v.string(), v.maxLength(200), v.regex(/^[^\u2068\u2069]*$/));
 const CARDS = v.pipe(v.array(v.picklist(DECK)), v.maxLength(3));
-const ROW = v.object({ name: TEXT, wins: v.number(), cards: CARDS, score: v.optional(v.number()) });
-export const SCENE = v.object({ headline: TEXT, middle: CARDS, rows: v.pipe(v.array(ROW), v.maxLength(32)) });
+const ROW = v.object({ name: NAME, wins: v.number(), cards: CARDS, score: v.optional(v.number()) });
+export const SCENE = v.object({
+  step: v.picklist(['stopped', 'shuffling', 'playing', 'over', 'waiting']),
+  /** Who is playing, or in a break who has won. */
+  names: v.pipe(v.array(NAME), v.maxLength(32)),
+  middle: CARDS,
+  rows: v.pipe(v.array(ROW), v.maxLength(32)),
+});
 type Scene = v.InferOutput<typeof SCENE>;
 
-function headlineOf(board: CardsBoard): string {
-  const { isPlaying, isStopped, view, standings } = board;
-  if (isStopped) return STOPPED;
-  if (view?.hand?.scores !== undefined && isPlaying) return 'The hand is over';
-  if (isPlaying) return view?.hand?.player ? `${nameIn(board, view.hand.player)} is playing` : 'Shuffling…';
-  const winners = standings.filter(({ last }) => last?.hasWon).map(({ name }) => `\u2068${name}\u2069`);
-  return winners.length === 0 ? 'Waiting for the next hand' : `Last win: ${winners.join(', ')}`;
+function stepOf({
+  isPlaying,
+  isStopped,
+  view,
+  standings,
+  nameOf,
+}: CardsBoard): Pick<Scene, 'step' | 'names'> {
+  if (isStopped) return { step: 'stopped', names: [] };
+  if (!isPlaying)
+    return { step: 'waiting', names: standings.filter(({ last }) => last?.hasWon).map(({ name }) => name) };
+  if (view?.player !== undefined) return { step: 'playing', names: [nameOf(view.player)] };
+  return { step: view === undefined ? 'shuffling' : 'over', names: [] };
 }
 
 export function sceneOf(board: CardsBoard): Scene {
-  const { hand } = board.view ?? {};
-  const faceUp = (backs: readonly string[] = []): number[] =>
-    backs.flatMap((back) => hand?.open.get(back) ?? []);
-  const rows = board.standings.map(({ name, member = '', wins }) => {
-    const score = hand?.scores?.get(member);
-    return { name, wins, score, cards: score === undefined ? [] : faceUp(hand?.hands.get(member)) };
-  });
-  return { headline: headlineOf(board), middle: hand?.scores ? [] : faceUp(hand?.middle), rows };
+  const { view } = board;
+  const rows = board.standings.map(({ name, member = '', wins }) => ({
+    name,
+    wins,
+    score: view?.scores?.get(member),
+    cards: shownBy(member, view),
+  }));
+  return { ...stepOf(board), middle: view === undefined || view.scores ? [] : view.middle, rows };
+}
+
+function headlineOf(texts: Texts, { step, names }: Scene): string {
+  const named = names.map(marked).join(', ');
+  if (step === 'playing') return texts.playing(named);
+  return step === 'waiting' && names.length > 0 ? texts.lastWin(named) : texts[step];
 }
 
 export function Watching({ scene, isLive }: { scene: Scene; isLive: boolean }): ReactNode {
+  const texts = useTexts();
   const cardsOf = (values: readonly number[]): ReactNode =>
     [...new Set(values)].map((value) => <Card key={value} value={value} />);
   return (
     <div id="screen">
       <section className={isLive ? 'felt' : 'felt stopped'}>
         <h2 aria-live="polite">
-          <Prose text={isLive ? scene.headline : 'No signal'} />
+          <Prose text={isLive ? headlineOf(texts, scene) : texts.noSignal} />
         </h2>
-        <fieldset id="middle" aria-label="The middle">
+        <fieldset id="middle" aria-label={texts.middle}>
           {cardsOf(scene.middle)}
         </fieldset>
-        <ul id="showdown" aria-label="The players">
+        <ul id="showdown" aria-label={texts.players}>
           {[...scene.rows.entries()].map(([at, { name, wins, cards, score }]) => (
             <li key={at}>
               <bdi translate="no">{name}</bdi>
               {cardsOf(cards)}
               <b>{score === undefined ? '' : scoreText(score)}</b>
-              <small>{`${wins} ${wins === 1 ? 'win' : 'wins'}`}</small>
+              <small>{texts.wins(wins)}</small>
             </li>
           ))}
         </ul>

@@ -1,18 +1,16 @@
-import { decodePoints, sum } from '../lib/crypto/curve.ts';
-import { faceUp } from '../lib/crypto/deck.ts';
-import { permute, proveShuffle } from '../lib/crypto/shuffle.ts';
-import { type Compute, computeHere, type Jobs } from '../lib/jobs.ts';
+import type { JoinedGroup } from 'quorumcast/group';
 
-const ACE_OF_HEARTS = 23;
+/** Where the first card begins in a piece of a shuffle. quorumcast's docs/reference/formats/secrets.md describes the pieces. */
+const HEADER_BYTES = 35;
+const POINT_BYTES = 32;
 
-/** Replaces the top card by an encrypted ace, and makes the proof as if it had not. */
-const falseShuffle: Jobs['shuffle'] = (context, keys, deck) => {
-  const K = sum(decodePoints(keys));
-  const witness = permute(K, deck);
-  const ace = permute(K, faceUp([ACE_OF_HEARTS])).output;
-  [witness.output.A[0], witness.output.B[0]] = [ace.A[0], ace.B[0]];
-  return proveShuffle(context, K, deck, witness);
-};
-
-export const withAceUpTheSleeve: Compute = async (name, ...args) =>
-  name === 'shuffle' ? Reflect.apply(falseShuffle, undefined, args) : computeHere(name, ...args);
+/** A member that changes the top card of its shuffle, and sends the proof as if it had not. */
+export function withChangedCard(group: JoinedGroup): JoinedGroup {
+  const broadcast: JoinedGroup['broadcast'] = (payload, options) => {
+    if (!(payload instanceof Uint8Array && / shuffle \w+ 0$/.test(options?.idempotencyKey ?? '')))
+      return group.broadcast(payload, options);
+    const second = HEADER_BYTES + POINT_BYTES;
+    return group.broadcast(payload.slice().copyWithin(HEADER_BYTES, second, second + POINT_BYTES), options);
+  };
+  return { ...group, broadcast };
+}

@@ -1,21 +1,26 @@
 // One player in a process of its own. It plays through the relay, and tells its parent only what to print.
 import { once } from 'node:events';
-import { generateKey, type JoinedGroup, joinGroup, webSocketTransport } from 'quorumcast/group';
-import { type Game, runGame } from 'quorumcast/screens';
-import { faceOf, type Move, playHand, resultOf, scoreOf, swap, type View } from '../game.ts';
-import { type Back, CheatError, LIMITS, openCards } from '../lib/cards.ts';
-import { computeHere } from '../lib/jobs.ts';
-import { withAceUpTheSleeve } from './liar.ts';
+import {
+  generateKey,
+  type JoinedGroup,
+  joinGroup,
+  QuorumcastError,
+  webSocketTransport,
+} from 'quorumcast/group';
+import { runGame } from 'quorumcast/screens';
+import { faceOf, type Move, play, scoreOf, shownBy, swap, type View } from '../game.ts';
+import { withChangedCard } from './liar.ts';
 
 /** How the game has ended for one player. */
 export type Outcome =
-  | { readonly cheat: string }
+  | { readonly refusal: string }
   | {
       readonly hands: Record<string, string>;
       readonly scores: Record<string, number>;
-      readonly votes: Record<string, number>;
+      readonly chips: Record<string, number>;
     };
 
+const RANKS = ['7', '8', '9', '10', 'J', 'Q', 'K', 'A'];
 const SYMBOLS = { clubs: '♣', spades: '♠', hearts: '♥', diamonds: '♦' };
 const SWAPS: Move[] = ['all', ...[0, 1, 2].flatMap((give) => [0, 1, 2].map((take) => ({ give, take })))];
 
@@ -23,7 +28,7 @@ const say = (line: string): void => void process.send?.({ line });
 const textOf = (values: readonly number[]): string =>
   values
     .map(faceOf)
-    .map(({ rank, suit }) => rank + SYMBOLS[suit])
+    .map(({ rank, suit }) => RANKS[rank] + SYMBOLS[suit])
     .join(' ');
 
 /** The order of play is drawn, and must not change that of the output. */
@@ -44,59 +49,36 @@ function chooseMove(hand: readonly number[], middle: readonly number[], mayKnock
   );
 }
 
-async function play(group: JoinedGroup, isLiar: boolean): Promise<Outcome> {
+/** Chooses a move, and says which. */
+function nextMove(own: readonly number[], { middle, knocker }: View): Move {
+  const move = chooseMove(own, middle, knocker === undefined);
+  const deed =
+    typeof move === 'object'
+      ? `swaps ${textOf([own[move.give]])} for ${textOf([middle[move.take]])}`
+      : { all: 'swaps all three', knock: 'knocks', pass: 'passes' }[move];
+  say(`sees ${textOf(middle)} in the middle, and ${deed}`);
+  return move;
+}
+
+async function playOneHand(group: JoinedGroup): Promise<Outcome> {
   const me = group.name;
-  let hand: View | undefined;
-  const valuesOf = (backs: readonly Back[] = []): number[] =>
-    backs.flatMap((back) => hand?.open.get(back) ?? hand?.dealt.get(back) ?? []);
   const answered = new Set<string>();
-  function show(view: View): void {
-    if (view.dealt.size > 0 && !hand?.dealt.size)
-      say(`holds ${textOf([...view.dealt.values()])}, which no other player can read`);
-    hand = view;
-    const score = view.scores?.get(me);
-    if (score === undefined) return;
-    const hasWon = resultOf(view).winners?.includes(me);
-    say(`shows ${textOf(valuesOf(view.hands.get(me)))}: ${score} points${hasWon ? ', and wins' : ''}`);
-  }
-  function nextMove(): Move {
-    const [own, middle] = [hand?.hands.get(me), hand?.middle].map(valuesOf);
-    const move = chooseMove(own, middle, hand?.knocker === undefined);
-    const deed =
-      typeof move === 'object'
-        ? `swaps ${textOf([own[move.give]])} for ${textOf([middle[move.take]])}`
-        : { all: 'swaps all three', knock: 'knocks', pass: 'passes' }[move];
-    say(`sees ${textOf(middle)} in the middle, and ${deed}`);
-    return move;
-  }
-  const cards = await openCards(group, {
-    compute: isLiar ? withAceUpTheSleeve : computeHere,
-    onShuffle(member) {
-      const deed = isLiar ? 'slips in an A♥' : 'proves that none has changed';
-      if (member === me) say(`shuffles the ${hand?.scores ? 'votes' : 'cards'}, and ${deed}`);
-    },
-  });
-  const rules = async (_: JoinedGroup, game: Game<View, Move>) =>
-    resultOf(await playHand(group, cards, { ...game, show }));
-  const { scores = [] } = await runGame(group, { number: 1, players: group.members }, rules, ({ move }) => {
+  let last: View | undefined;
+  const { winners } = await runGame(group, { number: 1, players: group.members }, play, ({ view, move }) => {
+    if (view === undefined) return;
+    const own = (view.hands.get(me) ?? []).filter((card) => card !== undefined);
+    if (last === undefined) say(`holds ${textOf(own)}, which no other player can read`);
+    last = view;
     if (move?.answer === undefined || answered.has(move.topic)) return;
     answered.add(move.topic);
-    void move.answer(nextMove());
+    void move.answer(nextMove(own, view));
   });
-  const { counts = [] } = await cards.ballot('again', {
-    choices: ['yes', 'no'],
-    timeoutMs: 600_000,
-    onChange({ topic, answer }) {
-      if (answer === undefined || answered.has(topic)) return;
-      answered.add(topic);
-      say('votes in secret on another hand');
-      void answer(Math.random() < 0.5 ? 'yes' : 'no');
-    },
-  });
+  const ending = winners?.includes(me) ? ', and wins' : '';
+  say(`shows ${textOf(shownBy(me, last))}: ${last?.scores?.get(me)} points${ending}`);
   return {
-    hands: byName([...(hand?.hands ?? [])].map(([member, backs]) => [member, textOf(valuesOf(backs))])),
-    scores: byName(scores),
-    votes: Object.fromEntries(counts),
+    hands: byName(group.members.map((member) => [member, textOf(shownBy(member, last))])),
+    scores: byName(last?.scores ?? []),
+    chips: byName(last?.chips ?? []),
   };
 }
 
@@ -112,11 +94,15 @@ const group = await joinGroup({
   transport: webSocketTransport(url),
   storage: 'memory',
   unanimous: true,
-  ...LIMITS,
+  payloadBytes: 3_000,
+  quotaBytes: 2 ** 24,
 });
-const outcome = await play(group, isLiar).catch((error: unknown): Outcome => {
-  if (!(error instanceof CheatError)) throw error;
-  say(`stops: ${error.message}`);
-  return { cheat: error.cheat };
-});
+if (isLiar) say('will change a card in its shuffle');
+const outcome = await playOneHand(isLiar ? withChangedCard(group) : group).catch(
+  (error: unknown): Outcome => {
+    if (!(error instanceof QuorumcastError && error.code === 'ERR_UNVERIFIED')) throw error;
+    if (!isLiar) say(`stops: ${error.message}`);
+    return { refusal: error.message };
+  },
+);
 process.send?.({ outcome });

@@ -57,9 +57,8 @@ export async function runInTerminal({ folder, hasLiar, say }) {
     const correct = players.filter(({ isLiar }) => !isLiar);
     const [outcome, ...others] = await collect('outcome', correct);
     if (others.some((other) => !isDeepStrictEqual(other, outcome))) throw new Error('the players disagree');
-    const cheat = 'cheat' in outcome ? outcome.cheat : undefined;
-    if (cheat !== (hasLiar ? LIAR : undefined))
-      throw new Error(`the players have named ${cheat ?? 'nobody'}`);
+    if ('refusal' in outcome !== hasLiar)
+      throw new Error(hasLiar ? 'nobody has noticed the liar' : 'a correct player was refused');
     return outcome;
   } finally {
     stopPlayers();

@@ -31,9 +31,9 @@ export const COSTS_FILE = new URL('../../../.ci/costs.json', import.meta.url);
 /** What a check is taken to cost until it has been measured. */
 const UNMEASURED_SECONDS = 20;
 
-/** The long tests of groups and tables, their rounds, their relay, their campaigns, what a rehearsal finds, and the proofs of cards. */
+/** The long tests of groups and tables, their rounds, their relay, their campaigns, and what a rehearsal finds. */
 const GROUP_TESTS =
-  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|tables|browser-code)|lab\/rehearse\/mistakes|system\/examples\/cards\/proofs)/;
+  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|tables|browser-code)|lab\/rehearse\/mistakes)/;
 
 const PAGES_ALWAYS = ['test/system/browser/dice.test.ts', 'test/system/browser/table.test.ts'];
 

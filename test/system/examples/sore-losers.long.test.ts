@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest';
 import { playHand } from '../../../examples/cards/game.ts';
-import { LIMITS, openCards } from '../../../examples/cards/lib/cards.ts';
 import { withAsk } from '../../../src/lab/rehearse/copies.ts';
 import { rehearse } from '../../../src/rehearse.ts';
 import { runGame } from '../../../src/screens/game/run-game.ts';
+import { withSecrets } from '../../../src/secrets.ts';
 import { playDice, TURN_MS } from '../../../template-group/game.ts';
 
-const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS } };
+const DUEL = { members: ['anna', 'ben'], group: { unanimous: true } };
 
 /** `before` precedes each of ben's moves, and `groupOf` replaces what his rules take for the group. */
 const TRICKS = [
@@ -47,10 +47,13 @@ test.each(TRICKS)('anna loses no roll of the dice if ben $trick', async (trick) 
 });
 
 test.each(TRICKS)('anna keeps her last move at cards if ben $trick', async (trick) => {
-  async function play(group, game) {
-    const { last } = await playHand(group, await openCards(group), game, [...Array(9).keys()]);
+  const play = withSecrets(async (group, game, secrets) => {
+    const views = [];
+    const show = (view) => views.push(view) && game.show(view);
+    await playHand(group, { ...game, show }, secrets, [...Array(9).keys()]);
+    const { last } = views.at(-1);
     return { winners: last.move === 'all' ? [last.player] : [] };
-  }
+  });
   const moveAt = ({ turn }) => (turn === 0 ? 'knock' : 'all');
   const benBegins = () => 1;
   expect(await duel(play, moveAt, { random: benBegins }, trick)).toEqual({ winners: ['anna'] });

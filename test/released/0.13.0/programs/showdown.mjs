@@ -6,6 +6,6 @@ const { session, standings } = jsonOf('showdown/tab.json');
 Object.defineProperty(globalThis, 'sessionStorage', { value: { getItem: (key) => session[key] ?? null, setItem() {}, removeItem() {} } });
 const { withLastHand } = await import(await bundleLastHand('last-hand.mjs'));
 
-const { view: { hand }, nameOf } = withLastHand({ isPlaying: false, standings, nameOf: (member) => member });
-say('the last showdown', [...hand.hands].map(([member, backs]) => [nameOf(member), backs.map((back) => hand.open.get(back)), hand.scores.get(member)]));
+const { view: hand, nameOf } = withLastHand({ isPlaying: false, standings, nameOf: (member) => member });
+say('the last showdown', [...hand.hands].map(([member, cards]) => [nameOf(member), cards, hand.scores.get(member)]));
 process.exit();

@@ -1,20 +1,19 @@
-// A stored game of hidden cards goes on. Anna has the later example and the stored cache, ben has that example and an empty cache, so
-// that he checks the stored proofs, and cleo has the copy that a user took of this release.
-import { resolve } from 'node:path';
-import * as released from '../data/cards/cards.mjs';
-import { bundleCards, deal } from './example.mjs';
+// A stored game of hidden cards goes on, with the copy that a user took of this release's example. Anna and cleo have the stored cache,
+// and ben has an empty one, so that he checks the stored proofs.
+import { openCards } from '../data/cards/cards.mjs';
+import { deal } from './example.mjs';
 import { alike, closeAll, copyOf, jsonOf, say, textOf } from './kit.mjs';
 import { joinAll } from './members.mjs';
 import { newBrowser } from './page.mjs';
 
-const [facts, later] = [jsonOf('cards/facts.json'), await bundleCards(resolve('later-cards.mjs'))];
+const facts = jsonOf('cards/facts.json');
 await newBrowser(textOf('cards/browser.json'));
 const all = await joinAll(facts, copyOf('cards/members', 'stored-cards'));
 const [kept, missed, rebuilt] = [new Map(facts.cache), [], new Map()];
 const players = await Promise.all([
-  later.openCards(all[0], { cache: { get: (key) => kept.get(key), set: (key) => missed.push(key) } }),
-  later.openCards(all[1], { cache: rebuilt }),
-  released.openCards(all[2], { cache: new Map(kept) }),
+  openCards(all[0], { cache: { get: (key) => kept.get(key), set: (key) => missed.push(key) } }),
+  openCards(all[1], { cache: rebuilt }),
+  openCards(all[2], { cache: new Map(kept) }),
 ]);
 
 // Only its stored secret lets a member read its hand.

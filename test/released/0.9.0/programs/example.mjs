@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** Bundles what users copy of it, from the checkout that `quorumcast` is, and imports that. */
+/** Bundles what users copy of it, from the checkout of this release, and imports that. Later ones have no `lib/`. */
 export async function bundleCards(outfile) {
   const manifest = import.meta.resolve('quorumcast/package.json');
   const absWorkingDir = fileURLToPath(new URL('.', manifest));

@@ -27,19 +27,20 @@ async function cards(args: string[], onOutput = (_text, _child) => {}) {
   return { code, ...output };
 }
 
-test('three processes play a hand, and hold a ballot', async () => {
+test('three processes play a hand for chips', async () => {
   const { stdout, ...ending } = await cards(['--json']);
   expect(ending).toEqual({ code: 0, stderr: '' });
-  const { hands, scores, votes } = JSON.parse(stdout);
+  const { hands, scores, chips } = JSON.parse(stdout);
   expect(new Set(Object.values(hands).flatMap((hand) => hand.split(' '))).size).toBe(9);
   expect(Object.keys(scores)).toEqual(['anna', 'ben', 'cleo']);
-  expect(votes.yes + votes.no).toBe(3);
+  const best = Math.max(...Object.values(scores));
+  for (const [name, score] of Object.entries(scores)) expect(chips[name] > 9).toBe(score === best);
 });
 
 test('with --liar both others name the cheat before any card is dealt', async () => {
   const { stdout, ...ending } = await cards(['--liar']);
   expect(ending).toEqual({ code: 0, stderr: '' });
-  expect(stdout.match(/^(anna|ben) +stops: cleo has sent an invalid shuffle$/gm)).toHaveLength(2);
+  expect(stdout.match(/^(anna|ben) +stops: .*the proofs of cleo are false$/gm)).toHaveLength(2);
   expect(stdout).not.toContain('holds');
 });
 

@@ -1,41 +1,43 @@
-// The rules of Thirty-One under `rehearse`, without a cache, and with short decks.
-import * as v from 'valibot';
+// The rules of Thirty-One under `rehearse`, with short decks.
 import { expect, test } from 'vitest';
-import { DECK, playHand, resultOf, scoreOf } from '../../../../examples/cards/game.ts';
-import { LIMITS, openCards } from '../../../../examples/cards/lib/cards.ts';
-import { computeHere } from '../../../../examples/cards/lib/jobs.ts';
+import { payIn, payOut } from '../../../../examples/cards/chips.ts';
+import { DECK, playHand, ROUNDS_MAX, scoreOf } from '../../../../examples/cards/game.ts';
 import { rehearse } from '../../../../src/rehearse.ts';
 import { runGame } from '../../../../src/screens/game/run-game.ts';
+import { withSecrets } from '../../../../src/secrets.ts';
 import { runs } from '../../../kit/runs.ts';
 
-/** The draw seats the players in the order of their names. */
-const DUEL = { members: ['anna', 'ben'], group: { unanimous: true, ...LIMITS }, random: () => [0, 1] };
+/** The players sit in the order of their names, and get the cards 0 1 2, 3 4 5, and so on. */
+const FIXED = { random: () => [0, 1], shuffle: () => [] };
+const DUEL = { ...FIXED, members: ['anna', 'ben'] };
+const THREE = { ...FIXED, members: ['anna', 'ben', 'cleo'] };
+const HIDDEN = [undefined, undefined, undefined];
+const mapOf = (object) => new Map(Object.entries(object));
 
 /** A page that makes the move of each turn, and keeps all that it is shown. */
 function pageWith(moves) {
-  const games = [];
+  const views = [];
   function onChange({ view, move }) {
-    if (view !== undefined && view !== games.at(-1)) games.push(view);
+    if (view !== undefined && view !== views.at(-1)) views.push(view);
     return moves[view?.turn] && move?.answer?.(moves[view.turn]);
   }
-  return { games, onChange };
+  return { views, onChange };
 }
 
-/** Plays one hand, and returns its last state. `changed` replaces what the rules get as `game`. */
-async function hand(
-  group,
-  { onChange },
-  { size = 9, players = group.members, compute, changed = (game) => game } = {},
-) {
-  const hands = [];
-  async function play(_, game) {
-    hands.push(
-      await playHand(group, await openCards(group, { compute }), changed(game), DECK.slice(0, size)),
-    );
-    return resultOf(hands[0]);
+function hand(group, { onChange }, { size = 9, ...about } = {}) {
+  const play = withSecrets((...given) => playHand(...given, DECK.slice(0, size)));
+  return runGame(group, { number: 1, players: group.members, ...about }, play, onChange);
+}
+
+/** Plays one hand, and returns its result and each member's views. */
+async function played(moves, { size, players, ...options }) {
+  const views = {};
+  function member(group) {
+    const page = pageWith(moves);
+    views[group.name] ??= page.views;
+    return hand(group, page, { size, ...(players && { players }) });
   }
-  await runGame(group, { number: 1, players }, play, onChange);
-  return hands[0];
+  return { ...(await rehearse(member, options)), views };
 }
 
 test.each([
@@ -45,105 +47,78 @@ test.each([
   ['three suits', [0, 9, 23], 11],
 ])('the score of %s', (_, values, score) => expect(scoreOf(values)).toBe(score));
 
-test('swaps open only what is given, a knock leaves one more move, and a reload gives the hand back', async () => {
-  const pages = [];
-  const { result } = await rehearse((group, player) => {
-    const page = pageWith([{ give: 0, take: 2 }, 'all', 'knock', { give: 2, take: 0 }]);
-    if (group.name === 'anna') pages.push(page);
-    const reloads = ({ view, move }) =>
-      group.name === 'anna' && player.reloads === 0 && move && view.turn === 2;
-    return hand(group, { onChange: (board) => (reloads(board) ? player.reload() : page.onChange(board)) });
-  }, DUEL);
-  const places = (backs) => [...backs].map((back) => back.at(-1)).join('');
-  expect([...result.hands.values(), result.middle].map(places)).toEqual(['812', '673', '045']);
-  expect(pages[1].games.map(({ open }) => places(open.keys()))).toEqual([
-    '',
-    '678',
-    '6780',
-    '6780345',
-    '6780345',
-    '678034512',
+test('swaps open only what is given, a knock leaves one more move, and the best hand takes the pot', async () => {
+  const { result, views } = await played([{ give: 0, take: 1 }, 'all', 'knock', { give: 2, take: 0 }], DUEL);
+  expect(views.ben.map(({ hands }) => hands.get('anna'))).toEqual([
+    HIDDEN,
+    ...Array(3).fill([7, undefined, undefined]),
+    [7, 1, 2],
   ]);
-  const [before, after] = pages.map(({ games }) => games.at(-1).dealt);
-  expect([after.size, after]).toEqual([3, before]);
-  for (const [back, value] of before) expect(result.open.get(back)).toBe(value);
-  const { scores } = result;
-  for (const [name, backs] of result.hands)
-    expect(scores.get(name)).toBe(scoreOf(backs.map((back) => result.open.get(back))));
+  expect(views.ben.at(-1).scores).toEqual(mapOf({ anna: 28, ben: 27 }));
+  const chips = mapOf({ anna: 11, ben: 9 });
+  expect(result).toEqual({ winners: ['anna'], scores: chips, carry: { table: 0, members: chips } });
 });
 
-test('invalid moves are passes: they renew the middle, open no held card, and end with the stock', async () => {
-  const page = pageWith(['pass', undefined, 'pass']);
-  const invalid = { give: 3, take: 'length' };
-  // ben's rules take any answer for a pass.
-  const schema = v.pipe(
-    v.unknown(),
-    v.transform(() => 'pass'),
-  );
-  const changed = (game) => ({
-    ...game,
-    askMove: (topic, player, options) => game.askMove(topic, player, { ...options, schema }),
+test('at an ordinary table, missed moves are passes: they renew the middle, and open no held card before the end', async () => {
+  const { views, result } = await played(Array(8).fill('pass'), { ...FIXED, size: 18 });
+  const silent = await played(['pass', undefined, 'pass', 'pass', 'pass', undefined, 'pass', 'pass'], {
+    ...FIXED,
+    size: 18,
   });
-  const ben = (group) =>
-    hand(group, pageWith([undefined, invalid, undefined, invalid]), { size: 12, changed });
-  const { result, warnings } = await rehearse((group) => hand(group, page, { size: 12 }), {
-    ...DUEL,
-    liars: { ben },
-  });
-  expect(warnings.map(({ code }) => code)).toContain('answer-refused');
-  expect(result).toMatchObject({ turn: 4, stock: [] });
-  expect(page.games.slice(1, 6).map(({ open }) => open.size)).toEqual([3, 3, 6, 6, 12]);
+  expect(silent.result).toEqual(result);
+  expect(silent.views.anna[2].last).toMatchObject({ player: 'ben', move: undefined });
+  expect(silent.views.anna.map(({ hands }) => hands.get('ben'))).toEqual([
+    ...Array(8).fill(HIDDEN),
+    [3, 4, 5],
+  ]);
+  expect(views.anna.map(({ middle }) => middle[0])).toEqual([12, 12, 12, 12, 15, 15, 15, 15, 15]);
 });
 
-test('a page may sort what it is shown, and is asked for no move before it has its cards', async () => {
-  const { result } = await rehearse((group, player) => {
+test('an ordinary table finishes the hand without a player who has gone', async () => {
+  function member(group, player) {
+    const page = pageWith(['knock', 'pass', 'pass']);
+    const onChange = (board) => (group.name === 'dan' && board.view ? player.leave() : page.onChange(board));
+    return hand(group, { onChange }, { size: 15 });
+  }
+  expect((await rehearse(member, FIXED)).result.scores).toEqual(mapOf({ anna: 9, ben: 13, cleo: 9, dan: 9 }));
+});
+
+test('a hand ends although all swap for ever', async () => {
+  const { views } = await played(Array(1_000).fill('all'), DUEL);
+  expect(views.anna.at(-1).turn).toBe(2 * ROUNDS_MAX);
+});
+
+test('a page may sort what it is shown', async () => {
+  function member(group) {
     const page = pageWith([{ give: 0, take: 0 }, 'knock', 'pass']);
-    async function slowly(name, ...args) {
-      if (name === 'giveShares') await player.after(10_000);
-      return computeHere(name, ...args);
-    }
-    if (group.name === 'ben') return hand(group, page, { compute: slowly });
     function onChange(board) {
-      const { view, move } = board;
-      for (const backs of view ? [...view.hands.values(), view.middle] : []) backs.sort().reverse();
-      if (move !== undefined) expect(view.dealt.size).toBe(3);
+      const { hands = new Map(), middle = [], gaveUp = [] } = group.name === 'anna' ? (board.view ?? {}) : {};
+      for (const cards of [...hands.values(), middle]) cards.sort().reverse();
+      gaveUp.push('ben');
       return page.onChange(board);
     }
     return hand(group, { onChange });
-  }, DUEL);
-  expect(result.middle[0]).toBe('deck 1#0');
+  }
+  expect((await rehearse(member, DUEL)).result.winners).toEqual(['ben']);
 });
 
-test('rules that the result of show steers are found out', async () => {
-  async function mistaken(group) {
-    const cards = await openCards(group);
-    const backs = await cards.deck('deck', [1]);
-    if (await cards.show(backs, 'anna')) await cards.reveal(backs);
-  }
-  await expect(rehearse(mistaken, DUEL)).rejects.toThrow(/cards\/1 share/);
-});
-
-const THREE = { ...DUEL, members: ['anna', 'ben', 'cleo'] };
-
-test('a draw seats those who play, and one who sits out gets no cards', async () => {
-  const dealt = [];
-  async function rules(group) {
-    const page = pageWith(['knock', 'pass']);
-    const last = await hand(group, page, { players: ['ben', 'cleo'] });
-    if (page.games.at(-1).dealt.size > 0) dealt.push(group.name);
-    return last;
-  }
-  const { result } = await rehearse(rules, { ...THREE, random: () => [1] });
-  expect([[...result.scores.keys()], result.knocker, [...new Set(dealt)].sort()]).toEqual([
-    ['cleo', 'ben'],
-    'cleo',
-    ['ben', 'cleo'],
+test('a draw seats those who play, and one who sits out sees no hand', async () => {
+  const { views } = await played(['knock', 'pass'], {
+    ...THREE,
+    players: ['ben', 'cleo'],
+    random: () => [1],
+  });
+  expect([...views.anna[0].hands]).toEqual([
+    ['cleo', HIDDEN],
+    ['ben', HIDDEN],
   ]);
 });
 
 test('one of three gives up while another thinks, keeps its cards hidden, and a reload changes nothing', async () => {
-  function rules(group, player) {
+  const views = {};
+  function member(group, player) {
     const page = pageWith(['pass', 'pass', undefined, 'pass', 'pass']);
+    views[group.name] = page.views;
     async function onChange(board) {
       const { view, move, giveUp } = board;
       if (group.name === 'cleo') return giveUp && player.after(30_000).then(giveUp);
@@ -153,14 +128,42 @@ test('one of three gives up while another thinks, keeps its cards hidden, and a 
     }
     return hand(group, { onChange }, { size: 15 });
   }
-  const { result } = await rehearse(rules, { ...THREE, random: () => [0, 1, 2] });
-  expect(result).toMatchObject({ gaveUp: ['cleo'], turn: 5, stock: [] });
-  expect([...result.scores.keys()]).toEqual(['anna', 'ben']);
-  expect(result.hands.get('cleo').filter((back) => result.open.has(back))).toEqual([]);
+  const { result } = await rehearse(member, THREE);
+  expect(result.scores).toEqual(mapOf({ anna: 9, ben: 12, cleo: 9 }));
+  expect(views.ben.at(-1)).toMatchObject({ gaveUp: ['cleo'], stockCount: 0 });
+  expect(views.ben.at(-1).hands.get('cleo')).toEqual(HIDDEN);
 });
 
-test('two agree on a hand through delays and reloads', async () => {
-  const rules = (group) => hand(group, pageWith(['all', 'knock', 'pass']));
-  const { result } = await rehearse(rules, { ...DUEL, liars: {}, seeds: 1 + runs(8), spread: true });
-  expect(result.scores.size).toBe(2);
+test('chips last to the next hand, also those of a player who sits out', async () => {
+  async function evening(group) {
+    const page = () => pageWith(['knock', 'pass', 'pass']);
+    const { carry } = await hand(group, page(), { size: 12 });
+    return (await hand(group, page(), { number: 2, players: ['anna', 'cleo'], carried: carry })).carry;
+  }
+  const { result } = await rehearse(evening, THREE);
+  expect(result).toEqual({ table: 0, members: mapOf({ anna: 8, ben: 12, cleo: 10 }) });
+});
+
+test('a shared pot keeps its rest, nobody pays without chips, and a newcomer overtakes nobody', () => {
+  const players = ['anna', 'ben', 'new'];
+  const stakes = (members, table) => payIn({ players, carried: { table, members: mapOf(members) } });
+  expect(stakes({ anna: 16, ben: 4 }, 0)).toEqual({ chips: mapOf({ anna: 15, ben: 3, new: 3 }), pot: 3 });
+  expect(payOut(stakes({ anna: 18, ben: 0 }, 2), ['ben', 'new'])).toEqual({
+    chips: mapOf({ anna: 17, ben: 1, new: 1 }),
+    pot: 1,
+  });
+});
+
+test.each([
+  ['two', { members: DUEL.members }, 9],
+  ['four', {}, 15],
+])('%s lose no chip through delays, reloads and liars', async (_, table, size) => {
+  async function member(group) {
+    const { carry } = await hand(group, pageWith(['all', 'knock', 'pass', 'pass', 'pass']), { size });
+    return (
+      [...carry.members.values()].reduce((sum, chips) => sum + chips, carry.table) / group.members.length
+    );
+  }
+  const { reach } = await rehearse(member, { ...table, seeds: 1 + runs(8) });
+  expect(new Set(reach.runs.map(({ result }) => result))).toEqual(new Set([10]));
 });
