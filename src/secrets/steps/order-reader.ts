@@ -1,5 +1,5 @@
 /**
- * Reads the broadcasts of the protocol from a group's order, once for all its games. It runs only while a game does, and the next game
+ * Reads the broadcasts of the protocol from a group's deliveries and its order, once for all its games. It runs only while a game does, and the next game
  * continues where it has stopped.
  */
 
@@ -18,7 +18,8 @@ const HEADER_BYTES = PIECE.length + ID_BYTES + 2;
 
 export interface Piece {
   readonly bytes: Uint8Array;
-  readonly index: number;
+  /** Infinite until the piece is ordered. */
+  index: number;
 }
 
 /** The time for which games read without a break. */
@@ -39,11 +40,11 @@ const readers = new WeakMap<object, OrderReader>();
 export class OrderReader {
   /** The tags in this member's own notes, in hexadecimal. */
   readonly notedTags = new Set<string>();
-  /** The index of the last broadcast that has been read. */
+  /** The index of the last broadcast that has been read in the order. */
   index = -1;
   /** Each member's quota limits what a liar can put here. */
   readonly #pieces = new Map<string, Piece>();
-  #cursor: NonNullable<Parameters<JoinedGroup['ordered']>[0]>['from'];
+  readonly #cursors: { ordered?: string; deliveries?: string } = {};
   #run: Run | undefined;
   #waiting: (() => void)[] = [];
 
@@ -55,7 +56,7 @@ export class OrderReader {
     return reader;
   }
 
-  /** Of two pieces with one sender and header, the first counts. */
+  /** Of two pieces with one sender and header, the first counts. The deliveries and the order both keep each sender's sequence. */
   piece(sender: string, header: Uint8Array): Piece | undefined {
     return this.#pieces.get(nameOf(sender, header));
   }
@@ -82,7 +83,7 @@ export class OrderReader {
 
   #start(group: JoinedGroup): Run {
     const run: Run = { stop: new AbortController(), games: 0 };
-    void this.#read(group, run.stop.signal)
+    void Promise.race([this.#readOrder(group, run.stop.signal), this.#readDeliveries(group, run.stop.signal)])
       .then(closedError, (error: unknown) => error)
       .then((error) => {
         run.failure = error;
@@ -91,25 +92,43 @@ export class OrderReader {
     return run;
   }
 
-  async #read(group: JoinedGroup, signal: AbortSignal): Promise<void> {
-    const from = this.#cursor;
-    for await (const { senderName, payload, index, cursor } of group.ordered({
-      signal,
-      ...(from && { from }),
-    })) {
+  async #readOrder(group: JoinedGroup, signal: AbortSignal): Promise<void> {
+    const from = this.#cursors.ordered;
+    for await (const { senderName, payload, index, cursor } of group.ordered({ signal, ...(from && { from }) })) {
       // The next run may have begun.
       if (signal.aborted) return;
       if (startsWith(payload, PIECE)) {
-        const name = nameOf(senderName, payload.subarray(0, HEADER_BYTES));
-        if (!this.#pieces.has(name))
-          this.#pieces.set(name, { bytes: Uint8Array.from(payload.subarray(HEADER_BYTES)), index });
-      } else if (senderName === group.name && startsWith(payload, NOTE))
-        for (const tag of split(payload.subarray(NOTE.length), TAG_BYTES))
-          this.notedTags.add(bytesToHex(tag));
+        const piece = this.#keep(senderName, payload);
+        piece.index = Math.min(piece.index, index);
+      }
       this.index = index;
-      this.#cursor = cursor;
+      this.#cursors.ordered = cursor;
       this.#wake();
     }
+  }
+
+  /** Notes come from here, so that a reload meets them as soon as their pieces. */
+  async #readDeliveries(group: JoinedGroup, signal: AbortSignal): Promise<void> {
+    const from = this.#cursors.deliveries;
+    for await (const { senderName, payload, cursor } of group.deliveries({ signal, ...(from && { from }) })) {
+      if (signal.aborted) return;
+      if (startsWith(payload, PIECE)) this.#keep(senderName, payload);
+      else if (senderName === group.name && startsWith(payload, NOTE))
+        for (const tag of split(payload.subarray(NOTE.length), TAG_BYTES))
+          this.notedTags.add(bytesToHex(tag));
+      this.#cursors.deliveries = cursor;
+      this.#wake();
+    }
+  }
+
+  #keep(sender: string, payload: Uint8Array): Piece {
+    const name = nameOf(sender, payload.subarray(0, HEADER_BYTES));
+    const piece = this.#pieces.get(name) ?? {
+      bytes: Uint8Array.from(payload.subarray(HEADER_BYTES)),
+      index: Number.POSITIVE_INFINITY,
+    };
+    this.#pieces.set(name, piece);
+    return piece;
   }
 
   #wake(): void {
