@@ -24,7 +24,7 @@ const said = (people: People, digits: string): string =>
 const read = (people: People): string =>
   `${list(people)} (${formOf(people.length, 'kann', 'können')} diese Ziffern nicht haben) diesen langen Code ${formOf(people.length, 'vorliest', 'vorlesen')}`;
 const ASK_FOR_NEW =
-  'bitte jemanden am Tisch, auf „Neuen Tisch eröffnen“ zu tippen und dir den neuen Link zu schicken. Dieser Tisch übernimmt die Siege.';
+  'bitte jemanden am Tisch, auf „Neuen Tisch eröffnen“ zu tippen und dir den neuen Link zu schicken. Der neue Tisch übernimmt die Siege.';
 const RETURN = 'Wer nur die Seite geschlossen hat, kann auf demselben Gerät über den Link zurückkehren.';
 
 /** The screens in German, for `language` of `mountTable`. No native speaker has checked them. */
@@ -49,6 +49,8 @@ export const de: Language = languageOf({
     'Dieses Spiel läuft nur unter einer Adresse, die mit https:// beginnt. Bitte um einen solchen Link.',
   insecurePortal:
     'Die Website um dieses Spiel herum hat kein HTTPS, deshalb kann das Spiel nicht darin laufen.',
+  noWebAssembly:
+    'Dieses Spiel braucht WebAssembly, aber dieser Browser oder die Content-Security-Policy dieser Website verbietet es.',
   tooOld:
     'Diesem Browser fehlen Funktionen, die das Spiel braucht. Aktualisiere ihn oder nimm einen anderen.',
   useOtherBrowser:

@@ -52,6 +52,8 @@ export const es: Language = languageOf({
     'Este juego solo funciona en una dirección que empiece por https://, así que pide un enlace de ese tipo.',
   insecurePortal:
     'El sitio que contiene este juego no tiene HTTPS, así que el juego no puede funcionar dentro de él.',
+  noWebAssembly:
+    'Este juego necesita WebAssembly, y este navegador o la Content-Security-Policy de este sitio lo prohíbe.',
   tooOld: 'A este navegador le faltan funciones que el juego necesita. Actualízalo o usa otro.',
   useOtherBrowser: 'Para volver a esta mesa, abre su enlace en otro navegador y pide tu asiento.',
   removedByHost: 'El anfitrión te ha sacado de esta mesa.',

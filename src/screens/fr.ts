@@ -30,7 +30,7 @@ const said = (people: People, digits: string): string =>
 const read = (people: People): string =>
   `${list(people)}, qui ne ${formOf(people.length, 'peut', 'peuvent')} pas avoir ces chiffres, ${formOf(people.length, 'lit', 'lisent')} ce code long`;
 const ASK_FOR_NEW =
-  'demandez à un joueur d’appuyer sur «\u00a0Ouvrir une nouvelle table\u00a0» et de vous envoyer le nouveau lien. Cette table garde les victoires.';
+  'demandez à un joueur d’appuyer sur «\u00a0Ouvrir une nouvelle table\u00a0» et de vous envoyer le nouveau lien. La nouvelle table garde les victoires.';
 const RETURN = 'Qui a seulement fermé la page peut revenir par le lien, sur le même appareil.';
 
 /** The screens in French, for `language` of `mountTable`. No native speaker has checked them. */
@@ -53,6 +53,8 @@ export const fr: Language = languageOf({
   noStorageInFrame: 'À l’intérieur de ce site, le navigateur bloque le stockage dont le jeu a besoin.',
   insecure: 'Ce jeu ne fonctionne qu’à une adresse qui commence par https://. Demandez un tel lien.',
   insecurePortal: 'Le site qui entoure ce jeu n’utilise pas HTTPS, le jeu ne peut donc pas y fonctionner.',
+  noWebAssembly:
+    'Ce jeu a besoin de WebAssembly, que ce navigateur ou la Content-Security-Policy de ce site interdit.',
   tooOld:
     'Il manque à ce navigateur des fonctions dont le jeu a besoin. Mettez-le à jour, ou utilisez-en un autre.',
   useOtherBrowser:

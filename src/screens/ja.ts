@@ -38,6 +38,8 @@ export const ja: Language = languageOf({
   noStorageInFrame: 'このサイトの中では、ゲームに必要なストレージをブラウザがブロックしています。',
   insecure: 'このゲームは https:// で始まるアドレスでしか動きません。そのようなリンクをもらってください。',
   insecurePortal: 'このゲームを埋め込んでいるサイトがHTTPSではないため、その中ではゲームを実行できません。',
+  noWebAssembly:
+    'このゲームにはWebAssemblyが必要ですが、このブラウザかこのサイトのContent-Security-Policyで禁止されています。',
   tooOld: 'このブラウザにはゲームに必要な機能がありません。更新するか、別のブラウザを使ってください。',
   useOtherBrowser: 'このテーブルに戻るには、別のブラウザでリンクを開き、自分の席を申請してください。',
   removedByHost: 'ホストがあなたをこのテーブルから外しました。',

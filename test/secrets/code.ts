@@ -14,6 +14,7 @@ const MODULES = [
 
 async function loadFrom(root) {
   const urlOf = (name) => pathToFileURL(join(root, `dist/secrets/${name}.js`)).href;
+  await (await import(urlOf('crypto/sodium'))).load();
   return Object.assign({}, ...(await Promise.all(MODULES.map((name) => import(urlOf(name))))));
 }
 

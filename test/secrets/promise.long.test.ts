@@ -81,15 +81,13 @@ test('a copy of a role card does not tell whose it is', async () => {
       if (Y === undefined || group.name !== 'ben') return valid;
       // Between two, the factors of the places 1 and 2 are 2 and −1.
       const joined = (word) =>
-        pointAt(valid.get('anna'), word)
-          .double()
-          .subtract(pointAt(valid.get('ben'), word));
+        times(2n, pointAt(valid.get('anna'), word)).subtract(pointAt(valid.get('ben'), word));
       const y = Fn.create(BigInt(`0x${Buffer.from(derive('own key')).reverse().toString('hex')}`));
       read.add(
         boxes[0][1]
           .add(times(y, joined(1)))
           .subtract(joined(0))
-          .toHex(),
+          .word.join(),
       );
       return valid;
     }
@@ -107,7 +105,7 @@ test('a copy of a role card does not tell whose it is', async () => {
     }
   }
   await playedWith(rules, { ...table(2), Kind: Curious, move: 'pick' });
-  expect([...read]).toEqual([new Cards().faceOf('villager').toHex()]);
+  expect([...read]).toEqual([new Cards().faceOf('villager').word.join()]);
 });
 
 test.each([19_000, 60_000])(

@@ -4,6 +4,7 @@ import { Prng } from '../../src/base/prng.ts';
 import { rehearse } from '../../src/rehearse.ts';
 import { runGame } from '../../src/screens/game/run-game.ts';
 import { Cards } from '../../src/secrets/calls/cards.ts';
+import { times } from '../../src/secrets/crypto/curve.ts';
 import { pointAt } from '../../src/secrets/crypto/words.ts';
 import { Steps } from '../../src/secrets/steps/steps.ts';
 import { playWithSecrets } from '../../src/secrets/with-secrets.ts';
@@ -75,11 +76,11 @@ async function overheard(rules) {
       const valid = await super.any(message, ...rest);
       // Between two, the factors of the places 1 and 2 are 2 and −1.
       const share = (word) =>
-        pointAt(valid.get('anna'), word)
-          .double()
-          .subtract(pointAt(valid.get('ben'), word));
+        times(2n, pointAt(valid.get('anna'), word)).subtract(pointAt(valid.get('ben'), word));
       if (this.session.group.name === 'ben')
-        heard.at(-1).opened = message.parcels[0].boxes.map(([, B], word) => B.subtract(share(word)).toHex());
+        heard.at(-1).opened = message.parcels[0].boxes.map(([, B], word) =>
+          B.subtract(share(word)).word.join(),
+        );
       return valid;
     }
   }
@@ -93,7 +94,7 @@ async function overheard(rules) {
 }
 
 const cards = new Cards();
-const FACES = range(20).map((value) => cards.faceOf(value).toHex());
+const FACES = range(20).map((value) => cards.faceOf(value).word.join());
 
 test('each box has its own scalar, so equal cards do not look alike', async () => {
   const heard = await overheard(async (secrets) => {
@@ -112,7 +113,7 @@ test('only single faces share a scalar, and never their sums', async () => {
     await secrets.revealOnly([a], (card) => card);
     await secrets.revealOnly([[a, b]], (one, other) => (one + other === 1 ? one : null));
   });
-  expect(single.faces.map((face) => face.toHex())).toEqual([FACES[1], FACES[2]]);
+  expect(single.faces.map((face) => face.word.join())).toEqual([FACES[1], FACES[2]]);
   expect([pair.faces, pair.opened.length]).toEqual([[], 2]);
 });
 

@@ -98,6 +98,13 @@ export class VirtualPages {
           return array;
         },
       },
+      // So would this.
+      WebAssembly: {
+        __proto__: WebAssembly,
+        instantiate: async (bytes, imports) => ({
+          instance: new WebAssembly.Instance(new WebAssembly.Module(bytes), imports),
+        }),
+      },
       navigator: { locks: { request: async (name, _, hold) => hold({ name }) } },
       MessageChannel: class {
         port1 = { close: () => undefined };

@@ -1,3 +1,4 @@
+import { webAssemblyNeeds } from '../../group/ask/webassembly.ts';
 import { type Setup, setupOf } from './options.ts';
 import { requireRealTicks } from './real-time.ts';
 import { type Played, Run } from './run.ts';
@@ -29,6 +30,8 @@ export async function rehearse<Result>(
 ): Promise<Rehearsal<Awaited<Result>>> {
   const setup = setupOf(rules, options);
   await requireRealTicks();
+  // Virtual time would not wait for them.
+  for (const load of webAssemblyNeeds().loaders) await load();
   const rehearsal = await watchingWebCrypto(() => (setup.spread ? playSpread(setup) : playSeeds(setup)));
   return rehearsal as Rehearsal<Awaited<Result>>;
 }

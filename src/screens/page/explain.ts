@@ -72,6 +72,7 @@ export const detailsOf = (error: Failure): string | undefined =>
     : undefined;
 
 export function explain(error: Failure): Phrase {
+  if ('lacksWebAssembly' in error) return 'noWebAssembly';
   const name = browserErrorOf(error)?.name;
   if (name === undefined) return ownPhraseOf(error) ?? BY_CODE.get(error.code) ?? 'fault';
   if (name === 'QuotaExceededError') return 'storageFull';

@@ -1,10 +1,11 @@
 /** All hashes of the protocol: to bytes, to scalars, and to points. */
 
-import { ristretto255_hasher } from '@noble/curves/ed25519.js';
+import { expand_message_xmd } from '@noble/curves/abstract/hash-to-curve.js';
 import { bytesToNumberLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { utf8ToBytes } from '@noble/hashes/utils.js';
-import { Fn, type Point } from './curve.ts';
+import { Fn, Point } from './curve.ts';
+import { sodium } from './sodium.ts';
 
 /** The version of the protocol. It is in every topic, piece and proof. */
 export const VERSION = 'secrets/1';
@@ -34,5 +35,6 @@ export const scalarOf = (bytes: Uint8Array): bigint => Fn.create(bytesToNumberLE
 
 /** Hashes a name to the curve [RFC 9380], so that nobody knows a relation between G and such points. */
 export function pointNamed(name: string): Point {
-  return ristretto255_hasher.hashToCurve(utf8ToBytes(name), { DST: `quorumcast/${VERSION}` });
+  const uniform = expand_message_xmd(utf8ToBytes(name), `quorumcast/${VERSION}`, 64, sha512);
+  return new Point(sodium().crypto_core_ristretto255_from_hash(uniform));
 }

@@ -9,7 +9,7 @@ import type { Box } from './box.ts';
 import { G, type Point, publicSum, times } from './curve.ts';
 import { challenge, hash } from './hash.ts';
 import type { Prover, Verifier } from './parties.ts';
-import { decodeScalars, demand, encode, slicedBytes } from './words.ts';
+import { decodeScalars, demand, encode } from './words.ts';
 
 export const ringWords = (links: number): number => 1 + links;
 
@@ -20,8 +20,8 @@ interface Links {
   next(link: number, c: bigint, s: bigint): bigint;
 }
 
-async function linksOf({ context, pause }: Verifier, K: Point, boxes: readonly Box[]): Promise<Links> {
-  const statement = hash('ring', context, await slicedBytes(pause, [K, ...boxes.flat()]));
+function linksOf({ context }: Verifier, K: Point, boxes: readonly Box[]): Links {
+  const statement = hash('ring', context, encode(K, ...boxes.flat()));
   const after: Links['after'] = (link, TA, TB) => challenge(statement, link, encode(TA, TB));
   const next: Links['next'] = (link, c, s) => {
     const [A, B] = at(boxes, link);
@@ -38,7 +38,7 @@ export async function proveRing(
   real: number,
   r: bigint,
 ): Promise<Uint8Array> {
-  const { after, next } = await linksOf(prover, K, boxes);
+  const { after, next } = linksOf(prover, K, boxes);
   const following = (link: number): number => (link + 1) % boxes.length;
   const w = prover.scalar();
   const s = boxes.map(() => prover.scalar());
@@ -61,7 +61,7 @@ export async function checkRing(
 ): Promise<void> {
   // An empty ring would close by itself.
   demand(boxes.length > 0);
-  const { next } = await linksOf(verifier, K, boxes);
+  const { next } = linksOf(verifier, K, boxes);
   const scalars = decodeScalars(proof);
   const first = at(scalars, 0);
   let c = first;

@@ -1,12 +1,10 @@
 /** Points and scalars as bytes. Each is one *word*, and has exactly one encoding. */
 
-import { ristretto255 } from '@noble/curves/ed25519.js';
-import { bytesToHex, concatBytes } from '@noble/hashes/utils.js';
-import { Fn, type Point } from './curve.ts';
+import { concatBytes } from '@noble/hashes/utils.js';
+import { Fn, Point } from './curve.ts';
 import { type Pause, sliced, split } from './lists.ts';
 
 export const WORD_BYTES = 32;
-const DECODED_MAX = 2_048;
 
 /** What every check throws for an invalid message. Any other error is a failure of this device. */
 export class Invalid extends Error {}
@@ -15,24 +13,11 @@ export function demand(isValid: boolean): asserts isValid {
   if (!isValid) throw new Invalid('invalid message');
 }
 
-// Encoding or decoding a point takes a square root, and most points are needed several times. Only public points come here.
-const encoded = new WeakMap<Point, Uint8Array>();
-const decoded = new Map<string, Point>();
-
-function wordOf(item: Point | bigint): Uint8Array {
-  if (typeof item === 'bigint') return Fn.toBytes(Fn.create(item));
-  const word = encoded.get(item) ?? item.toBytes();
-  encoded.set(item, word);
-  return word;
-}
+const wordOf = (item: Point | bigint): Uint8Array =>
+  typeof item === 'bigint' ? Fn.toBytes(Fn.create(item)) : item.word;
 
 export const encode = (...items: readonly (Point | bigint)[]): Uint8Array =>
   concatBytes(...items.map(wordOf));
-
-/** As `encode`, for long lists. */
-export async function slicedBytes(pause: Pause, points: readonly Point[]): Promise<Uint8Array> {
-  return concatBytes(...(await sliced(pause, points, wordOf)));
-}
 
 function decodeWord<Value>(type: { fromBytes(word: Uint8Array): Value }, word: Uint8Array): Value {
   try {
@@ -44,13 +29,7 @@ function decodeWord<Value>(type: { fromBytes(word: Uint8Array): Value }, word: U
 
 /** The point in the word with this number. @throws Invalid */
 export function pointAt(bytes: Uint8Array, number: number): Point {
-  const word = bytes.slice(number * WORD_BYTES, (number + 1) * WORD_BYTES);
-  const key = bytesToHex(word);
-  const point = decoded.get(key) ?? decodeWord(ristretto255.Point, word);
-  if (decoded.size >= DECODED_MAX) decoded.clear();
-  decoded.set(key, point);
-  encoded.set(point, word);
-  return point;
+  return decodeWord(Point, bytes.slice(number * WORD_BYTES, (number + 1) * WORD_BYTES));
 }
 
 /** @throws Invalid */

@@ -24,10 +24,10 @@ export interface Holder {
 
 /** The value of the polynomial at a place, times G. */
 export const valueAt = (commitments: readonly Point[], place: number): Point =>
-  commitments.reduceRight((P, C) => P.multiplyUnsafe(BigInt(place)).add(C), ZERO);
+  commitments.reduceRight((P, C) => times(BigInt(place), P).add(C), ZERO);
 
 /** S = r·Y = y·R is known to dealer and holder alone. */
-const padOf = (S: Point, place: number): bigint => scalarOf(hash('pad', S.toBytes(), place));
+const padOf = (S: Point, place: number): bigint => scalarOf(hash('pad', S.word, place));
 
 export class Deal implements Message {
   readonly kind = 'deal';

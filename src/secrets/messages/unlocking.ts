@@ -12,7 +12,7 @@ import { challenge, hash, type Part } from '../crypto/hash.ts';
 import { sliced } from '../crypto/lists.ts';
 import type { Prover, Verifier } from '../crypto/parties.ts';
 import { checkRelation, type Equation, proveRelation, relationWords } from '../crypto/relation.ts';
-import { decodePoints, encode, slicedBytes, wordsOf } from '../crypto/words.ts';
+import { decodePoints, encode, wordsOf } from '../crypto/words.ts';
 import type { Message } from './message.ts';
 
 /** Boxes for the owner of Y, or without Y for everybody. There is at least one. */
@@ -63,7 +63,7 @@ export class Unlocking implements Message {
         Y ? times(x, A).add(times(at(rho, i), Y)) : times(x, A),
       );
       const U = await sliced(prover.pause, rho, (one) => times(one, G));
-      const body = await slicedBytes(prover.pause, [...V, ...U]);
+      const body = encode(...V, ...U);
       const { weights, equations } = await this.claimOf(prover, this.shares.self, number, body);
       const weighted = rho.reduce((all, one, i) => all + one * at(weights, i), 0n);
       parts.push(body, proveRelation(prover, equations, Y ? [x, weighted] : [x]));

@@ -7,7 +7,7 @@ import { BOX_WORDS, type Box, boxIn } from '../crypto/box.ts';
 import type { Point } from '../crypto/curve.ts';
 import { range, sliced, split } from '../crypto/lists.ts';
 import type { Deck } from '../crypto/shuffle.ts';
-import { slicedBytes, WORD_BYTES } from '../crypto/words.ts';
+import { encode, WORD_BYTES } from '../crypto/words.ts';
 import { Shuffled } from '../messages/shuffled.ts';
 import type { Turns } from '../steps/turns.ts';
 
@@ -26,7 +26,7 @@ export async function mix(
   const [first] = rows;
   if (first === undefined) return [];
   const [count, width] = [rows.length, BOX_WORDS * first.length];
-  let deck: Deck = { bytes: await slicedBytes(pause, rows.flat(2)), count, width };
+  let deck: Deck = { bytes: encode(...rows.flat(2)), count, width };
   const done = new Set<string>();
   for (const ask of turns.until(done, group.members, 'game')) {
     const message = new Shuffled(K, deck, order && done.size > 0 ? range(count) : order);

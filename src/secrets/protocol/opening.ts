@@ -9,7 +9,7 @@
 
 import { at } from '../../base/assert.ts';
 import { type Box, boxIn, faceUp, total } from '../crypto/box.ts';
-import { Fn, G, type Point, sum, times, withTable } from '../crypto/curve.ts';
+import { Fn, G, type Point, sum, times } from '../crypto/curve.ts';
 import { hash, scalarOf } from '../crypto/hash.ts';
 import { range, sliced } from '../crypto/lists.ts';
 import { encode, pointAt } from '../crypto/words.ts';
@@ -52,7 +52,7 @@ export async function openGame(turns: Turns, players: readonly string[]): Promis
   const parts = deals.flatMap(({ share }) => share ?? []);
   const x = parts.length === deals.length ? Fn.create(parts.reduce((a, b) => a + b)) : undefined;
   turns.steps.bind(...terms.statement, encode(...commitments));
-  const K = withTable(at(commitments, 0));
+  const K = at(commitments, 0);
   return {
     K,
     holders: new Map(holders.map((holder) => [holder.name, holder])),

@@ -23,7 +23,7 @@ export interface Dealt {
   readonly own: { readonly row: number; readonly knows: readonly string[] } | undefined;
 }
 
-const seatPoint = (seat: number): Point => G.multiplyUnsafe(1n << BigInt(seat));
+const seatPoint = (seat: number): Point => times(1n << BigInt(seat), G);
 
 /** Compares with all points, so that the time does not tell the result. */
 const indexAmong = (points: readonly Point[], P: Point): number =>

@@ -4,7 +4,7 @@ import { at } from '../../base/assert.ts';
 import type { Box } from '../crypto/box.ts';
 import { Fn, type Point, publicSum, times } from '../crypto/curve.ts';
 import { sliced } from '../crypto/lists.ts';
-import { pointAt, slicedBytes } from '../crypto/words.ts';
+import { pointAt } from '../crypto/words.ts';
 import type { Holder } from '../messages/deal.ts';
 import { type Parcel, Unlocking } from '../messages/unlocking.ts';
 import type { Turns } from '../steps/turns.ts';
@@ -31,8 +31,6 @@ export async function unlock(
 ): Promise<Reader> {
   const { steps, t } = turns;
   const { pause } = steps.session;
-  // The statement then finds each point encoded.
-  for (const { boxes } of parcels) await slicedBytes(pause, boxes.flat());
   const message = new Unlocking(parcels, shares);
   const valid = await steps.any(message, [...holders.keys()], t, shares.x !== undefined);
   const factors = lagrangeFactors(
