@@ -8,6 +8,7 @@ import * as hash from '../../../dist/secrets/crypto/hash.js';
 import * as relation from '../../../dist/secrets/crypto/relation.js';
 import * as ring from '../../../dist/secrets/crypto/ring.js';
 import * as shuffle from '../../../dist/secrets/crypto/shuffle.js';
+import { load } from '../../../dist/secrets/crypto/sodium.js';
 import * as words from '../../../dist/secrets/crypto/words.js';
 import { Steps } from '../../../dist/secrets/steps/steps.js';
 import { playWithSecrets } from '../../../dist/secrets/with-secrets.js';
@@ -18,6 +19,7 @@ const code = { ...box, ...curve, ...hash, ...relation, ...ring, ...shuffle, ...w
 
 /** Resolves to what anna has made of the lie with this name, or without one to the results of `revealOnly` and the true ones. */
 export async function duel(name) {
+  await load();
   const { kind, forge, passes, isSpy } = LIES[name] ?? {};
   const verdict = Promise.withResolvers();
   const [annas, forged] = [new Map(), new Set()];

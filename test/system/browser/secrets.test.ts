@@ -1,4 +1,5 @@
 // The game of spies of docs/guides/cards-and-roles.md, from the packed package, in browsers of three engines.
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../kit/cli.ts';
@@ -7,7 +8,8 @@ import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { createMoles } from '../../kit/moles.ts';
 import { blockOf, save } from '../../kit/race.ts';
 
-const POLICY = `<meta http-equiv="Content-Security-Policy" content="default-src 'self'" />`;
+const ALLOWANCE = "; script-src 'self' 'wasm-unsafe-eval'";
+const POLICY = `<meta http-equiv="Content-Security-Policy" content="default-src 'self'${ALLOWANCE}" />`;
 const NAMES = ['Anna', 'Ben', 'Cleo', 'Dan'];
 
 /** Notes what the screens say, and every error. It runs in a page. */
@@ -36,6 +38,10 @@ test('three engines play it, with a reload and a page that closes for good', {
   const html = blockOf('<!doctype html>', 'docs/guides/cards-and-roles.md');
   save(project, { 'page/index.html': html.replace('<title>', `${POLICY}<title>`) });
   await npm(project, ['run', 'build']);
+  const built = readFileSync(join(project, 'dist/index.html'), 'utf8');
+  const sodium = readdirSync(join(project, 'dist/assets')).find((name) => name.startsWith('libsodium'));
+  expect(built, 'the first screen does not wait for it').not.toContain(sodium ?? '');
+  save(project, { 'dist/strict.html': built.replace(ALLOWANCE, '') });
   const { url } = await serve(project, ['node', 'server/start.js'], { HOST: '127.0.0.1', PORT: '0' });
   const engines = ENGINES.filter((engine) => !missingEngines().includes(engine));
 
@@ -56,6 +62,10 @@ test('three engines play it, with a reload and a page that closes for good', {
   const all = (some, work) => Promise.all(some.map(work));
   const eventually = (read) => expect.poll(read, { timeout: 400_000, interval: 1_000 });
   await tabs[0].see('.seats li:nth-child(4)');
+  for (const engine of engines) {
+    const strict = await openIn(engine, new URL(`strict.html${await tabs[0].evaluate('location.hash')}`, url).href);
+    await strict.see('[role=alert]', 'This game needs WebAssembly');
+  }
   await tabs[0].click('button', 'Start');
   await all(tabs, (tab) => tab.click('button.main', 'Yes'));
 
