@@ -5,11 +5,11 @@ import { randomBytes } from 'node:crypto';
 import { withInner } from '../../dist/lab/rehearse/copies.js';
 import { GroupWorld } from '../../dist/lab/virtual/group-world.js';
 import { runGame } from '../../dist/screens/game/run-game.js';
-import { patchedCopy } from '../../scripts/lab/patched-copy.mjs';
+import { load } from '../../dist/secrets/crypto/sodium.js';
+import { Steps } from '../../dist/secrets/steps/steps.js';
+import { playWithSecrets } from '../../dist/secrets/with-secrets.js';
 
 const DELAY_MS = 25;
-/** Members in one process would share their decoded points. Here each point is decoded whenever it is needed. */
-const NO_SHARING = { file: 'secrets/crypto/words.js', find: 'decoded.get(key) ??', replace: '' };
 
 export const OPENINGS = {
   async 'a word for all but a spy'({ players }, secrets) {
@@ -28,10 +28,7 @@ const processorMs = () => Object.values(process.cpuUsage()).reduce((a, b) => a +
 
 /** Returns a function that plays an opening with a seed, and resolves to the seconds until the last member could ask for a move. */
 export async function firstMoveTimer() {
-  const copy = patchedCopy([NO_SHARING]);
-  const [{ Steps }, { playWithSecrets }] = await Promise.all(
-    ['secrets/steps/steps.js', 'secrets/with-secrets.js'].map(copy.load),
-  ).finally(copy.remove);
+  await load();
 
   return async (opening, seed) => {
     const world = new GroupWorld(5, seed);

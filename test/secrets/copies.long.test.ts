@@ -23,9 +23,11 @@ const RELEASED = await buildOf(RELEASES.find(({ version }) => version === '0.13.
 
 const libraryOf = async (load) => Object.assign({}, ...(await Promise.all(MODULES.map(load))));
 
-function copy(...patches) {
+async function copy(...patches) {
   const { load, remove } = patchedCopy(patches);
   onTestFinished(remove);
+  // Virtual time would not wait for it.
+  await (await load('secrets/crypto/sodium.js')).load();
   return libraryOf(load);
 }
 

@@ -30,8 +30,8 @@ export async function rehearse<Result>(
 ): Promise<Rehearsal<Awaited<Result>>> {
   const setup = setupOf(rules, options);
   await requireRealTicks();
-  // Virtual time would not wait for them.
-  for (const load of webAssemblyNeeds().loaders) await load();
+  // Virtual time would not wait for them. A game that needs one reports its failure.
+  await Promise.allSettled(webAssemblyNeeds().loaders.map((load) => load()));
   const rehearsal = await watchingWebCrypto(() => (setup.spread ? playSpread(setup) : playSeeds(setup)));
   return rehearsal as Rehearsal<Awaited<Result>>;
 }
