@@ -3,7 +3,7 @@ import Spec.Committee
 /-!
 # One order of all messages
 
-The order within one epoch, as `src/protocol/order/total-order.ts` implements versions 1, 2 and 5 to 7.
+The order within one epoch, as `src/protocol/order/total-order.ts` implements versions 1, 2 and 5 to 8.
 It is not in Bracha's paper: read `docs/design/order.md#how-it-works` first. `Committee.lean` explains
 the notation. A name such as `#fits` is that of the corresponding part of the code.
 

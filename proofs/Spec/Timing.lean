@@ -4,7 +4,7 @@ import Spec.Order
 # The order in time
 
 `Order.lean` says what a correct member may do. This file says when it does so, as `Orderer.isDue` and `backoff.ts`
-implement versions 5 to 7.
+implement versions 5 to 8.
 
 A history ends at its `horizon`, since a run has finitely many marks. So the theorems name the time by which a message is
 ordered. The unit of time is so short that a member makes at most one cut in it.
