@@ -35,6 +35,23 @@ test('a command that throws changes nothing, and earlier ones stay', () => {
   expect(order.members[0].of('leaf')).toHaveLength(3);
 });
 
+test.each([
+  ['an object', () => ({ a: 1 }), (state) => Object.assign(state, { b: 2 })],
+  ['a list', () => [1, 2], (state) => state.push(3)],
+  ['a list', () => [1, 2], (state) => state.reverse()],
+])('%s that a program holds is restored in place', (_, initial, change) => {
+  const order = orderOf({
+    initial,
+    apply(state) {
+      change(state);
+      throw new Error('no');
+    },
+  });
+  const { state } = order.machine;
+  order.submit(null);
+  expect([order.machine.state === state, state]).toEqual([true, initial()]);
+});
+
 test('under version 7 of the order it keeps its changes, as in earlier releases', () => {
   const order = orderOf(BANK, 7);
   order.submit({ from: 'anna', to: 'bne', amount: 30 });

@@ -328,6 +328,11 @@ export class PlainObject {
 function inPlaceOf(present: unknown, next: unknown, rules: PlainRules): unknown {
   if (rules.load !== undefined || !isOpen(present) || !isOpen(next)) return next;
   if (classOf(present) !== classOf(next)) return next;
+  const [names, nextNames] = [Reflect.ownKeys(present), Reflect.ownKeys(next)];
+  const hasSameNames = names.length === nextNames.length && names.every((name, at) => name === nextNames[at]);
+  // Assigning is several times as fast as deleting and defining.
+  if (hasSameNames && names.every((name) => Reflect.set(present, name, Reflect.get(next, name))))
+    return present;
   if (Array.isArray(present)) present.length = 0;
   const isEmptied = Reflect.ownKeys(present).every(
     (name) => (name === 'length' && Array.isArray(present)) || Reflect.deleteProperty(present, name),
