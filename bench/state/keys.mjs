@@ -5,6 +5,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { freePorts } from '../../dist/cli/member/ports.js';
 import * as qc from '../../dist/index.js';
@@ -23,6 +24,7 @@ const AT_ONCE = 1_000;
 /** So many calls are timed, after the others have filled the member. */
 const TIMED = flags.quick ? 1_000 : 20_000;
 const MIB = 1_048_576;
+const LOG_BYTES_MAX = 12 * MIB;
 const BANK = {
   name: 'bank',
   transact(tx, { to }) {
@@ -64,6 +66,14 @@ function member() {
     },
     remembers: async () => (await pay(0)) === 1 && (await send(0)).duplicate,
     change: (file) => node.changeEpoch(qc.parseClusterDefinition(file, 'cluster')).then(() => true),
+    /** Waits until the log is trimmed, so that a start does not read the keys from there. */
+    async trim() {
+      while (node.status().storage.bytes > LOG_BYTES_MAX) {
+        await node.broadcast('more', { waitFor: 'ordered' });
+        await pause(200);
+      }
+      return true;
+    },
     close: () => node.close().then(() => true),
   });
 }
@@ -94,6 +104,7 @@ async function measure(dir, count, helpers) {
     await filler.ask('call', { isCommand, from: 0, count });
     micros.push(await filler.ask('call', { isCommand, from: count, count: TIMED }));
   }
+  await filler.ask('trim');
   await filler.ask('close');
   const [stateBytes, allBytes] = [bytesIn(join(dir, '0/bank.state')), bytesIn(join(dir, '0'))];
   const { helper, ...restart } = await start(0, first);
@@ -101,7 +112,8 @@ async function measure(dir, count, helpers) {
   const unsigned = qc.nextCluster(first, { cards: [cards[1]], machines: ['bank'] });
   const next = qc.approveCluster(first, keys.reduce(qc.signCluster, unsigned), keys[0]);
   await helper.ask('change', qc.serializeClusterDefinition(next));
-  const { ms: fetchMs } = await start(1, next);
+  const { ms, processorMs: usedMs } = await start(1, next);
+  const fetch = { ms, processorMs: usedMs, stateBytes: bytesIn(join(dir, '1/bank.state')) };
   const [commandMicros, broadcastMicros] = micros;
   return {
     commandMicros,
@@ -109,7 +121,7 @@ async function measure(dir, count, helpers) {
     stateBytes,
     usedBytes: allBytes - stateBytes,
     restart,
-    fetchMs,
+    fetch,
     remembers,
   };
 }
@@ -128,14 +140,14 @@ async function main() {
     const helpers = [];
     try {
       const found = await measure(dir, count, helpers);
-      const { commandMicros, broadcastMicros, stateBytes, usedBytes, restart, fetchMs, remembers } = found;
+      const { commandMicros, broadcastMicros, stateBytes, usedBytes, restart, fetch, remembers } = found;
       const mib = (bytes) => `${(bytes / MIB).toFixed(1)} MiB`;
       const lines = [
         `${count} keys of each kind${remembers ? '' : ': THE FIRST IS FORGOTTEN'}`,
         `processor time  ${Math.round(commandMicros)} µs a command, ${Math.round(broadcastMicros)} µs a broadcast`,
         `disk            ${mib(stateBytes)} of state, ${mib(usedBytes)} of broadcasts' keys`,
         `start           ${Math.round(restart.ms)} ms, ${Math.round(restart.processorMs)} ms of processor time, ${mib(restart.heapBytes)} of memory`,
-        `new member      ${Math.round(fetchMs)} ms`,
+        `new member      ${Math.round(fetch.ms)} ms, ${Math.round(fetch.processorMs)} ms of processor time, ${mib(fetch.stateBytes)} of state`,
       ];
       say(lines.join('\n  '), { event: 'keys', count, ...found });
       if (!remembers) process.exitCode = 1;
