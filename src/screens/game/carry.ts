@@ -52,17 +52,16 @@ export function readCarry(what: string, given: unknown, everybody: readonly stri
 
 /**
  * What the next game gets, after rules that got `carried` have returned `returned`. Otherwise a player could shed a loss by sitting
- * out, or by having a game called off. @throws QuorumcastError as `readCarry`
+ * out, by giving up, or by having a game called off. @throws QuorumcastError as `readCarry`
  */
 export function nextCarry(
   carried: Carry | undefined,
   returned: unknown,
-  players: readonly string[],
   everybody: readonly string[],
 ): Carry | undefined {
   const carry = readCarry('carry', returned, everybody);
   if (carry?.members === undefined) return carry ?? carried;
-  const kept = [...(carried?.members ?? [])].filter(([member]) => !players.includes(member));
+  const kept = carried?.members ?? [];
   return readCarry('carry', { ...carry, members: new Map([...kept, ...carry.members]) }, everybody);
 }
 

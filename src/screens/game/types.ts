@@ -21,8 +21,8 @@ export interface GameResult {
   /** A finite number for some or all players, which the standings show. It decides nothing. */
   readonly scores?: ReadonlyMap<string, number> | undefined;
   /**
-   * What the next game gets as `carried`. Without it, that game gets the same as this one. If it has `members`, a member that has not
-   * played and has no value there keeps its old one.
+   * What the next game gets as `carried`. Without it, that game gets the same as this one. If it has `members`, a member that has no
+   * value there keeps its old one.
    */
   readonly carry?: Carry | undefined;
 }

@@ -48,7 +48,12 @@ test.each([
     { members: mapOf({ anna: 1, ben: 110 }) },
   ],
   ['the rules can change that value', ['anna'], { members: mapOf({ anna: 1, ben: 2 }) }, undefined],
-  ['a player without a value loses it', ['anna', 'ben'], { members: mapOf({ anna: 1 }) }, undefined],
+  [
+    'a player whom the rules have dropped does not begin anew',
+    ['anna', 'ben'],
+    { members: mapOf({ anna: 1 }) },
+    { members: mapOf({ anna: 1, ben: 110 }) },
+  ],
   ['without `members` all values go', ['anna'], { table: null }, undefined],
   ['an empty carry begins anew', ['anna'], {}, undefined],
 ])('%s', async (_, players, carry, expected) => {
