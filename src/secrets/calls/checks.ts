@@ -45,6 +45,14 @@ export function isPlain(value: unknown): value is Plain {
   return value === null || ['string', 'number', 'boolean'].includes(typeof value);
 }
 
+/** `result` is what a function of the rules has returned. */
+export function checkNotAsync(what: string, result: unknown): void {
+  if (shown(result) !== 'a promise') return;
+  // Unhandled, its rejection would end the process.
+  Promise.resolve(result).catch(() => undefined);
+  throw usage(`${what} has returned a promise`, 'it must not be `async`');
+}
+
 export function checkPlain(what: string, value: unknown): asserts value is Plain {
   if (isPlain(value)) return;
   throw usage(

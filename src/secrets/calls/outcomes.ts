@@ -1,7 +1,7 @@
 /** Tabulates the rule of `revealOnly` for all values that its secrets can have. Only public data comes here. */
 
 import { usage } from '../../screens/game/checks.ts';
-import { isPlain, shown } from './checks.ts';
+import { checkNotAsync, isPlain, shown } from './checks.ts';
 import type { Plain } from './types.ts';
 
 const CASES_MAX = 4_096;
@@ -27,11 +27,10 @@ function casesOf(columns: readonly ReadonlySet<Plain>[]): Case[] {
 
 function checkResult(result: unknown, values: Case): asserts result is Plain {
   if (isPlain(result)) return;
+  checkNotAsync('the rule of revealOnly', result);
   throw usage(
     `the rule of revealOnly must return a string, a number, a boolean or null, not ${shown(result)} for (${values.map(shown).join(', ')})`,
-    shown(result) === 'a promise'
-      ? 'the rule must not be `async`'
-      : 'it runs for all values, also for impossible ones. Return null where nothing is to be told',
+    'it runs for all values, also for impossible ones. Return null where nothing is to be told',
   );
 }
 
@@ -48,6 +47,12 @@ export function outcomesOf(columns: readonly ReadonlySet<Plain>[], rule: unknown
     throw usage(
       `the rule of revealOnly takes ${rule.length} values, but each item has ${columns.length}`,
       'secrets that the rule takes together go into an inner list: revealOnly([[own, other]], (a, b) => a > b)',
+    );
+  // `(cards) => cards.includes(guess)` compiles for strings, and would test the letters of the first card.
+  if (rule.length === 1 && columns.length > 1)
+    throw usage(
+      `the rule of revealOnly takes 1 value, but each item has ${columns.length}`,
+      'it gets each secret of a list as an argument: write (a, b) => …, or (...values) => … for an array',
     );
   const outcomes = new Map<Plain, Case[]>();
   for (const values of casesOf(columns)) {

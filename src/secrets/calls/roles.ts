@@ -5,7 +5,7 @@ import { checkCall } from '../../base/call-options.ts';
 import { usage } from '../../screens/game/checks.ts';
 import { range } from '../crypto/lists.ts';
 import { type Dealt, dealRoles, roleCards } from '../protocol/roles.ts';
-import { checkPlain, playersOf, shown } from './checks.ts';
+import { checkNotAsync, checkPlain, playersOf, shown } from './checks.ts';
 import type { Context } from './context.ts';
 import type { Call } from './sequence.ts';
 import type { Plain, RoleSet, Roles, RolesOptions, Secret } from './types.ts';
@@ -104,6 +104,7 @@ export class RoleCalls {
       throw usage(`roles.cards takes a function or nothing, not ${shown(face)}`);
     const faces = roles.map((role): Plain => {
       const value: unknown = face(role);
+      checkNotAsync('the function of roles.cards', value);
       checkPlain(`the face of the role ${shown(role)}`, value);
       return value;
     });
