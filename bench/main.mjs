@@ -5,6 +5,7 @@ const BENCHMARKS = {
   broadcast: ['bench/cluster/main.mjs', 'broadcast rate and latency of real members'],
   group: ['bench/group/main.mjs', 'groups on wide and narrow lines, beside gossipsub and a trusted server'],
   broadcaster: ['bench/broadcaster/main.mjs', 'processor time of createBroadcaster, also beside hbbft'],
+  features: ['bench/features/main.mjs', 'each feature of groups and games, at a small and a large input'],
   cards: ['bench/cards/main.mjs', 'processor time and delay of hidden cards and roles, in Chromium'],
   signing: ['bench/signing/main.mjs', 'delays of one round of a protocol on a group, in virtual time'],
   'timing-rules': [

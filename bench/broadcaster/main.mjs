@@ -1,15 +1,17 @@
-// npm run bench -- broadcaster [--beside hbbft] [--rounds N] [--json]
+// npm run bench -- broadcaster [--beside hbbft] [--copies] [--portable] [--rounds N] [--json]
 //
-// The processor time of one broadcast of `createBroadcaster`, for all members together, and the rate of one sender over slow links.
+// The processor time of one broadcast of `createBroadcaster`, for all members together.
 //
 //   --beside hbbft  measures the `Broadcast` of hbbft 0.1.1 in turn with ours. That needs Linux and Cargo, and builds for some minutes
+//   --copies        the transport copies each packet, as a socket would
+//   --portable      computes as a browser does, without Node's SHA-256 and CRC-32
 //   --rounds N      the runs of which the median is shown. Default 3
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ROOT } from '../kit/checkout.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
-import { short, show, spread } from '../kit/numbers.mjs';
+import { show, spread } from '../kit/numbers.mjs';
 
 const MEMBERS = [4, 16];
 const PAYLOADS = { '32 B': 32, '1 KiB': 1_024, '60 kB': 60_000 };
@@ -43,11 +45,16 @@ function run(program, args) {
 }
 
 /** @param {number[]} args */
-const ours = (...args) => run(process.execPath, [join(FOLDER, 'trial.mjs'), ...args]);
+function ours(...args) {
+  const first = flags.portable ? ['--import', new URL('portable.mjs', import.meta.url).href] : [];
+  return run(process.execPath, [...first, join(FOLDER, 'trial.mjs'), ...args, flags.copies ? 'copies' : '']);
+}
 
 const { values: flags } = parseArgs({
   options: {
     beside: { type: 'string' },
+    copies: { type: 'boolean' },
+    portable: { type: 'boolean' },
     rounds: { type: 'string', default: '3' },
     json: { type: 'boolean' },
   },
@@ -62,7 +69,7 @@ const rows = MEMBERS.flatMap((members) =>
   Object.entries(PAYLOADS).map(([payload, bytes]) => {
     console.error(`${members} members, ${payload}`);
     const rounds = Array.from({ length: Number(flags.rounds) }, () => ({
-      own: ours(members, bytes, SECONDS).micros,
+      own: ours(members, bytes, SECONDS),
       other: hbbft && run(hbbft, [members, bytes, SECONDS]),
     }));
     const beside = hbbft && {
@@ -72,10 +79,9 @@ const rows = MEMBERS.flatMap((members) =>
     return { members, payload, micros: spread(rounds.map(({ own }) => own)), ...beside };
   }),
 );
-const { perSecond } = ours(4, 32, 0.5, 2_000, 25);
 
-if (flags.json) console.log(JSON.stringify({ machine: about, rows, perSecond }));
-else {
+if (flags.json) console.log(JSON.stringify({ machine: about, rows }));
+else
   console.table(
     rows.map(({ members, payload, micros, hbbftMicros, ratio }) => ({
       members,
@@ -84,5 +90,3 @@ else {
       ...(ratio && { hbbft: show(hbbftMicros), ratio: show(ratio) }),
     })),
   );
-  console.log(`With 25 ms between four members, one sender delivers ${short(perSecond)} messages a second.`);
-}

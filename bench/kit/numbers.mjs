@@ -6,6 +6,9 @@ export function spread(values) {
   return { median: percentile(values, 50), min: Math.min(...values), max: Math.max(...values) };
 }
 
+/** @param {readonly number[]} values at least one */
+export const mean = (values) => values.reduce((sum, value) => sum + value) / values.length;
+
 /** The value that `percent` of the values do not exceed, by nearest rank. @param {readonly number[]} values @param {number} percent */
 export function percentile(values, percent) {
   const sorted = values.toSorted((a, b) => a - b);

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Runs `quorumcast/client` against the example of payments, and a group through a relay, on Node, Deno and Bun:
+ * Runs `quorumcast/client` against the example of payments, a group through a relay, and a game with secrets, on Node, Deno and Bun:
  * `npm run check -- runtimes`. Deno and Bun are fetched once, from their makers' packages in the npm registry, into `node_modules/.cache`.
  */
 import { spawn } from 'node:child_process';
@@ -48,6 +48,7 @@ for (const [name, [command, ...flags]] of Object.entries(RUNTIMES)) {
   const programs = {
     client: [...forDeno(['--allow-net=127.0.0.1']), 'test/client/runtime.mjs', `http://127.0.0.1:${port}`],
     group: [...forDeno(DENO_GROUP), 'test/group/runtime.mjs', `${relay.url}/${name}`, folder],
+    secrets: [...forDeno(['--allow-read', '--allow-env']), 'test/secrets/runtime.mjs'],
   };
   for (const [part, args] of Object.entries(programs)) {
     const child = spawn(command, [...flags, ...args], { cwd: root, env, stdio: 'inherit', timeout: 120_000 });

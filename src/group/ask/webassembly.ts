@@ -18,7 +18,7 @@ interface Needs {
 
 interface Globals {
   [NEEDS]?: Needs;
-  readonly WebAssembly: { readonly Module: new (bytes: Uint8Array) => object };
+  readonly WebAssembly: Readonly<Record<'Module' | 'Instance', new (source: object) => object>>;
 }
 
 export function webAssemblyNeeds(): Needs {
@@ -30,7 +30,9 @@ export function webAssemblyNeeds(): Needs {
 /** It loads nothing. The error has `lacksWebAssembly`, for the screens. @throws QuorumcastError ERR_CONFIG */
 export function requireWebAssembly(): void {
   try {
-    new (globalThis as unknown as Globals).WebAssembly.Module(Uint8Array.from(EMPTY_MODULE));
+    const { Instance, Module } = (globalThis as unknown as Globals).WebAssembly;
+    // WebKit refuses only the instance.
+    new Instance(new Module(Uint8Array.from(EMPTY_MODULE)));
   } catch (cause) {
     const error = new QuorumcastError(
       'ERR_CONFIG',

@@ -39,7 +39,7 @@ test('three engines play it, with a reload and a page that closes for good', {
   save(project, { 'page/index.html': html.replace('<title>', `${POLICY}<title>`) });
   await npm(project, ['run', 'build']);
   const built = readFileSync(join(project, 'dist/index.html'), 'utf8');
-  const sodium = readdirSync(join(project, 'dist/assets')).find((name) => name.startsWith('libsodium'));
+  const sodium = readdirSync(join(project, 'dist/hashed')).find((name) => name.startsWith('libsodium'));
   expect(built, 'the first screen does not wait for it').not.toContain(sodium ?? '');
   save(project, { 'dist/strict.html': built.replace(ALLOWANCE, '') });
   const { url } = await serve(project, ['node', 'server/start.js'], { HOST: '127.0.0.1', PORT: '0' });
