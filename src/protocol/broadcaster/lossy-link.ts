@@ -2,8 +2,9 @@ import type { MemberMessage } from '../../base/codec/message.ts';
 import { type Packet, RESTARTED } from './packet.ts';
 import { NARROW_WINDOW } from './settings.ts';
 
-/** The minimum length of a retransmission round in ticks, because `Member` does not retransmit more often anyway. */
-const ROUND_TICKS = 10;
+/** The minimum length of a round in ticks, and of one after the peer has lacked something. `Member` repeats no more often. */
+const ROUND_TICKS = 4;
+const REPEAT_TICKS = 10;
 /** A stream that stands still at the peer for this many rounds is repeated only once in as many. A liar may have stopped it. */
 const STUCK_ROUNDS = 8;
 /** The peer gets this many bytes of digests and repeated messages for each tick, and can save up `SAVED_TICKS` of them. */
@@ -51,6 +52,9 @@ export class LossyLink {
   readonly #progress: readonly Progress[];
   #heardTick = 0;
   #roundTick = 0;
+  #lackedTick = Number.NEGATIVE_INFINITY;
+  /** The tick at which the peer last asked for a STATUS. */
+  #askedTick = Number.NEGATIVE_INFINITY;
   /** The tick at which the allowance has paid for all that was charged. */
   #paidTick = Number.NEGATIVE_INFINITY;
 
@@ -102,13 +106,14 @@ export class LossyLink {
    * delivered. Returns, by sender, the highest instance to repeat; undefined if there is nothing to repeat.
    */
   endRound(echoedTick: number, now: number, spoken: readonly number[]): readonly number[] | undefined {
-    if (echoedTick <= this.#roundTick || now - this.#roundTick < ROUND_TICKS || !this.hasAllowance(now))
-      return undefined;
+    const isEarly = now - this.#roundTick < ROUND_TICKS || now - this.#lackedTick < REPEAT_TICKS;
+    if (echoedTick <= this.#roundTick || isEarly || !this.hasAllowance(now)) return undefined;
     this.#roundTick = now;
     const last = this.#progress.map((progress, sender) => {
       const [base, { toldBefore }] = [this.bases[sender] ?? 1, progress];
       progress.toldBefore = Math.min(spoken[sender] ?? 0, base + this.window - 1);
       if (base > toldBefore) return 0;
+      this.#lackedTick = now;
       progress.stuckRounds += 1;
       return progress.stuckRounds < STUCK_ROUNDS || progress.stuckRounds % STUCK_ROUNDS === 0
         ? toldBefore
@@ -117,11 +122,21 @@ export class LossyLink {
     return last.some((instance) => instance > 0) ? last : undefined;
   }
 
-  /** Whether to send STATUS at this tick. It is sent even if nothing has changed, because the last one may be lost. */
-  isStatusDue(now: number, spoken: readonly number[]): boolean {
-    if (now === this.requestedTick + 1) return true;
+  /** The peer waits for this member's STATUS. A member that has lost all of a message cannot know that by itself. */
+  asked(now: number): void {
+    this.#askedTick = now;
+  }
+
+  /**
+   * Whether to send STATUS at this tick, and whether that asks for the peer's. It is sent even if nothing has changed, because the
+   * last one may be lost.
+   */
+  statusDue(now: number, spoken: readonly number[]): 'tell' | 'ask' | undefined {
     const differs = this.bases.some((base, sender) => base !== (spoken[sender] ?? 0) + 1);
     const isBusy = differs && now - this.#heardTick < SILENT_TICKS;
-    return now % (isBusy ? BUSY_STATUS_TICKS : IDLE_STATUS_TICKS) === 0;
+    const everyTicks =
+      isBusy || now - this.#askedTick <= BUSY_STATUS_TICKS ? BUSY_STATUS_TICKS : IDLE_STATUS_TICKS;
+    if (now % everyTicks !== 0 && now !== this.requestedTick + 1) return undefined;
+    return isBusy ? 'ask' : 'tell';
   }
 }

@@ -154,8 +154,11 @@ export class MemberDriver implements Broadcaster {
     this.#blame.tick(this.#tick);
     this.#carryOut(this.#member.tick());
     const links = [...this.#links.values()];
-    const status = this.#status();
-    for (const link of links) if (link.isStatusDue(this.#tick, this.#spoken)) link.outbox.push(status);
+    const statuses = { tell: this.#status(false), ask: this.#status(true) };
+    for (const link of links) {
+      const due = link.statusDue(this.#tick, this.#spoken);
+      if (due !== undefined) link.outbox.push(statuses[due]);
+    }
     const { ids, f } = this.#settings.committee;
     for (const sender of ids) {
       const stream = this.#stream(sender);
@@ -178,13 +181,13 @@ export class MemberDriver implements Broadcaster {
     this.#callbacks.rethrow();
   }
 
-  #status(): MemberMessage {
-    return { kind: 'status', bases: this.#retained.map(({ base }) => base), resync: false };
+  #status(resync: boolean): MemberMessage {
+    return { kind: 'status', bases: this.#retained.map(({ base }) => base), resync };
   }
 
   /** Sends all peers a packet in this turn. */
   #greet(): void {
-    const status = this.#status();
+    const status = this.#status(false);
     this.#isQuiet = false;
     for (const { link } of this.#peers) link.outbox.push(status);
   }
@@ -243,7 +246,8 @@ export class MemberDriver implements Broadcaster {
     }
     this.#isQuiet = false;
     if (message.kind === 'status' && message.bases.length === link.bases.length) {
-      // Ignore the peer's own `resync` flag: this member's `LossyLink` decides when to retransmit.
+      // The flag only asks for a STATUS: this member's `LossyLink` decides when to retransmit.
+      if (message.resync) link.asked(this.#tick);
       link.reported(message.bases, echoedTick, this.#tick);
       this.#carryOut(this.#passStatus(peer, link, false));
       const last = link.endRound(echoedTick, this.#tick, this.#spoken);
