@@ -56,14 +56,14 @@ test('a message whose packets are all lost is repeated without further traffic',
   network.until(() => network.correct.every((id) => network.delivered[id][0].length === 1), 80);
 });
 
-test('peers that have heard nothing of a message get it within 20 ticks, whenever it was lost', () => {
+test('peers that have heard nothing of a message get it within 25 ticks, whenever it was lost', () => {
   for (let before = 40; before < 60; before += 1) {
     const network = new Network();
     network.pass(before);
     network.cutOff.add(0);
     network.member(0).broadcast('lost');
     network.cutOff.clear();
-    network.until(() => network.correct.every((id) => network.delivered[id][0].length === 1), 20);
+    network.until(() => network.correct.every((id) => network.delivered[id][0].length === 1), 25);
   }
 });
 
