@@ -38,8 +38,8 @@ interface Slot {
   /** The entry of `named` that has f+1 witnesses. */
   confirmed: Named | undefined;
   payload: Uint8Array | undefined;
-  /** Set once a peer has answered with a shard. Only `Member` can collect those. */
-  hasShards: boolean;
+  /** The peers that have answered with a shard. Only `Member` can collect those. */
+  readonly withShards: NodeId[];
   /** The peers that were asked for the payload, and the tick of the first request. */
   readonly asked: Set<NodeId>;
   askedTick: number;
@@ -147,18 +147,16 @@ export class Lookahead {
     return undefined;
   }
 
-  /** Notes a SHARD message. If the sender's shards are bad, no peer has more. */
-  receivedShard(from: NodeId, instance: number, now: number): void {
-    const { pulls } = this.#source(from);
-    const slot = pulls.has(instance) ? this.#slots.get(instance) : undefined;
-    if (slot !== undefined) slot.hasShards = true;
-    pulls.answered(instance, now);
+  /** Notes a SHARD message. If the sender's shards are bad, no peer has more. But a liar can send one too, so it counts as no answer. */
+  receivedShard(from: NodeId, instance: number): void {
+    const slot = this.#slots.get(instance);
+    if (slot?.asked.has(from) && !slot.withShards.includes(from)) slot.withShards.push(from);
   }
 
   /** Takes over a PULL of `Member` if the instance's digest is confirmed. Otherwise returns false: the caller sends it. */
   takesOver(to: NodeId, instance: number, now: number): boolean {
     const slot = this.#slot(instance);
-    const isTaken = slot.confirmed !== undefined && !slot.hasShards;
+    const isTaken = slot.confirmed !== undefined && slot.withShards.length === 0;
     if (!isTaken) this.#noteRequest(this.#source(to), instance, slot, now);
     return isTaken;
   }
@@ -182,7 +180,7 @@ export class Lookahead {
       if (slot?.confirmed === undefined) return;
       const payload = this.#payloadOf(instance, slot);
       room -= payload?.length ?? this.#payloadBytes;
-      const source = payload || slot.hasShards ? undefined : this.#choose(sources, instance, slot, now);
+      const source = payload ? undefined : this.#choose(sources, instance, slot, now);
       if (source === undefined) continue;
       this.#noteRequest(source, instance, slot, now);
       this.#send(source, now, {
@@ -204,7 +202,7 @@ export class Lookahead {
     for (const source of sources) {
       const { pulls, id } = source;
       if (pulls.room <= 0 || pulls.has(instance) || !this.#has(source, instance)) continue;
-      if (now - slot.askedTick < open * pulls.patienceTicks) continue;
+      if (slot.withShards.includes(id) || now - slot.askedTick < open * pulls.patienceTicks) continue;
       // A peer that has failed to send this payload comes last.
       const score = slot.asked.has(id) ? pulls.room / INSTANCES_AHEAD : pulls.room;
       if (score > most) [best, most] = [source, score];
@@ -246,7 +244,7 @@ export class Lookahead {
       named: [],
       confirmed: undefined,
       payload: undefined,
-      hasShards: false,
+      withShards: [],
       asked: new Set(),
       askedTick: 0,
     };

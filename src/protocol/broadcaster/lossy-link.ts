@@ -42,8 +42,10 @@ export class LossyLink {
   readonly outbox: MemberMessage[] = [];
   /** The tick to echo: the highest in the peer's packets, or `RESTARTED`. */
   peerTick = 0;
-  /** Whether the peer's last packet has shown that it knows version 2, and with that the wide window and shards. */
+  /** Whether the peer's last packet has shown that it knows version 2. */
   isCurrent = false;
+  /** How many instances of each stream the peer accepts. It never shrinks, since each widening sends messages without a charge. */
+  window: number = NARROW_WINDOW;
   /** The highest local tick that the peer has echoed. */
   echoedTick = 0;
   /** The tick of the last request. A STATUS follows in the next tick, whose echo shows whether the answer was lost. */
@@ -64,14 +66,10 @@ export class LossyLink {
     this.#progress = this.bases.map(() => ({ roseTick: 0, stuckRounds: 0, toldBefore: 0 }));
   }
 
-  /** How many instances of each stream the peer accepts. */
-  get window(): number {
-    return this.isCurrent ? this.#wideWindow : NARROW_WINDOW;
-  }
-
   /** A valid packet has arrived at the local tick `now`. */
   received({ tick, echoedTick, isCurrent }: Packet, now: number): void {
     this.isCurrent = isCurrent;
+    if (isCurrent) this.window = this.#wideWindow;
     this.peerTick = Math.max(this.peerTick, tick);
     this.echoedTick = Math.max(this.echoedTick, Math.min(echoedTick, now));
     this.#heardTick = now;

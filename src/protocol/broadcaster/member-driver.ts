@@ -92,7 +92,7 @@ export class MemberDriver implements Broadcaster {
     this.#member = new Member({ ...this.#settings, coding: this.#shards.coding });
     this.#member.narrow(NARROW_WINDOW, WIDE_BYTES_MAX);
     this.#codec = new PacketCodec({ committee, limits, epoch: 1 }, digest, hashing);
-    this.#retained = committee.ids.map(() => new RetainedStream(retention));
+    this.#retained = committee.ids.map(() => new RetainedStream(retention, limits.window));
     this.#blame = new Blame(committee, self, (accused, code) =>
       this.#callbacks.add(() => this.#options.onFault?.({ accused, code })),
     );
@@ -279,12 +279,23 @@ export class MemberDriver implements Broadcaster {
   /** Repeats what the peer lacks of each sender's instances up to `last`. Messages about later ones may be in transit. */
   #retransmit(peer: NodeId, link: LossyLink, last: readonly number[]): void {
     const before = link.outbox.length;
-    this.#carryOut(this.#passStatus(peer, link, true));
+    // Cut the ranges first, since shards are encoded anew for each repetition.
+    const cut = (effect: MemberEffect): MemberEffect =>
+      effect.kind === 'recall'
+        ? { ...effect, until: Math.min(effect.until, (last[effect.sender] ?? 0) + 1) }
+        : effect;
+    this.#carryOut(this.#passStatus(peer, link, true).map(cut));
     for (const message of link.outbox.splice(before)) {
       if (message.kind === 'instance' && message.instance > (last[message.sender] ?? 0)) continue;
-      link.charge(encodedBytes(message), this.#tick);
+      link.charge(this.#costOf(message), this.#tick);
       link.outbox.push(message);
     }
+  }
+
+  /** A shard of an own message costs as much as the payload, all of which was encoded for it. */
+  #costOf(message: MemberMessage): number {
+    const isOwn = message.kind === 'instance' && message.sender === this.#settings.self;
+    return isOwn && message.body.kind === 'shard' ? message.body.length : encodedBytes(message);
   }
 
   /**
@@ -335,8 +346,8 @@ export class MemberDriver implements Broadcaster {
   #handleBytes(peer: NodeId, message: Extract<MemberMessage, { readonly kind: 'instance' }>): void {
     const { sender, instance, body } = message;
     // Only a faulty sender gets this far ahead of n−f members. Its messages are repeated once they have caught up.
-    if (this.#stream(sender).excessBytes > 2 * this.#settings.limits.bytesPerSender) return;
-    if (body.kind === 'shard') this.#fetching(sender)?.receivedShard(peer, instance, this.#tick);
+    if (this.#stream(sender).isOverfull(2 * this.#settings.limits.bytesPerSender)) return;
+    if (body.kind === 'shard') this.#fetching(sender)?.receivedShard(peer, instance);
     const lookahead = body.kind === 'payload' ? this.#fetching(sender) : undefined;
     if ('payload' in body && lookahead?.received(peer, instance, body.payload, this.#tick) === 'wrong')
       this.#blame.fault(peer, 'wrong-payload', this.#tick);
@@ -427,10 +438,11 @@ export class MemberDriver implements Broadcaster {
   #repeat(effect: Effect<'recall' | 'recall-said'>): void {
     const { to, sender, from, until } = effect;
     const stream = this.#stream(sender);
-    if (from < stream.horizon)
+    const horizon = stream.horizonFor(from);
+    if (from < horizon)
       this.#links
         .get(to)
-        ?.outbox.push({ kind: 'history', sender, instance: stream.horizon, body: { kind: 'horizon' } });
+        ?.outbox.push({ kind: 'history', sender, instance: horizon, body: { kind: 'horizon' } });
     const isFull = effect.kind === 'recall' && effect.full;
     const { self, limits } = this.#settings;
     const window = this.#links.get(to)?.window ?? NARROW_WINDOW;
@@ -439,7 +451,10 @@ export class MemberDriver implements Broadcaster {
     const isWanted = stream.base - from <= window || !this.#fetchers.has(to);
     const places = stream.base - from <= NARROW_WINDOW ? NARROW_WINDOW : window;
     const bytesMax = isFull ? Number.POSITIVE_INFINITY : isWanted ? limits.bytesPerSender / places : 0;
-    for (let instance = from; instance < until; instance += 1) {
+    // A peer that is further behind fetches the digests, and a wide window of votes would only crowd its line.
+    const base = this.#links.get(to)?.bases[sender] ?? 1;
+    const end = stream.base - base > window ? Math.min(until, base + NARROW_WINDOW) : until;
+    for (let instance = from; instance < end; instance += 1) {
       const [digest] = sender === self ? stream.digests(instance, instance + 1) : [];
       const payload = digest && stream.payload(instance, digest);
       if (digest && payload && payload.length <= bytesMax)

@@ -36,14 +36,17 @@ interface Entry {
  * gone, and never waits for ever.
  *
  * That needs f+1 correct holders, of which each keeps the payload or reports it as gone. Of shards, a member needs every such holder.
- * So with them, bytes are dropped only below `passed`.
+ * So with them, the limits count from `passed`: what one member drops is then beyond the limits at f+1 correct ones.
  */
 export class RetainedStream {
   readonly #retention: Retention;
+  readonly #wideWindow: number;
   readonly #entries = new Map<number, Entry>();
   /** The lowest instances whose entry, and whose payload, have not been dropped. `#firstEntry` <= `#horizon` <= `#base`. */
   #firstEntry = 1;
   #horizon = 1;
+  /** What `#horizon` would be without `passed`. */
+  #limit = 1;
   /** The lowest undelivered instance. */
   #base = 1;
   /** The bytes of all delivered payloads. */
@@ -51,13 +54,20 @@ export class RetainedStream {
   /** The lowest instance that n−f members may not have delivered. */
   passed: number = Number.POSITIVE_INFINITY;
 
-  constructor(retention: Retention) {
+  /** `wideWindow`: the most instances by which a member that votes can be behind. */
+  constructor(retention: Retention, wideWindow: number) {
     this.#retention = retention;
+    this.#wideWindow = wideWindow;
   }
 
-  /** The lowest instance whose payload may still be retained. The payloads of all lower instances have been dropped. */
-  get horizon(): number {
-    return this.#horizon;
+  /**
+   * For a peer that needs this instance: the payloads of all instances below the result are gone. A shard beyond the limits counts
+   * as gone, since another holder may have dropped its own.
+   */
+  horizonFor(instance: number): number {
+    return this.#entries.get(instance)?.held?.answer.kind === 'payload' || instance < this.#horizon
+      ? this.#horizon
+      : this.#limit;
   }
 
   /** The lowest undelivered instance. */
@@ -65,17 +75,20 @@ export class RetainedStream {
     return this.#base;
   }
 
-  /** How many bytes are retained beyond the limit only because of `passed`. */
-  get excessBytes(): number {
-    const { bytes, window } = this.#retention;
-    return this.#horizon < this.#base - window ? Math.max(0, this.#bytesFrom(this.#horizon) - bytes) : 0;
+  /** Whether more than two windows, or so many bytes, are retained only because of `passed`. */
+  isOverfull(bytes: number): boolean {
+    const excess = this.#limit - this.#horizon;
+    if (excess === 0) return false;
+    return (
+      excess > 2 * this.#wideWindow || this.#bytesFrom(this.#horizon) - this.#bytesFrom(this.#limit) > bytes
+    );
   }
 
-  /** Whether a peer that needs this instance can still get it, but has used up half of the retention. */
+  /** Whether a peer that needs this instance can still get it, but has used up an eighth of the retention. */
   isAtRisk(instance: number): boolean {
     const { bytes, instances } = this.#retention;
     if (instance < this.#horizon) return false;
-    return 2 * (this.#base - instance) >= instances || 2 * this.#bytesFrom(instance) >= bytes;
+    return 8 * (this.#base - instance) >= instances || 8 * this.#bytesFrom(instance) >= bytes;
   }
 
   /** Retains what this member has proposed or echoed, so that peers can request it. */
@@ -99,15 +112,23 @@ export class RetainedStream {
     entry.offset = this.#delivered;
     this.#base += 1;
     this.#delivered += length;
-    const { instances, window } = this.#retention;
     this.trim();
-    this.#dropPayloads(this.#base - instances);
-    this.dropBelow(this.#base - instances - window);
   }
 
-  /** Drops the payloads beyond the limit of bytes. */
+  /** Drops what exceeds the limits. */
   trim(): void {
-    while (this.#horizon < this.passed && this.excessBytes > 0) this.#dropPayloads(this.#horizon + 1);
+    const passed = Math.min(this.passed, this.#base);
+    this.#limit = this.#limitAt(this.#base, this.#limit);
+    this.#dropPayloads(this.#limitAt(passed, this.#horizon));
+    this.dropBelow(passed - this.#retention.instances - this.#wideWindow);
+  }
+
+  /** The lowest instance from `from` on that is within the limits of a member with this base. */
+  #limitAt(base: number, from: number): number {
+    const { bytes, instances, window } = this.#retention;
+    let limit = Math.max(from, base - instances);
+    while (limit < base - window && this.#bytesFrom(limit) - this.#bytesFrom(base) > bytes) limit += 1;
+    return limit;
   }
 
   /** Drops the delivered instances below this one. */
@@ -120,7 +141,7 @@ export class RetainedStream {
   /** The stream continues at this instance, after a gap. */
   skipTo(instance: number): void {
     for (const known of this.#entries.keys()) if (known < instance) this.#entries.delete(known);
-    [this.#firstEntry, this.#horizon, this.#base] = [instance, instance, instance];
+    [this.#firstEntry, this.#horizon, this.#limit, this.#base] = [instance, instance, instance, instance];
   }
 
   /** Returns undefined unless something of this digest is here. */
@@ -173,6 +194,7 @@ export class RetainedStream {
   }
 
   #dropPayloads(until: number): void {
+    this.#limit = Math.max(this.#limit, until);
     for (; this.#horizon < until; this.#horizon += 1) {
       const entry = this.#entry(this.#horizon);
       entry.held = undefined;

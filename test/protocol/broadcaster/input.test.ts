@@ -98,7 +98,7 @@ test('well-formed packets with arbitrary messages cause no exception, no deliver
 });
 
 test('a stream that no peer acknowledges retains a bounded number of payloads and digests', () => {
-  const stream = new RetainedStream({ bytes: 1_000, instances: 20, window: 4 });
+  const stream = new RetainedStream({ bytes: 1_000, instances: 20, window: 4 }, 4);
   const digest = portableSha256();
   const retained = () => {
     const instances = Array.from({ length: stream.base }, (_, at) => at);

@@ -30,7 +30,7 @@ test.each([100, 60_000])(
     network.member(1).broadcast(new Uint8Array(payloadBytes));
     network.pass(200);
     expect(network.delivered[2].map(({ length }) => length)).toEqual([40, 1, 0, 0]);
-    expect(network.delivered[2][0]).toEqual(numbered(1, 40, textOf));
+    expect(network.delivered[2][0]).toEqual(numbered(1, 40, (seq) => `m${seq}`));
   },
 );
 

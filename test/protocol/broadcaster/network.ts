@@ -36,6 +36,7 @@ export class Network {
     delayTicks = 0,
     retention = undefined,
     payloadBytes = undefined,
+    hashing = HASHING,
     packetBytesMax = Number.POSITIVE_INFINITY,
   } = {}) {
     const committee = new Committee(n, f);
@@ -55,7 +56,7 @@ export class Network {
         const start = () => {
           const callbacks =
             face === undefined ? this.#recording(self, n) : { onDeliver() {}, onGap() {}, onFault() {} };
-          return new MemberDriver({ ...options, ...callbacks }, retention, HASHING);
+          return new MemberDriver({ ...options, ...callbacks }, retention, hashing);
         };
         return { self, face, start, driver: start() };
       }),

@@ -165,7 +165,8 @@ test('a liar whose messages too few acknowledge gets only two budgets of them de
     disperse(network, [instance], false);
     network.pass(4);
   }
-  expect(network.delivered[0][6]).toHaveLength(32);
+  // Two are always retained.
+  expect(network.delivered[0][6]).toHaveLength(2 + 32);
   network.alter = undefined;
   network.cutOff.delete(5);
   network.until(() => network.delivered[0][6].length === network.delivered[1][6].length);

@@ -84,3 +84,28 @@ test('liars that fill every window with votes and payloads make a member hold at
   expect(held).toBeLessThan(80e6 + f * 2 ** 20);
   expect(network.member(0).broadcast('still there')).toBe(1);
 });
+
+test('a sender gets at most three wide windows ahead of a member that is away, and then goes on with the narrow one', () => {
+  const network = met();
+  network.cutOff.add(3);
+  for (let sent = 0; sent < 8_000; sent += 1) network.member(0).broadcast('m');
+  network.pass(24);
+  expect(network.delivered[0][0].length).toBeLessThan(3 * 1_024 + 12 * 64);
+});
+
+test('a member that is far behind is not sent the wide window of votes, which would crowd a slow line', () => {
+  const network = met();
+  network.cutOff.add(3);
+  for (let sent = 0; sent < 1_500; sent += 1) network.member(0).broadcast('m');
+  network.until(() => network.delivered[1][0].length === 1_500);
+  network.cutOff.clear();
+  const voted = new Set();
+  network.alter = (from, to, messages) => {
+    if (to !== 3) return undefined;
+    for (const { body, instance } of from === 1 ? messages : [])
+      if (body?.kind === 'done') voted.add(instance);
+    return messages.filter(({ body }) => body?.payload === undefined);
+  };
+  network.pass(60);
+  expect(voted.size).toBe(64);
+});
