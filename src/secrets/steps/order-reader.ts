@@ -94,7 +94,10 @@ export class OrderReader {
 
   async #readOrder(group: JoinedGroup, signal: AbortSignal): Promise<void> {
     const from = this.#cursors.ordered;
-    for await (const { senderName, payload, index, cursor } of group.ordered({ signal, ...(from && { from }) })) {
+    for await (const { senderName, payload, index, cursor } of group.ordered({
+      signal,
+      ...(from && { from }),
+    })) {
       // The next run may have begun.
       if (signal.aborted) return;
       if (startsWith(payload, PIECE)) {
