@@ -105,6 +105,73 @@ test('members that differ by a restart before the vote are equal after it', asyn
   await expectEqualLogs(order);
 });
 
+const total = {
+  get(this: { items: number[] }) {
+    return this.items.length;
+  },
+};
+
+test.each([true, false])('an initial state with a getter is refused, enumerable: %s', (enumerable) => {
+  const cart = () => Object.defineProperty({ items: [] }, 'total', { ...total, enumerable });
+  const rules = { initial: () => ({ cart: cart() }), apply: (state) => state.cart.total };
+  expect(thrownBy(() => orderOf(rules))).toMatchObject({
+    code: 'ERR_USAGE',
+    message: expect.stringContaining('state.cart has a getter or setter "total"'),
+  });
+});
+
+test('a getter that a command has made is never saved as its value, and works after a throw', async () => {
+  const rules = {
+    initial: () => ({ items: [] }),
+    apply(state, command) {
+      if (command === 'open')
+        Object.defineProperty(state, 'total', { ...total, enumerable: true, configurable: true });
+      else if (command === 'close') delete state.total;
+      else state.items.push(1);
+      if (command === 'throw') throw new Error('no');
+      return state.total;
+    },
+  };
+  const order = orderOf(rules);
+  for (const command of ['open', 'add']) order.submit(command);
+  expect(order.machine.save().batch).toBeUndefined();
+  await order.seal();
+  order.submit('throw');
+  expect(order.submit('add').result).toBe(2);
+  order.submit('close');
+  await expectEqualLogs(order);
+  expect(order.machine.unsavable).toBeUndefined();
+});
+
+test('`load` may restore a getter', async () => {
+  const load = ({ items }) => Object.defineProperty({ items }, 'total', { ...total, enumerable: true });
+  const order = orderOf({
+    initial: () => load({ items: [] }),
+    load,
+    apply: (state) => state.items.push(1) && state.total,
+  });
+  order.submit(null);
+  await order.members[0].save();
+  expect([order.submit(null).result, order.machine.unsavable]).toEqual([2, undefined]);
+});
+
+test('a setter from before the vote is gone after it, also at members that have not restarted', async () => {
+  const rules = {
+    initial: () => ({ items: [] }),
+    apply(state, opens) {
+      if (opens)
+        Object.defineProperty(state, 'total', { ...total, set() {}, enumerable: true, configurable: true });
+      return state.items.push(1) && state.total;
+    },
+  };
+  const order = orderOf(rules, 7);
+  order.submit(true);
+  await order.members[0].restart(rules);
+  order.epoch = { ...epochOf(4, 1, 2), orderVersion: 8 };
+  order.submit(false);
+  await expectEqualLogs(order);
+});
+
 test('the exact text keeps values as they are', () => {
   const shared = { n: 1n };
   const value = [

@@ -15,6 +15,7 @@ export type LossKind =
   | 'instance'
   | 'opaque'
   | 'function'
+  | 'accessor'
   | 'cycle';
 
 /** One place in a value that JSON would change. */
@@ -52,6 +53,7 @@ const WAYS_OUT: Readonly<Record<LossKind, string>> = {
   instance: 'JSON drops its class: use a plain object',
   opaque: 'JSON drops its content: use objects, lists, texts and numbers',
   function: 'JSON drops it: keep only data',
+  accessor: 'JSON keeps only its present value: compute it in a function of the state',
   cycle: 'JSON cannot write it: refer to it by an id',
 };
 
@@ -80,10 +82,12 @@ class Inspector implements Inspection {
   hasLocked = false;
   readonly #root: string;
   readonly #depthMax: number;
+  readonly #findsAccessors: boolean;
   readonly #stack: Frame[] = [];
   readonly #seen = new Map<object, Frame>();
 
-  constructor(root: string, depthMax: number) {
+  constructor(root: string, depthMax: number, findsAccessors: boolean) {
+    this.#findsAccessors = findsAccessors;
     this.#root = root;
     this.#depthMax = depthMax;
   }
@@ -139,6 +143,9 @@ class Inspector implements Inspection {
       this.hasLocked ||= !Object.isExtensible(value);
       const parts = this.#partsOf(value) as Frame['parts'];
       const names = Array.isArray(parts) ? undefined : Object.keys(parts);
+      const accessor = this.#findsAccessors && names !== undefined ? accessorOf(value) : undefined;
+      if (accessor !== undefined)
+        this.#note('accessor', `has a getter or setter ${JSON.stringify(accessor)}`);
       const count = names?.length ?? Number(parts['length']);
       const frame = { parts, names, count, next: 0, length: this.length, height: 0, isOpen: true };
       this.length += 2 + (names === undefined ? count : 0);
@@ -190,10 +197,23 @@ class Inspector implements Inspection {
 }
 
 /** Finds what JSON would change in a value. `root` is the first part of every reported path. */
-export function inspect(value: unknown, root: string, depthMax: number, lengthMax: number): Inspection {
-  const inspector = new Inspector(root, depthMax);
+export function inspect(
+  value: unknown,
+  root: string,
+  depthMax: number,
+  lengthMax: number,
+  findsAccessors = false,
+): Inspection {
+  const inspector = new Inspector(root, depthMax, findsAccessors);
   inspector.run(value, lengthMax);
   return inspector;
+}
+
+/** Returns the name of an object's first own getter or setter. */
+export function accessorOf(value: object): string | undefined {
+  return Object.getOwnPropertyNames(value).find(
+    (name) => Object.getOwnPropertyDescriptor(value, name)?.writable === undefined,
+  );
 }
 
 /** Returns the loss for the first of these kinds that was found. */

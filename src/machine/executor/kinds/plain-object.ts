@@ -4,7 +4,7 @@ import { isError } from '../../../base/realm.ts';
 import { sortedJson } from '../../../proof/outcome.ts';
 import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
-import { classOf } from '../json/json-losses.ts';
+import { accessorOf, classOf } from '../json/json-losses.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
@@ -88,6 +88,8 @@ export class PlainObject {
     if (source === 'initial') {
       this.state = rules.initial();
       if (!this.save()) throw this.unsavable;
+      const exact = this.#textOf(this.state, true);
+      if (exact.text === undefined) throw exact.error;
     } else if (source === 'store') {
       const text = readPieces(parts.state, PIECES);
       this.length = text.length;
@@ -331,7 +333,8 @@ function inPlaceOf(present: unknown, next: unknown, rules: PlainRules): unknown 
   const [names, nextNames] = [Reflect.ownKeys(present), Reflect.ownKeys(next)];
   const hasSameNames = names.length === nextNames.length && names.every((name, at) => name === nextNames[at]);
   // Assigning is several times as fast as deleting and defining.
-  if (hasSameNames && names.every((name) => Reflect.set(present, name, Reflect.get(next, name))))
+  const isAssignable = hasSameNames && accessorOf(present) === undefined;
+  if (isAssignable && names.every((name) => Reflect.set(present, name, Reflect.get(next, name))))
     return present;
   if (Array.isArray(present)) present.length = 0;
   const isEmptied = Reflect.ownKeys(present).every(

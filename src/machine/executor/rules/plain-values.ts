@@ -27,7 +27,7 @@ export const PLAIN_LENGTH_WARNING = 8 * MIB;
 const STATE_DEPTH_MAX = PLAIN_DEPTH_MAX + 100;
 
 /** The kinds of values that neither JSON nor `writeFlat` can represent. */
-const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'function'];
+const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'function', 'accessor'];
 /** The kinds of values that `writeFlat` can represent, but JSON cannot. */
 const NEEDS_FLAT: readonly LossKind[] = [
   'collection',
@@ -68,7 +68,15 @@ export function stateText(
     unsavable(PLAIN_LENGTH_MAX, `it is above the limit of ${PLAIN_LENGTH_MAX / MIB} MiB`, MOVE_HINT);
   try {
     const saved = rules.save === undefined ? state : rules.save(state);
-    const found = inspect(saved, rules.save ? 'save(state)' : 'state', STATE_DEPTH_MAX, PLAIN_LENGTH_MAX);
+    const root = rules.save ? 'save(state)' : 'state';
+    // Without `load`, a getter would turn into a fixed value at a restart or a throw.
+    const found = inspect(
+      saved,
+      root,
+      STATE_DEPTH_MAX,
+      PLAIN_LENGTH_MAX,
+      isExact && rules.load === undefined,
+    );
     if (found.length > PLAIN_LENGTH_MAX) return tooLarge();
     const isJson = lossOf(found, [...UNWRITABLE, ...NEEDS_FLAT]) === undefined;
     const needsExact = isExact && (found.hasLocked || lossOf(found, NEEDS_EXACT) !== undefined);
