@@ -33,6 +33,7 @@ import {
   examineMemory,
   examineRecord,
   examineStates,
+  examineUsedNames,
   missingDataDir,
 } from '../doctor/local.ts';
 import { machineFinding } from '../doctor/machines.ts';
@@ -164,6 +165,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
       // Stop here if a process holds the log: the remaining checks and the verdict assume that the member is stopped.
       if (isInUse) return report.conclude();
       for (const found of await examineOrderAndRecord(dataDir, self.name, cli.terminal)) report.add(found);
+      for (const found of await examineUsedNames(dataDir, cli.terminal)) report.add(found);
     }
     if (dataDir !== false)
       for (const finding of await examineStates(dataDir, cli.terminal)) report.add(finding);

@@ -2,7 +2,7 @@ import { describeError } from '../shell/command-error.ts';
 
 /** The result of one check. */
 export interface DoctorFinding {
-  /** The subject: settings, cluster, key, rules, data, log, order, record, entries, state, machine, port, http, public, memory, files, peer, progress, vote, sign-in. */
+  /** The subject: settings, cluster, key, rules, data, log, order, record, entries, used, state, machine, port, http, public, memory, files, peer, progress, vote, sign-in. */
   readonly check: string;
   /** The member or file concerned, if there are several. */
   readonly subject: string;

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { checkLogs } from '../../cluster/epochs/epochs-on-disk.ts';
+import { UsedNames } from '../../cluster/epochs/used-names.ts';
 import { checkState, storedMachines } from '../../host/lmdb/check.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { verifySignatures } from '../../host/membership/definition/signatures.ts';
@@ -11,6 +12,7 @@ import { NODE_LIMITS_DEFAULT } from '../../host/options/defaults.ts';
 import { indexBoundBytes, keepsAll, retentionOf } from '../../host/options/store-notices.ts';
 import { syncData } from '../../host/platform/durable-file.ts';
 import { diskBoundOf } from '../../host/ports/storage.ts';
+import { DISK } from '../../host/storage/disk.ts';
 import { outcomesOf } from '../../machine/outcomes/saved.ts';
 import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
 import { storedEntryBytes } from '../../node/record/recorder.ts';
@@ -127,6 +129,22 @@ export async function examineStates(dataDir: string, terminal: Terminal): Promis
     }
   }
   return findings;
+}
+
+/** Checks a stopped member's old idempotency keys and topics. */
+export async function examineUsedNames(
+  dataDir: string,
+  terminal: Terminal,
+): Promise<readonly DoctorFinding[]> {
+  try {
+    const names = await new UsedNames(dataDir, DISK, undefined).check((done, total) =>
+      terminal.talk(`             ${done} of ${total} old keys and topics are checked`),
+    );
+    if (names === undefined) return [];
+    return [ok('used', `undamaged, ${names} old ${names === 1 ? 'key or topic' : 'keys and topics'}`)];
+  } catch (error) {
+    return [failed('used', error)];
+  }
 }
 
 async function nearestFolder(path: string): Promise<string> {

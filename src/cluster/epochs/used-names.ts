@@ -16,6 +16,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
+import { checkState, type StateProgress, storedMachines } from '../../host/lmdb/check.ts';
 import { openDiskState } from '../../host/lmdb/open.ts';
 import type { Logger } from '../../host/options/api.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
@@ -29,8 +30,10 @@ import { encodeKey } from '../../proof/trie/key.ts';
 import type { StateStore } from '../../proof/trie/store.ts';
 
 const FOLDER = 'used';
+const STORE = 'names';
 const MARK_FILE = 'used.json';
 const MARK = new JsonFormat('used', {});
+const MISSING = 'it is missing or empty';
 /** The names in one commit. */
 const BATCH_NAMES = 16_384;
 /** Preparing this many names takes about ten milliseconds. */
@@ -66,6 +69,19 @@ export class UsedNames {
   /** @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR */
   open(): Promise<void> {
     return this.#enqueue(async () => undefined);
+  }
+
+  /**
+   * Reads the whole store of a stopped member in place of `open`, and changes nothing. Returns the number of names; undefined
+   * if there are none yet. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR
+   */
+  async check(onProgress: StateProgress): Promise<number | undefined> {
+    if (!(await this.#isStored())) return undefined;
+    const { keys } = await checkState(join(this.#dir, FOLDER), STORE, onProgress).catch((error: unknown) =>
+      Promise.reject(this.#explained(error)),
+    );
+    if (keys === 0) throw this.#damaged(MISSING);
+    return keys;
   }
 
   /** The message that was sent under this idempotency key. @throws QuorumcastError ERR_STORAGE_CORRUPT */
@@ -148,14 +164,21 @@ export class UsedNames {
 
   async #openIfMarked(): Promise<void> {
     if (this.#isMarked !== undefined) return;
-    const isMarked = (await filesIn(this.#dir, this.#disk).read(MARK_FILE)) !== undefined;
+    const isMarked = await this.#isStored();
     const store = isMarked ? await this.#openStore() : undefined;
     if (store?.size === 0) {
       await store.close();
-      throw this.#damaged('it is missing or empty');
+      throw this.#damaged(MISSING);
     }
     this.#store = store;
     this.#isMarked = isMarked;
+  }
+
+  /** Whether `used.json` exists. Opening a missing store would put an empty one in its place, so this throws instead. */
+  async #isStored(): Promise<boolean> {
+    if ((await filesIn(this.#dir, this.#disk).read(MARK_FILE)) === undefined) return false;
+    if ((await storedMachines(join(this.#dir, FOLDER), this.#disk)).includes(STORE)) return true;
+    throw this.#damaged(MISSING);
   }
 
   async #openStore(): Promise<StateStore> {
@@ -164,7 +187,7 @@ export class UsedNames {
     await this.#disk.syncDirectory(this.#dir);
     return openDiskState({
       dir,
-      machine: 'names',
+      machine: STORE,
       owner: 'used names 1',
       disk: this.#disk,
       onInMemory: (reason) =>

@@ -1,12 +1,15 @@
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { UsedNames } from '../../../src/cluster/epochs/used-names.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
 } from '../../../src/host/membership/definition/definition.ts';
 import { makeCard } from '../../../src/host/membership/identity/card.ts';
 import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { DISK } from '../../../src/host/storage/disk.ts';
 import { serveHttp } from '../../../src/server/serve.ts';
 import { quorumcast } from '../../kit/cli.ts';
 import { addressesOf, type EpochCluster, freePorts, scene } from '../../kit/epochs.ts';
@@ -80,4 +83,30 @@ test('doctor asks for the token of a running node, and does not take it for anot
   const found = await doctor(stage, 'p0', stage.before, address);
   expect(found).toMatch(/^ FAIL +node +the token is missing or wrong\n +-> .*with --token-file/m);
   expect(found).not.toContain('in use');
+});
+
+test('doctor reads the old keys of a stopped member, and fails if they are damaged or missing', async () => {
+  const { stage, nodes } = await scene();
+  const [p0] = nodes;
+  await p0.broadcast('hello', { idempotencyKey: 'greeting' });
+  const next = stage.next({});
+  await p0.changeEpoch(next);
+  const folder = join(stage.folder, 'p0', 'used');
+  await until(() => existsSync(`${folder}.json`), 180_000);
+  await p0.close();
+  expect(await doctor(stage, 'p0', next)).toMatch(/ok +used +undamaged, 1 old key or topic/);
+
+  const file = join(folder, 'names.state', 'data.mdb');
+  const digest = Buffer.from(createHash('sha256').update('hello').digest('base64').slice(0, 20));
+  const bytes = readFileSync(file);
+  for (let at = bytes.indexOf(digest); at >= 0; at = bytes.indexOf(digest)) bytes[at] ^= 1;
+  writeFileSync(file, bytes);
+  expect(await doctor(stage, 'p0', next)).toMatch(/FAIL +used .* no longer has/);
+
+  renameSync(folder, `${folder}-moved`);
+  expect(await doctor(stage, 'p0', next)).toMatch(/FAIL +used .* it is missing or empty/);
+  // The hint says to put the folder back, so nothing may take its place.
+  const used = new UsedNames(join(stage.folder, 'p0'), DISK, undefined);
+  await expect(used.open()).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
+  expect(existsSync(folder)).toBe(false);
 });
