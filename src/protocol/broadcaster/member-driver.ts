@@ -249,7 +249,7 @@ export class MemberDriver implements Broadcaster {
       // The flag only asks for a STATUS: this member's `LossyLink` decides when to retransmit.
       if (message.resync) link.asked(this.#tick);
       link.reported(message.bases, echoedTick, this.#tick);
-      this.#carryOut(this.#passStatus(peer, link, false));
+      this.#carryOut(this.#passStatus(peer, link));
       const last = link.endRound(echoedTick, this.#tick, this.#spoken);
       if (last !== undefined) this.#retransmit(peer, link, last);
     } else if (message.kind === 'catch-up') {
@@ -270,26 +270,20 @@ export class MemberDriver implements Broadcaster {
    * Tells `Member` the peer's progress, but in the own stream no more than this member's. `Member` would take it for votes, although
    * the peer may have delivered the messages of an earlier run.
    */
-  #passStatus(peer: NodeId, link: LossyLink, resync: boolean): readonly MemberEffect[] {
+  #passStatus(peer: NodeId, link: LossyLink): readonly MemberEffect[] {
+    return this.#member.handle(peer, { kind: 'status', bases: this.#basesOf(link), resync: false });
+  }
+
+  #basesOf({ bases }: LossyLink): readonly number[] {
     const { self } = this.#settings;
-    const bases = link.bases.with(self, Math.min(link.bases[self] ?? 1, this.#stream(self).base));
-    return this.#member.handle(peer, { kind: 'status', bases, resync });
+    return bases.with(self, Math.min(bases[self] ?? 1, this.#stream(self).base));
   }
 
   /** Repeats what the peer lacks of each sender's instances up to `last`. Messages about later ones may be in transit. */
   #retransmit(peer: NodeId, link: LossyLink, last: readonly number[]): void {
     const before = link.outbox.length;
-    // Cut the ranges first, since shards are encoded anew for each repetition.
-    const cut = (effect: MemberEffect): MemberEffect =>
-      effect.kind === 'recall'
-        ? { ...effect, until: Math.min(effect.until, (last[effect.sender] ?? 0) + 1) }
-        : effect;
-    this.#carryOut(this.#passStatus(peer, link, true).map(cut));
-    for (const message of link.outbox.splice(before)) {
-      if (message.kind === 'instance' && message.instance > (last[message.sender] ?? 0)) continue;
-      link.charge(this.#costOf(message), this.#tick);
-      link.outbox.push(message);
-    }
+    this.#carryOut(this.#member.repeat(peer, this.#basesOf(link), last));
+    for (const message of link.outbox.slice(before)) link.charge(this.#costOf(message), this.#tick);
   }
 
   /** A shard of an own message costs as much as the payload, all of which was encoded for it. */
@@ -515,7 +509,7 @@ export class MemberDriver implements Broadcaster {
     this.#ownBase = base;
     if (base === before) return;
     for (const [peer, link] of this.#links)
-      if ((link.bases[self] ?? 1) > before) this.#carryOut(this.#passStatus(peer, link, false));
+      if ((link.bases[self] ?? 1) > before) this.#carryOut(this.#passStatus(peer, link));
   }
 }
 

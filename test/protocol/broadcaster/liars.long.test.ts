@@ -94,26 +94,31 @@ test('a liar that answers requests with shards delays a member that catches up a
   expect(withShards).toBeLessThan(1.25 * ticksBeside(() => []));
 });
 
-test('a liar that asks for repetitions makes a sender encode no more than it may be sent', () => {
-  let hashed = 0;
-  const sha256 = (...parts) => {
-    for (const { length } of parts) hashed += length;
-    return HASHING.sha256(...parts);
-  };
-  const network = met({ ...SEVEN, payloadBytes: 2 ** 20, hashing: { ...HASHING, sha256 } });
-  network.cutOff.add(6);
-  spread(network, 50, LONG);
-  for (let sent = 0; sent < 100; sent += 1) network.member(1).broadcast('m');
-  network.pass(20);
-  hashed = 0;
-  // It keeps the rounds going with another stream. Five seconds allow 12.5 MiB, and an encoding hashes 10/3 of its payload.
-  for (let round = 1; round <= 20; round += 1) {
-    tell(network, 6, 0, [statusOf([1, round, 1, 1, 1, 1, 1])]);
-    network.pass(10);
-  }
-  expect(hashed).toBeGreaterThan(0);
-  expect(hashed).toBeLessThan((10 / 3) * (12.5 * 2 ** 20 + 50 * LONG));
-});
+test.each(['delivered', 'in flight'])(
+  'a liar that asks for repetitions of messages that are %s makes their sender encode no more than it may be sent',
+  (state) => {
+    let hashed = 0;
+    const sha256 = (...parts) => {
+      for (const { length } of parts) hashed += length;
+      return HASHING.sha256(...parts);
+    };
+    const network = met({ ...SEVEN, payloadBytes: 2 ** 20, hashing: { ...HASHING, sha256 } });
+    network.cutOff.add(6);
+    for (let sent = 0; sent < 100; sent += 1) network.member(1).broadcast('m');
+    network.pass(20);
+    if (state === 'in flight') network.cutOff.add(0);
+    for (let sent = 0; sent < 50; sent += 1) network.member(0).broadcast(' '.repeat(LONG));
+    network.pass(20);
+    hashed = 0;
+    // It keeps the rounds going with another stream. Five seconds allow 12.5 MiB, and an encoding hashes 10/3 of its payload.
+    for (let round = 1; round <= 20; round += 1) {
+      tell(network, 6, 0, [statusOf([state === 'delivered' ? 1 : 51, round, 1, 1, 1, 1, 1])]);
+      network.pass(10);
+    }
+    expect(hashed > 0).toBe(state === 'delivered');
+    expect(hashed).toBeLessThan((10 / 3) * (12.5 * 2 ** 20 + 50 * LONG));
+  },
+);
 
 test('a liar cannot leave one member a wide window behind, and another between what the first two retain', () => {
   const network = met({ retention: { bytes: 2 ** 24, instances: 4_096, window: 64 } });
