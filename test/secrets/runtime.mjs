@@ -25,5 +25,5 @@ await Promise.all(
     await group.close();
   }),
 );
-if (`${seen[0]}` !== `${seen[1]}` || `${seen[0].sort()}` !== '1,2,3')
+if (`${seen[0]}` !== `${seen[1]}` || `${seen[0].toSorted()}` !== '1,2,3')
   throw new Error(`the cards are ${seen}`);
