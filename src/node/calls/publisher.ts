@@ -182,10 +182,7 @@ export class Publisher {
       if (waitFor === 'ordered') await broadcast.ordered(asked);
       if (waitFor === 'certified') await this.#certified(seq, asked);
     } catch (error) {
-      // ERR_RETENTION for a duplicate means success: the original was delivered long ago, and keys outlive
-      // messages.
-      if (known === undefined || !(error instanceof QuorumcastError && error.code === 'ERR_RETENTION'))
-        throw error;
+      if (known === undefined || !isDropped(error)) throw error;
     }
     return broadcast;
   }
@@ -200,6 +197,7 @@ export class Publisher {
     for (const [at, payload] of payloads.entries()) this.#check(payload, keys?.[at], options);
     const messages = payloads.map(messageBytes);
     const { self } = this.#options;
+    const lastBefore = this.#lastSeq;
     const { last, firstSeq, seqs, accepted } =
       keys === undefined ? this.#submitAll(messages) : this.#submitKeyed(messages, keys);
     await withSignal(accepted, signal, 'the broadcast');
@@ -213,9 +211,13 @@ export class Publisher {
     const [delivered, ordered] = [wait('delivered'), wait('ordered')];
     const certified = (asked?: Asked): Promise<void> => this.#certified(last, asked);
     const asked = signal === undefined ? {} : { signal };
-    if (options.waitFor === 'delivered') await delivered(asked);
-    if (options.waitFor === 'ordered') await ordered(asked);
-    if (options.waitFor === 'certified') await certified(asked);
+    try {
+      if (options.waitFor === 'delivered') await delivered(asked);
+      if (options.waitFor === 'ordered') await ordered(asked);
+      if (options.waitFor === 'certified') await certified(asked);
+    } catch (error) {
+      if (last > lastBefore || !isDropped(error)) throw error;
+    }
     return {
       sender: self,
       firstSeq,
@@ -473,7 +475,16 @@ export class Publisher {
     const consumers = what === 'ordered' ? this.#options.ordered : this.#options.consumers;
     if (consumers === undefined) throw noOrder();
     this.#refuseFailed(seq);
-    const delivery = await consumers.awaitDelivery(this.#options.name, seq, signal);
+    let delivery: Delivery | undefined;
+    try {
+      delivery = await consumers.awaitDelivery(this.#options.name, seq, signal);
+    } catch (error) {
+      if (!isDropped(error)) throw error;
+      throw new QuorumcastError(error.code, error.message, {
+        hint: `it was broadcast, so do not send it under another key; ${error.hint}`,
+        definite: false,
+      });
+    }
     this.#refuseFailed(seq);
     if (delivery !== undefined) return delivery;
     const noun = what === 'ordered' ? 'index in the order' : 'delivery';
@@ -629,6 +640,11 @@ function checkKey(key: unknown): void {
   // A key with a lone surrogate would change when it is written as UTF-8 and read back.
   if (/\p{Surrogate}/u.test(key))
     throw usage('an idempotency key must be well-formed text, without a lone surrogate');
+}
+
+/** Whether the log no longer has a message. For a duplicate that means success, since keys outlive messages. */
+function isDropped(error: unknown): error is QuorumcastError {
+  return error instanceof QuorumcastError && error.code === 'ERR_RETENTION';
 }
 
 function conflict(key: string, where: string): QuorumcastError {

@@ -51,6 +51,18 @@ describe('the key of a broadcast', () => {
     await expect(send(stage, 'first', 'other')).rejects.toMatchObject({ code: 'ERR_IDEMPOTENCY_CONFLICT' });
   });
 
+  test('of a dropped message never makes a retry look as if nothing was sent', async () => {
+    const stage = await afterTrimming();
+    const node = stage.node('p0');
+    for (const waitFor of ['delivered', 'ordered', 'certified']) {
+      const again = node.broadcastMany(['first'], { idempotencyKeys: ['first'], waitFor });
+      expect((await stage.settle(again)).seqs).toEqual([1]);
+    }
+    const { delivered, ordered } = await send(stage, 'first');
+    for (const wait of [delivered, ordered])
+      await expect(stage.settle(wait())).rejects.toMatchObject({ code: 'ERR_RETENTION', definite: false });
+  });
+
   test('keeps its message in the log while it cannot be stored', async () => {
     const stage = new VirtualEpochs(1);
     await stage.run(stage.names, {}, SHORT);
