@@ -11,6 +11,9 @@ function bytesOfHbbft(n, bytes) {
 }
 
 export function measure(row, seed) {
+  // This lets the compiler work.
+  const warm = new Network(4);
+  costOf(() => warm.spread(32), 1_500);
   for (const n of [4, 16, 64])
     for (const bytes of [32, 10_000, 2 ** 20]) {
       const network = new Network(n, { payloadBytes: Math.max(bytes, 65_536) });

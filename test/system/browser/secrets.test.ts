@@ -63,7 +63,10 @@ test('three engines play it, with a reload and a page that closes for good', {
   const eventually = (read) => expect.poll(read, { timeout: 400_000, interval: 1_000 });
   await tabs[0].see('.seats li:nth-child(4)');
   for (const engine of engines) {
-    const strict = await openIn(engine, new URL(`strict.html${await tabs[0].evaluate('location.hash')}`, url).href);
+    const strict = await openIn(
+      engine,
+      new URL(`strict.html${await tabs[0].evaluate('location.hash')}`, url).href,
+    );
     await strict.see('[role=alert]', 'This game needs WebAssembly');
   }
   await tabs[0].click('button', 'Start');
