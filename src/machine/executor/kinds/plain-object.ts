@@ -87,9 +87,7 @@ export class PlainObject {
     this.#isChanged = source !== 'store';
     if (source === 'initial') {
       this.state = rules.initial();
-      if (!this.save()) throw this.unsavable;
-      const exact = this.#textOf(this.state, true);
-      if (exact.text === undefined) throw exact.error;
+      if (!this.save(true)) throw this.unsavable;
     } else if (source === 'store') {
       const text = readPieces(parts.state, PIECES);
       this.length = text.length;
@@ -195,10 +193,11 @@ export class PlainObject {
    * Serializes the object, and writes those pieces of its text that have changed. Returns false if the object cannot be
    * serialized, which is then the case at every member.
    */
-  save(): boolean {
+  save(isInitial = false): boolean {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, state, warn } = this.#parts;
-    const saved = stateText(name, this.#rules, this.state, warn, this.#head.undo !== undefined);
+    const isExact = this.#head.undo !== undefined;
+    const saved = stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial);
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;

@@ -56,6 +56,7 @@ export function stateText(
   state: unknown,
   warn: Warn,
   isExact: boolean,
+  refusesAccessors = isExact,
 ): SavedText {
   const unsavable = (length: number, why: string, hint: string, cause?: unknown): SavedText => ({
     length: Math.min(length, PLAIN_LENGTH_MAX),
@@ -75,7 +76,7 @@ export function stateText(
       root,
       STATE_DEPTH_MAX,
       PLAIN_LENGTH_MAX,
-      isExact && rules.load === undefined,
+      refusesAccessors && rules.load === undefined,
     );
     if (found.length > PLAIN_LENGTH_MAX) return tooLarge();
     const isJson = lossOf(found, [...UNWRITABLE, ...NEEDS_FLAT]) === undefined;
