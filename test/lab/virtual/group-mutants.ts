@@ -30,8 +30,8 @@ export const BROWSER_MUTANTS = [
   },
   {
     name: "the stand-in for the log's checksum omits a byte",
-    find: 'crc32(bytes.subarray(from, until))',
-    replace: 'crc32(bytes.subarray(from + 1, until))',
+    find: 'let crc = ~before,',
+    replace: 'from += 1; let crc = ~before,',
     checker: /other bytes in |cannot restart/,
   },
 ].map((mutant) => ({ ...mutant, file: 'bundled/group-shared.mjs' }));
