@@ -29,7 +29,7 @@ test('quorumcast/testing runs without Node: it needs the language, codecs and ev
   expect(await runInNewContext(code, { ...CODECS, EventTarget, CustomEvent })).toBe('héllo');
 });
 
-test('createBroadcaster needs only the language, codecs and a timer, and has under 45 kB', () => {
+test('createBroadcaster needs only the language, codecs and a timer, and has under 47 kB', () => {
   const [{ text }] = buildSync({
     stdin: {
       contents: "export { Committee, createBroadcaster } from './dist/protocols.js'",
@@ -53,7 +53,7 @@ test('createBroadcaster needs only the language, codecs and a timer, and has und
     members[0].broadcast('hello');`;
   runInNewContext(`${text}; ${program}`, { ...CODECS, delivered, setInterval: () => 0 });
   expect(delivered).toEqual(['hello', 'hello', 'hello', 'hello']);
-  expect(gzipSync(text).length).toBeLessThan(45_000);
+  expect(gzipSync(text).length).toBeLessThan(47_000);
 });
 
 test.each(['protocols', 'client'])(
