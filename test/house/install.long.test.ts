@@ -12,7 +12,7 @@ import { folderForTest, run, write } from '../kit/workshop.ts';
 const TO_BUILD = [
   ...['typescript', '@types/node', '@types/cli-progress'],
   ...['esbuild', 'vite', 'preact', 'preact-render-to-string', '@jitl/quickjs-wasmfile-release-sync'],
-  ...['uqr', 'core-js-pure', 'whatwg-url', 'buffer'],
+  ...['uqr', 'libsodium-wrappers-sumo', 'core-js-pure', 'whatwg-url', 'buffer'],
 ];
 
 /** A checkout as a newcomer finds it: sources, and nothing that was built. */
