@@ -1,5 +1,5 @@
 // A migration runs once, and none is skipped. In virtual time.
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { replicate } from '../../../src/cluster/replicate.ts';
 import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
@@ -10,6 +10,7 @@ import { createTestCluster } from '../../../src/testing.ts';
 import { AgreedBank, bankRules } from '../../kit/deployment.ts';
 import { withOrderVersion } from '../../kit/node.ts';
 import { bank as functions } from '../../kit/scene.ts';
+import { hideProcessWarnings } from '../../kit/warnings.ts';
 
 const EUROS = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 100),`);
 
@@ -170,8 +171,7 @@ test('a source with a `stateVersion` does not migrate as functions and again as 
 });
 
 test('functions do not change to a version that inherits a `migrate`, and the status says why', async () => {
-  const emit = vi.spyOn(process, 'emit').mockReturnValue(true);
-  onTestFinished(() => emit.mockRestore());
+  hideProcessWarnings();
   const { cluster, ledger } = await afterFunctions({}, { 3: { ...functions(), migrate } });
   await cluster.run(60_000);
   expect([ledger.status().version, ledger.query('balance', 'ann')]).toEqual([2, 10_000]);

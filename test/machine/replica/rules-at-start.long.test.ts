@@ -1,8 +1,9 @@
 import * as v from 'valibot';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { replicate, runnableRules } from '../../../src/cluster/replicate.ts';
 import { createTestCluster } from '../../../src/testing.ts';
 import { thrownBy } from '../../kit/executor.ts';
+import { hideProcessWarnings } from '../../kit/warnings.ts';
 
 const transact = () => 0;
 const convert = () => undefined;
@@ -69,8 +70,7 @@ test('helpers, inherited fields and schemas that fail only for some values pass 
 });
 
 async function oneNode() {
-  const emit = vi.spyOn(process, 'emit').mockReturnValue(true);
-  onTestFinished(() => emit.mockRestore());
+  hideProcessWarnings();
   const cluster = await createTestCluster({ ordered: true });
   onTestFinished(() => cluster.close());
   const warnings = [];
