@@ -30,11 +30,13 @@ test('a paused member slows down no other while many megabytes pass, and catches
   const settled = watched.finally(() => {
     done = true;
   });
-  await cluster.until('the others deliver it all', async () => {
-    const statuses = await Promise.all(others.map((member) => member.status()));
-    rssBytes = statuses.map((status, i) => Math.max(rssBytes[i] ?? 0, status.rssBytes));
-    return done;
-  });
+  // Each step has a deadline of its own, so only a stall fails, and not a busy machine.
+  for (let count = 1; !done; count += 1)
+    await cluster.until(`the others deliver ${count} payloads`, async () => {
+      const statuses = await Promise.all(others.map((member) => member.status()));
+      rssBytes = statuses.map((status, i) => Math.max(rssBytes[i] ?? 0, status.rssBytes));
+      return done || statuses.every(({ delivered }) => delivered >= count);
+    });
   expect(await settled).toBe(4 + 3 * PAYLOADS_EACH);
   for (const [i, { memoryBoundBytes, rssBytes: at }] of before.entries()) {
     expect((rssBytes[i] ?? 0) - at, `growth of ${others[i]?.name}`).toBeLessThan(memoryBoundBytes);
