@@ -1,5 +1,5 @@
 // The dice project that the previous release made: its tests pass with this package, and its pages play beside those that it has built.
-import { cpSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startRelay } from '../../../dist/relay.js';
@@ -39,7 +39,7 @@ test('passes its tests, and plays beside its earlier pages', { timeout: 1_200_00
   await npm(project, ['run', 'build']);
   rmSync(join(project, 'node_modules/quorumcast'), { recursive: true });
   symlinkSync(RELEASED, join(project, 'node_modules/quorumcast'));
-  await npm(project, ['run', 'build', '--', '--outDir', '../dist/earlier']);
+  await npm(project, ['run', 'build', '--', '--outDir', '../dist/earlier', '--sourcemap']);
   const { url } = await serve(project, ['node', 'server/start.js'], { HOST: '127.0.0.1', PORT: '0' });
 
   const pages = [];
@@ -53,8 +53,11 @@ test('passes its tests, and plays beside its earlier pages', { timeout: 1_200_00
     await page.waitForSelector('.seats small:has-text("you")');
     pages.push(page);
   }
-  const scripts = await Promise.all(pages.map((page) => page.getAttribute('script[src]', 'src')));
+  // Right after a release both builds have the same code, so only a source map tells them apart.
+  const scripts = await Promise.all(pages.map((page) => page.$eval('script[src]', ({ src }) => src)));
   expect(new Set(scripts).size).toBe(2);
+  const map = readFileSync(join(project, 'dist', `${new URL(scripts[1]).pathname}.map`), 'utf8');
+  expect(JSON.parse(map).sources).toContainEqual(expect.stringContaining(PREVIOUS.commit));
   await pages[0].waitForSelector('.seats li:nth-child(4)');
   await pages[0].click('button[aria-disabled=false]:has-text("Start")');
   for (const page of pages) await page.click('button.main[aria-disabled=false]:has-text("Yes")');

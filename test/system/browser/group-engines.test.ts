@@ -81,11 +81,11 @@ test.each(ENGINES.filter((engine) => !missingEngines().includes(engine)))(
 );
 
 /** An auction with every kind of call. It runs in pages too, and so uses only its arguments. */
-async function auction({ ask }, group, lots) {
+async function auction({ ask }, group, lots, earlierSales = []) {
   const { members, name } = group;
   const seat = members.indexOf(name);
-  const sales = [];
-  for (let lot = 0; lot < lots; lot += 1) {
+  const sales = [...earlierSales];
+  for (let lot = sales.length; lot < lots; lot += 1) {
     const onChange = ({ answer }) => void answer?.((seat + lot) % members.length);
     const { answers } = await ask(group, `bids ${lot}`, { sealed: true, timeoutMs: 600_000, onChange });
     const prize = Array.from(await group.random(`prize ${lot}`));
@@ -115,14 +115,16 @@ test(`a game finishes in all engines beside members of ${PREVIOUS.version}, and 
     expect(await tab.evaluate('logged'), tab.engine).toEqual([]);
     return result;
   }
-  const play = (lots) =>
+  // Pages replay after their reload. The others may not repeat a topic, and so go on from their results.
+  const play = (lots, last = []) =>
     Promise.all([
-      ...earlier.map((library, id) => auction(library, groups[id], lots)),
+      ...earlier.map((library, id) => auction(library, groups[id], lots, last[id]?.sales)),
       ...tabs.map((tab, at) => playIn(tab, earlier.length + at, lots)),
     ]);
-  const [before] = await play(1);
+  const first = await play(1);
+  const [before] = first;
   await Promise.all(tabs.map((tab) => tab.reload()));
-  const results = await play(3);
+  const results = await play(3, first);
 
   const sales = [0, 1, 2].map((lot) => ({
     bids: seats.map((seat) => (seat + lot) % seats.length),
