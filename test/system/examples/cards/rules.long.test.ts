@@ -158,8 +158,10 @@ test.each([
   ['two', { members: DUEL.members }, 9],
   ['four', {}, 15],
 ])('%s lose no chip through delays, reloads and liars', async (_, table, size) => {
+  // A liar may replace the knock, and a duel waits for every move. So there is one for each turn that a hand can have.
+  const moves = ['all', 'knock', ...Array(4 * ROUNDS_MAX).fill('pass')];
   async function member(group) {
-    const { carry } = await hand(group, pageWith(['all', 'knock', 'pass', 'pass', 'pass']), { size });
+    const { carry } = await hand(group, pageWith(moves), { size });
     return (
       [...carry.members.values()].reduce((sum, chips) => sum + chips, carry.table) / group.members.length
     );
