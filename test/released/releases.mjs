@@ -112,10 +112,19 @@ export const RELEASES = [
     version: '0.13.0',
     commit: '0e4c5e87689bfe1253a6d52a534ba887bc7ffa08',
     lanes: [
-      ['data', 'secrets', 'rehearse', 'screens', 'showdown', 'types'],
-      ['mixed', 'project'],
+      ['data', 'screens', 'showdown'],
+      ['watched', 'project'],
     ],
     stored: ['ordinary', 'unanimous', 'wolves', 'showdown', 'screens', 'project', 'game'],
+  },
+  {
+    version: '0.14.0',
+    commit: 'ec20d7fb9cb1bfbf0a038dbcac591f71914bd961',
+    lanes: [
+      ['data', 'calls', 'screens', 'types'],
+      ['mixed', 'project'],
+    ],
+    stored: ['groups', 'cluster', 'wolves', 'screens', 'project', 'game'],
     library: {
       entry: `export * from './dist/bundled/group.mjs';
         export * from './dist/bundled/lobby.mjs';

@@ -46,8 +46,8 @@ export async function groupSite(n: number) {
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const common = { name: 'site', members, f: Math.floor((n - 1) / 3) };
   /** Starts a member in this process, with the `joinGroup` of any release. */
-  async function joinWith(join: typeof joinGroup, id: number, options = {}) {
-    const chosen = { storage: 'memory', payloadBytes: 2 ** 20, ...options };
+  async function joinWith(join: typeof joinGroup, id: number) {
+    const chosen = { storage: 'memory', quotaBytes: Number.POSITIVE_INFINITY, payloadBytes: 2 ** 20 };
     const group = await join({
       ...common,
       ...chosen,
@@ -62,7 +62,7 @@ export async function groupSite(n: number) {
     /** The expression with which a page joins. */
     join: (id: number, options = {}) =>
       `join(${JSON.stringify({ ...common, key: keys[id].save(), ...options })})`,
-    inNode: (id: number) => joinWith(joinGroup, id, { quotaBytes: Number.POSITIVE_INFINITY }),
+    inNode: (id: number) => joinWith(joinGroup, id),
     joinWith,
   };
 }

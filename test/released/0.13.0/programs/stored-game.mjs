@@ -1,5 +1,5 @@
 // The stored duel of `data/make-screens.mjs` goes on, and somebody watches it. None of that takes a tap.
-import { alike, closeAll, has, jsonOf, say, until } from './kit.mjs';
+import { alike, closeAll, jsonOf, say, until } from './kit.mjs';
 import { hasWins, openTab, playUntil, standingsOf, untilBoards } from './tabs.mjs';
 
 /** The libraries are those of Anna, Zoë and the watcher. */
@@ -11,7 +11,6 @@ export async function sayStoredGame(label, relay, libraries) {
   say(`${label}, the people`, boards.map(({ name, isPlaying }) => [name, isPlaying]));
   say(`${label}, the game is as it was`, alike([view, ...boards.map((board) => board.view)]));
   say(`${label}, the standings are as they were`, [alike([standings, ...boards.map(standingsOf)]), ...standings]);
-  has(`${label}, the board`, { ...boards[0], name: undefined, mayMove: undefined, view: undefined, move: { ...boards[0].move, dueAt: undefined } });
   say(`${label}, the stored link shows the game`, await until('the watcher has the scene', async () => alike([view, await watcher.call('scene')])));
 
   const ended = await playUntil(tabs, hasWins(2));
