@@ -77,12 +77,17 @@ serve({
     return took;
   },
 
-  /** Keeps about `callers` freshly signed payments under way at one member, in lists. */
-  async sustain({ address, callers, ms }) {
+  /** Keeps about `callers` freshly signed payments under way at one member, in lists, and begins at most `rate` a second. */
+  async sustain({ address, callers, ms, rate }) {
     const connections = await connectAll(Math.ceil(callers / LIST_LENGTH), [address], '/readyz');
     const recentSeal = recentSeals(address);
     const found = { accepted: [], rejected: 0, problem: undefined };
+    let dueMs = performance.now();
     const sendList = async (caller) => {
+      if (rate !== undefined) {
+        dueMs += (1_000 * LIST_LENGTH) / rate;
+        await sleep(Math.max(0, dueMs - performance.now()));
+      }
       const seal = await recentSeal();
       const signOne = () => signTransfer(anyOf(knownUsers), anyOf(knownUsers), seal, LIFETIME_MS);
       const commands = Array.from({ length: LIST_LENGTH }, signOne);

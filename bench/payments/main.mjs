@@ -15,9 +15,9 @@
 //                       Without --callers, each system is shown with the best of several numbers of callers
 //   --against COMMIT    also runs the members and the client of that commit
 //   --checkout FOLDER   also runs those of another checkout, which is already built
-// npm run bench -- payments --minutes N [--json] [--callers COUNT] [--dir FOLDER]
+// npm run bench -- payments --minutes N [--rate PER_SECOND] [--json] [--callers COUNT] [--dir FOLDER]
 //   Sends freshly signed lists through one member, which is the worst case for the bound on remembered command ids, and prints a
-//   line each minute. The exit code is 1 if commands were rejected.
+//   line each minute, with anonymous and mapped memory apart. --rate limits the payments a second. The exit code is 1 if commands were rejected.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -49,6 +49,7 @@ const { values: flags } = parseArgs({
     against: { type: 'string' },
     checkout: { type: 'string' },
     minutes: { type: 'string' },
+    rate: { type: 'string' },
     callers: { type: 'string' },
     dir: { type: 'string', default: tmpdir() },
   },
@@ -57,6 +58,7 @@ const rounds = Number(flags.rounds ?? (flags.quick ? 1 : 3));
 const callers = Number(flags.callers ?? 512);
 const loads = flags.beside !== undefined && flags.callers === undefined ? CALLERS_TRIED : [callers];
 const minutes = Number(flags.minutes);
+const rate = flags.rate === undefined ? undefined : Number(flags.rate);
 const parts = new Set((flags.only ?? 'client,known,new').split(','));
 if (flags.browser) parts.add('browser');
 if (flags.beside !== undefined) parts.add('single');
@@ -73,9 +75,11 @@ function problemOfFlags() {
     return `--only takes some of ${PARTS.join(', ')}, separated by commas`;
   if ((flags.beside ?? 'cometbft') !== 'cometbft') return '--beside takes only cometbft';
   if (!existsSync(flags.dir)) return `--dir takes a folder that exists, not ${flags.dir}`;
+  if (rate !== undefined && flags.minutes === undefined) return '--rate needs --minutes';
+  if (rate !== undefined && !(Number.isFinite(rate) && rate >= 1)) return '--rate takes a number, at least 1';
   if (flags.minutes !== undefined) {
     if (!(Number.isFinite(minutes) && minutes > 0)) return '--minutes takes a number above 0';
-    const other = Object.keys(flags).find((name) => !['minutes', 'json', 'callers', 'dir'].includes(name));
+    const other = Object.keys(flags).find((name) => !['minutes', 'rate', 'json', 'callers', 'dir'].includes(name));
     if (other !== undefined) return `--minutes does not go with --${other}`;
   }
   if (flags.checkout !== undefined && !existsSync(join(flags.checkout, 'dist/client.js')))
@@ -135,15 +139,20 @@ async function compare(built) {
   for (const [text, line] of report(results, loads)) say(text, line);
 }
 
+function memoryText({ anonymousBytes, mappedBytes }) {
+  return `${short(anonymousBytes / 2 ** 20)} MiB anonymous + ${short(mappedBytes / 2 ** 20)} mapped`;
+}
+
 async function sustain(trial) {
   let rejected = 0;
   for (let minute = 1; minute - 1 < minutes; minute += 1) {
     progress(`minute ${minute} of ${Math.ceil(minutes)}`);
-    const found = await trial.sustain(Math.min(1, minutes - minute + 1) * MINUTE_MS);
+    const found = await trial.sustain(Math.min(1, minutes - minute + 1) * MINUTE_MS, rate);
     say(
       `minute ${minute}: ${short(found.perSecond)} payments a second, ${found.rejected} rejected; the member uses ` +
         `${short(found.memberMicros)} µs for each, ` +
-        `${short(100 * found.idsUsed)} % of its share of the ids, and ${short(found.residentBytes / 2 ** 20)} MiB` +
+        `${short(100 * found.idsUsed)} % of its share of the ids, and ${memoryText(found)}; ` +
+        `the others at most ${memoryText(found.others)}` +
         (found.rejected > 0 ? `\n  the first rejection: ${JSON.stringify(found.problem)}` : ''),
       { figure: 'minute', minute, ...found },
     );

@@ -94,17 +94,29 @@ export class Trial {
     };
   }
 
-  /** Sends lists through the first member for this long. */
-  async sustain(ms) {
-    const [[address], [pid]] = [this.#system.addresses, this.#system.pids];
+  /** Sends lists through the first member for this long, with at most `rate` payments a second if that is given. */
+  async sustain(ms, rate) {
+    const [[address], [pid, ...otherPids]] = [this.#system.addresses, this.#system.pids];
     const [beganMs, before] = [performance.now(), usageOf(pid)];
-    const { accepted, ...rest } = await this.#ask('sustain', { address, callers: this.#options.callers, ms });
+    const { callers } = this.#options;
+    const { accepted, ...rest } = await this.#ask('sustain', { address, callers, ms, rate });
     const perSecond = (1_000 * accepted.length) / (performance.now() - beganMs);
     this.#book.record(accepted);
     const idsUsed = await this.#system.metric(0, 'quorumcast_machine_client_ids_used');
-    const { cpuMs, residentBytes } = usageOf(pid);
+    const { cpuMs, residentBytes, anonymousBytes, mappedBytes } = usageOf(pid);
+    const others = otherPids.map(usageOf);
+    const most = (name) => Math.max(...others.map((usage) => usage[name]));
     const memberMicros = (1_000 * (cpuMs - before.cpuMs)) / accepted.length;
-    return { perSecond, ...rest, idsUsed, residentBytes, memberMicros };
+    return {
+      perSecond,
+      ...rest,
+      idsUsed,
+      residentBytes,
+      anonymousBytes,
+      mappedBytes,
+      others: { anonymousBytes: most('anonymousBytes'), mappedBytes: most('mappedBytes') },
+      memberMicros,
+    };
   }
 
   async checkBalances() {

@@ -23,12 +23,17 @@ export function childrenCpuMs() {
   return cpuMsIn('/proc/self/stat', 13);
 }
 
-/** Processor time of all threads and of the first one, and the resident memory. */
+/** Processor time of all threads and of the first one, and the resident memory: all, the anonymous part, and the pages of mapped files. */
 export function usageOf(pid) {
+  const status = read(`/proc/${pid}/status`);
+  const bytesOf = (field) => 1_024 * Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1]);
   return {
     cpuMs: cpuMsIn(`/proc/${pid}/stat`),
     mainMs: cpuMsIn(`/proc/${pid}/task/${pid}/stat`),
-    residentBytes: 1_024 * Number(/^VmRSS:\s+(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1]),
+    residentBytes: bytesOf('VmRSS'),
+    anonymousBytes: bytesOf('RssAnon'),
+    // Linux counts the files of a tmpfs as shared memory.
+    mappedBytes: bytesOf('RssFile') + bytesOf('RssShmem'),
   };
 }
 
