@@ -79,7 +79,9 @@ function problemOfFlags() {
   if (rate !== undefined && !(Number.isFinite(rate) && rate >= 1)) return '--rate takes a number, at least 1';
   if (flags.minutes !== undefined) {
     if (!(Number.isFinite(minutes) && minutes > 0)) return '--minutes takes a number above 0';
-    const other = Object.keys(flags).find((name) => !['minutes', 'rate', 'json', 'callers', 'dir'].includes(name));
+    const other = Object.keys(flags).find(
+      (name) => !['minutes', 'rate', 'json', 'callers', 'dir'].includes(name),
+    );
     if (other !== undefined) return `--minutes does not go with --${other}`;
   }
   if (flags.checkout !== undefined && !existsSync(join(flags.checkout, 'dist/client.js')))

@@ -11,6 +11,7 @@ import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import type { Terminal } from '../shell/terminal.ts';
+import { type ClientClass, withChannelBinding } from './channel-binding.ts';
 import { FailoverPool, type PoolClass } from './postgres-pool.ts';
 import { parsePostgresUrl } from './postgres-url.ts';
 
@@ -22,7 +23,7 @@ export interface PostgresOptions extends ReachOptions {
 /** The part of the package pg that is used. */
 interface Pg {
   readonly Pool: PoolClass;
-  readonly Client: new () => { connect(done: (error?: Error) => void): void; end(done: () => void): void };
+  readonly Client: ClientClass;
 }
 
 /** The minimum interval between two progress lines of the same kind. */
@@ -47,16 +48,11 @@ export async function withPostgres<Report>(
       `the URL has parameters without effect: ${target.ignored.join(', ')}`,
       'see docs/guides/postgres.md#connecting',
     );
-  if (target.demandsBinding)
-    warn(
-      'channel_binding=require works like prefer, because the package pg cannot enforce channel binding',
-      'write channel_binding=prefer, and sslmode=verify-full to authenticate the server',
-    );
   // pg reads the path of the password file only from the environment. It also prints a deprecation warning at each use
   // of that file, which is silenced here.
   if (target.passfile !== undefined) process.env['PGPASSFILE'] = target.passfile;
   Reflect.set(process, 'noDeprecation', true);
-  const pool = new FailoverPool(poolClass(cli.cwd), target);
+  const pool = new FailoverPool(poolClass(cli.cwd, target.demandsBinding), target);
   try {
     const signal = interruptSignal();
     for (;;) {
@@ -77,7 +73,7 @@ export async function withPostgres<Report>(
 /**
  * Loads the `Pool` class of the package pg: from the current folder if it is there, otherwise from beside this program.
  */
-function poolClass(cwd: string): PoolClass {
+function poolClass(cwd: string, demandsBinding: boolean): PoolClass {
   for (const from of [join(cwd, 'index.js'), process.argv[1] ?? process.execPath]) {
     let path: string;
     try {
@@ -86,7 +82,8 @@ function poolClass(cwd: string): PoolClass {
     } catch {
       continue;
     }
-    return closingPool(createRequire(path)(path));
+    const { Pool, Client }: Pg = createRequire(path)(path);
+    return closingPool({ Pool, Client: demandsBinding ? withChannelBinding(Client) : Client });
   }
   throw new CommandError('ERR_CONFIG', 'this command needs the package pg, which is not installed here', {
     hint: 'run `npm install pg@8` in this folder, or `npm install --global pg@8` if quorumcast is installed that way',

@@ -69,6 +69,10 @@ const CLIENT_REFUSALS: readonly (readonly [RegExp, string])[] = [
     /SELF_SIGNED|UNABLE_TO_(GET|VERIFY)|CERT_(UNTRUSTED|SIGNATURE)|INVALID_(CA|PURPOSE)/,
     "give the certificate of the server's authority with sslrootcert=FILE. To encrypt without any check, write sslmode=no-verify and give no root certificate",
   ],
+  [
+    /ERR_CHANNEL_BINDING/,
+    'let pg_hba.conf demand scram-sha-256 over TLS, or write channel_binding=prefer with sslmode=verify-full',
+  ],
   [/ERR_O?SSL_/, 'check the settings of TLS on both sides: sslmode, sslcert, sslkey'],
   [/password must be a/i, PASSWORD_HINT],
 ];

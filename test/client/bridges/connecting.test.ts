@@ -135,9 +135,9 @@ describe('the URL of a database', () => {
   });
 
   test('gives its other parts to pg, and names what has no effect', () => {
-    expect(parse('postgres://a%40b:p:%C3%BC+@%@h/my%20db?application_name=x&sslmod=require')).toMatchObject({
+    expect(parse('postgres://a%40b:p:%C3%BC+@%@h/my%20db?application_name=x&keepalives=1')).toMatchObject({
       options: { user: 'a@b', password: 'p:ü+@%', database: 'my db', application_name: 'x' },
-      ignored: ['sslmod'],
+      ignored: ['keepalives'],
     });
   });
 
@@ -154,8 +154,10 @@ describe('the URL of a database', () => {
     ['ssl=true', ['name'], ['name']],
   ])('"%s" checks this at another host, without and with a root.crt', (query, ...expected) => {
     const home = temporaryFolder();
+    writeFileSync(join(home, 'system.crt'), 'a certificate');
+    const env = { HOME: home, SSL_CERT_FILE: join(home, 'system.crt') };
     const checks = () =>
-      parse(`postgres://h/db?${query}`, { HOME: home }).servers[0].ways.map((way) => {
+      parse(`postgres://h/db?${query}`, env).servers[0].ways.map((way) => {
         if (!way?.rejectUnauthorized) return way ? 'any' : 'plain';
         return way.checkServerIdentity ? 'authority' : 'name';
       });
@@ -184,7 +186,11 @@ describe('the URL of a database', () => {
     ['sslrootcert=file&uselibpqcompat=true', {}],
     ['sslrootcert=file', { PGSSLMODE: 'disable' }],
     ['sslcert=file&sslkey=file', {}],
-    ['sslmode=require&sslrootcert=system', {}],
+    ['sslmode=require&sslrootcert=system', { SSL_CERT_FILE: 'file' }],
+    ...['requiressl=1', 'requiressl=0', 'channel_binding=require', 'sslnegotiation=direct'].flatMap((query) =>
+      ['disable', 'allow'].map((PGSSLMODE) => [query, { PGSSLMODE }]),
+    ),
+    ['gssencmode=disable', { PGGSSENCMODE: 'require' }],
     ['sslmode=require&channel_binding=require', {}],
     ['channel_binding=require', {}],
     ['', { PGCHANNELBINDING: 'require' }],
@@ -219,8 +225,50 @@ describe('the URL of a database', () => {
     ['sslrootcert=missing.crt', 'missing.crt cannot be read'],
     ['channel_binding=always', 'disable, prefer or require'],
     ['port=1,2', 'different number of ports'],
+    ['sslmode=disable&requiressl=1', 'both demands TLS'],
+    ['sslmode=disable&ssl=true', 'both demands TLS'],
+    ['sslrootcert=empty', 'empty is empty'],
+    ['sslrootcert=file&sslcrl=empty', 'empty is empty'],
+    ['sslmode=verify-full&sslcrl=file', 'needs a CA certificate'],
+    ['sslmode=no-verify&sslcrl=file', 'needs a CA certificate'],
+    ['sslmode=verify-full&sslcrl=missing.crl', 'missing.crl cannot be read'],
+    ['ssl_min_protocol_version=1.3', 'is invalid'],
+    ['ssl_max_protocol_version=TLSv1.1', 'at least TLSv1.2'],
+    ...['sslmod=require', 'sslrootcrt=file', 'ssl_ca=file', 'channelBinding=require'].map((query) => [
+      query,
+      'is unknown',
+    ]),
   ])('%s is refused', (query, complaint) => {
-    expect(() => parse(`postgres://h/db?${query}`, {}, temporaryFolder())).toThrow(complaint);
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'file'), 'a certificate');
+    writeFileSync(join(folder, 'empty'), '');
+    expect(() => parse(`postgres://h/db?${query}`, {}, folder)).toThrow(complaint);
+  });
+
+  test.each([
+    ['sslcrldir', 'PGSSLCRLDIR', 'lists'],
+    ['sslcertmode', 'PGSSLCERTMODE', 'require'],
+    ['sslsni', 'PGSSLSNI', '0'],
+    ['require_auth', 'PGREQUIREAUTH', 'scram-sha-256'],
+    ['requirepeer', 'PGREQUIREPEER', 'postgres'],
+    ['gssencmode', 'PGGSSENCMODE', 'require'],
+    ['min_protocol_version', 'PGMINPROTOCOLVERSION', '3.2'],
+    ['service', 'PGSERVICE', 'reports'],
+  ])('%s and %s are refused, since they cannot be enforced', (name, variable, value) => {
+    expect(() => parse(`postgres://h/db?${name}=${value}`)).toThrow(`${name} in the URL`);
+    expect(() => parse('postgres://h/db', { [variable]: value })).toThrow(`${variable} cannot be enforced`);
+  });
+
+  test("gives TLS the system's authorities, each list of revoked certificates, the versions and the host", () => {
+    const folder = temporaryFolder();
+    const lists = ['AA', 'BB'].map((body) => `-----BEGIN X509 CRL-----\n${body}\n-----END X509 CRL-----`);
+    writeFileSync(join(folder, 'system.crt'), 'the authorities');
+    writeFileSync(join(folder, 'lists'), lists.join('\n'));
+    const url = 'postgres://192.0.2.1/db?hostaddr=192.0.2.2&sslrootcert=system&sslcrl=lists';
+    const env = { SSL_CERT_FILE: 'system.crt', PGSSLMINPROTOCOLVERSION: 'TLSv1.3' };
+    expect(parse(url, env, folder).servers[0].ways).toMatchObject([
+      { ca: 'the authorities', crl: lists, minVersion: 'TLSv1.3', host: '192.0.2.1' },
+    ]);
   });
 });
 

@@ -1,6 +1,8 @@
 // What happens around the bridges: tables that lose rows, copied databases, proxies, and ways to connect.
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { replicate } from '../../../src/index.ts';
 import { relayOutbox, sinkToPostgres } from '../../../src/postgres.ts';
@@ -178,6 +180,40 @@ describe.runIf(postgres.isThere)('a bridge', () => {
     limit.bytes = 10_000;
     expect(await relay()).toMatchObject({ code: 0, stdout: 'rows: 1 broadcast, 0 refused, 0 in doubt\n' });
     expect(node.status().order.ordered).toBe(3);
+  });
+
+  test('sends a password only over a bound channel, if the URL demands one', async () => {
+    const { url, member, rows } = await scene();
+    const { certificate, folder } = postgres.files();
+    await rows("create role bound superuser login password 'secret'");
+    await rows("create role trusted superuser login password 'secret'");
+    const rules = join(folder, 'data/pg_hba.conf');
+    const added = 'host all bound 127.0.0.1/32 scram-sha-256\nhost all trusted 127.0.0.1/32 trust\n';
+    await postgres.restart({
+      meanwhile: async () => writeFileSync(rules, added + readFileSync(rules, 'utf8')),
+    });
+    const as = (user: string) => url.replace(/\/\/.*@/, `//${user}:secret@`);
+    const verified = `host=db.invalid&hostaddr=127.0.0.1&sslrootcert=system`;
+    const cases = [
+      [as('bound'), 'sslmode=no-verify', 0],
+      [as('bound'), verified, 0],
+      [as('bound'), 'sslmode=disable', 78],
+      [as('trusted'), 'sslmode=no-verify', 78],
+      [url, verified, 78],
+    ];
+    for (const [given, query, expected] of cases) {
+      const target = `${given}?channel_binding=require&${query}`;
+      const { code, stderr } = await quorumcast(
+        ['sink', 'postgres', target, '--http', member, '--no-follow'],
+        {
+          env: { PGSSLMODE: 'disable', SSL_CERT_FILE: certificate },
+        },
+      );
+      expect([code, stderr.includes('with SCRAM over TLS')], target + stderr).toEqual([
+        expected,
+        expected !== 0,
+      ]);
+    }
   });
 
   test('connects as psql does', async () => {
