@@ -220,6 +220,9 @@ interface Broadcast extends InstanceRef {
         readonly signal?: Signal;
     }): Promise<Receipt>;
 }
+interface AckOptions {
+    readonly cumulative?: boolean;
+}
 interface Delivery extends InstanceRef {
     readonly senderName: string;
     readonly payload: Uint8Array;
@@ -228,7 +231,7 @@ interface Delivery extends InstanceRef {
     readonly deliveredAt?: Date | undefined;
     text(): string;
     json<Value = unknown>(): Value;
-    ack(): Promise<void>;
+    ack(options?: AckOptions): Promise<void>;
 }
 interface OrderedDelivery extends Delivery {
     readonly index: number;

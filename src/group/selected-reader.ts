@@ -18,6 +18,8 @@ export type Hold = (delivery: OrderedDelivery) => Promise<boolean> | undefined;
 /** Yields those deliveries of a node's reader for which `select` returns something. */
 export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncDisposable {
   #reader: DeliveryReader;
+  /** What the first call of `next` waits for. */
+  #ready: Promise<unknown> | undefined;
   readonly #resume: OpenedReader['resume'];
   /** By sender: the last `seq` that was read, whether it was yielded or not. */
   readonly #lastSeqs: number[] = [];
@@ -31,12 +33,13 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
   #cancelHold: (() => void) | undefined;
 
   constructor(
-    { reader, resume }: OpenedReader,
+    { reader, ready, resume }: OpenedReader,
     select: (delivery: OrderedDelivery) => Item | undefined,
     context: ReaderContext,
     hold?: Hold,
   ) {
     this.#reader = reader;
+    this.#ready = ready;
     this.#resume = resume;
     this.#select = select;
     this.#context = context;
@@ -53,7 +56,8 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
   }
 
   next(): Promise<IteratorResult<Item>> {
-    const before = this.#calls > 0 ? this.#last : undefined;
+    const before = this.#calls > 0 ? this.#last : this.#ready;
+    this.#ready = undefined;
     const read = before === undefined && this.#hold === undefined ? this.#reader.nextInMemory() : undefined;
     const value = read && this.#take(read.value);
     if (value !== undefined) return Promise.resolve({ done: false, value });
@@ -75,7 +79,9 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
 
   #take(delivery: OrderedDelivery): Item | undefined {
     this.#lastSeqs[delivery.sender] = delivery.seq;
-    return this.#select(delivery);
+    const item = this.#select(delivery);
+    if (item === undefined) this.#reader.hideLast();
+    return item;
   }
 
   /** Ends the node's reader unless the delivery is released, so that no later call skips it. */
@@ -94,7 +100,9 @@ export class SelectedReader<Item> implements AsyncIterableIterator<Item>, AsyncD
         return await this.#reader.next();
       } catch (error) {
         if (this.#isReturned) throw error;
-        this.#reader = this.#resume(this.#reader, error, this.#lastSeqs);
+        const failed = this.#reader;
+        this.#reader = this.#resume(failed, error, this.#lastSeqs);
+        this.#reader.follow(failed);
       }
     }
   }

@@ -16,6 +16,8 @@ export interface ReadersOptions {
   readonly cluster: EpochDefinition;
   /** The name of this member. */
   readonly member: string;
+  /** The tag in the cursors of a group; undefined in a cluster. */
+  readonly groupTag: string | undefined;
   /** The logs of all epochs. */
   readonly store: Store;
   /** Undefined if the cluster has no total order. */
@@ -53,6 +55,7 @@ export class Readers {
         log,
         cluster,
         member,
+        groupTag: options.groupTag,
         platform,
         recoveries: options.recoveries,
         // The order goes on across a recovery, so its first index shows what is gone.

@@ -54,12 +54,14 @@ describe('a named consumer', () => {
     expect(await take(second.deliveries({ consumer: 'ledger', from: 'start' }), 1)).toEqual(['a']);
   });
 
-  test('acknowledges once and never backwards', async () => {
+  test('acknowledges once, never backwards, and earlier messages only on request', async () => {
     const node = await alone();
     await deliver(node, 'a', 'b', 'c');
     const reader = node.deliveries({ consumer: 'c' });
     const [first, second] = [(await reader.next()).value, (await reader.next()).value];
-    await second?.ack();
+    await expect(second?.ack()).rejects.toMatchObject({ code: 'ERR_USAGE' });
+    expect(node.consumers()).toEqual([]);
+    await second?.ack({ cumulative: true });
     await first?.ack();
     await second?.ack();
     await reader.return?.();

@@ -159,7 +159,7 @@ test('an ordered consumer continues where it acknowledged, also after a restart,
   let cursor = '';
   for await (const delivery of node.ordered({ consumer: 'ledger' })) {
     if (delivery.index < 4) continue;
-    await delivery.ack();
+    await delivery.ack({ cumulative: true });
     cursor = delivery.cursor;
     break;
   }

@@ -215,7 +215,7 @@ class Tail {
     this.#taken = undefined;
     this.#place = cursor;
     if (consumer === undefined || !ack) return;
-    await acknowledge(this.#log.client, consumer, cursor);
+    await acknowledge(this.#log.client, consumer, cursor, true);
     // The node now stores the consumer's position, so later requests need no cursor.
     this.#place = undefined;
   }
@@ -260,7 +260,13 @@ class Tail {
 }
 
 /** Durably acknowledges a delivery for a consumer. @throws CommandError */
-export async function acknowledge(client: NodeClient, consumer: string, cursor: string): Promise<void> {
-  const path = `/v1/consumers/${encodeURIComponent(consumer)}/ack?${new URLSearchParams({ cursor })}`;
+export async function acknowledge(
+  client: NodeClient,
+  consumer: string,
+  cursor: string,
+  isCumulative: boolean,
+): Promise<void> {
+  const query = new URLSearchParams({ cursor, ...(isCumulative && { cumulative: 'true' }) });
+  const path = `/v1/consumers/${encodeURIComponent(consumer)}/ack?${query}`;
   await client.json(path, { method: 'POST' });
 }

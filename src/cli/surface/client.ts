@@ -104,9 +104,10 @@ function consumers(program: Command, lazily: LoadCommand): void {
   const ack = group
     .command('ack')
     .summary('acknowledge deliveries')
-    .description('Acknowledges a delivery and all before it.')
+    .description('Acknowledges the next delivery of a consumer.')
     .argument('<name>', 'the consumer')
     .argument('<cursor>', 'the `cursor` from `quorumcast tail --json`')
+    .option('--cumulative', 'acknowledge all earlier deliveries too')
     .addHelpText('after', jsonHelp('{"consumer","cursor"}'));
   reach(ack).action(lazily(() => import('../commands/consumers-ack.ts')));
   const forget = group

@@ -1,5 +1,5 @@
 import { parseBytes, parseDurationMs } from '../../base/text.ts';
-import { ORDERED_PREFIX } from '../../node/calls/deliveries.ts';
+import { nameOf } from '../../node/calls/deliveries.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { StoreNotice } from '../storage/open-log.ts';
@@ -131,9 +131,4 @@ export function passNotice(
     case 'consumer-passed-over':
       lost({ consumer: nameOf(notice.consumer), lost: notice.lost });
   }
-}
-
-/** Returns a consumer's public name. The log stores consumers of the total order under prefixed names. */
-export function nameOf(consumer: string): string {
-  return consumer.startsWith(ORDERED_PREFIX) ? consumer.slice(ORDERED_PREFIX.length) : consumer;
 }

@@ -18,7 +18,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
-import { cursorOf, type RecoveryMark } from './cursors.ts';
+import { cursorOf, groupCursor, type RecoveryMark } from './cursors.ts';
 import {
   type AnyReader,
   BatchReader,
@@ -26,6 +26,7 @@ import {
   type DeliverySource,
   gapError,
   messageOf,
+  nameOf,
   ORDERED_PREFIX,
   whyNotKept,
 } from './deliveries.ts';
@@ -48,6 +49,8 @@ export interface ConsumersOptions {
   readonly cluster: Members;
   /** The name of this member. */
   readonly member: string;
+  /** See `DeliverySource`. */
+  readonly groupTag?: string | undefined;
   readonly platform: Platform;
   /** The recoveries of the cluster, the oldest first. Default: none. */
   readonly recoveries?: (() => readonly RecoveryMark[]) | undefined;
@@ -93,6 +96,8 @@ export class Consumers {
       log,
       platform,
       member: options.member,
+      groupTag: options.groupTag,
+      cursorAt: (number) => this.cursorAt(number),
       recoveries: options.recoveries ?? (() => []),
       beganAtRecovery: options.beganAtRecovery ?? (() => false),
       senderName: (id: NodeId) => this.#cluster.member(id).name,
@@ -161,7 +166,9 @@ export class Consumers {
    * The cursor that points after the delivery with this number, in the numbering since the latest disaster recovery.
    */
   cursorAt(number: number): string {
-    return cursorOf(number, this.#log.cursorLetter, this.#source.recoveries());
+    const { groupTag, member, recoveries } = this.#source;
+    const cursor = cursorOf(number, this.#log.cursorLetter, recoveries());
+    return groupTag === undefined ? cursor : groupCursor(cursor, groupTag, member);
   }
 
   /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_RETENTION, ERR_USAGE */
@@ -410,10 +417,14 @@ export class Consumers {
     }
     for (const { consumer } of this.#readers) {
       if (consumer !== name) continue;
-      throw new QuorumcastError('ERR_CONSUMER_BUSY', `another reader already uses the consumer "${name}"`, {
-        hint: 'end that reader first, or use another name',
-        retryable: true,
-      });
+      throw new QuorumcastError(
+        'ERR_CONSUMER_BUSY',
+        `another reader already uses the consumer "${nameOf(name)}"`,
+        {
+          hint: 'end that reader first, or use another name',
+          retryable: true,
+        },
+      );
     }
   }
 

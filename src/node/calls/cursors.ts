@@ -101,6 +101,28 @@ function voidCursor(
   );
 }
 
+/** Adds the tag of a group to a cursor, and to one of deliveries also the member: `o17g9e32dc09`, `d17g9e32dc09-anna`. */
+export function groupCursor(cursor: string, group: string, member: string): string {
+  return namedCursor(`${cursor}g${group}`, member);
+}
+
+/**
+ * Strips what `groupCursor` has added. A cursor without a tag is assumed to be of this group.
+ * @throws QuorumcastError ERR_CURSOR for a cursor of another group or member
+ */
+export function untaggedCursor(given: string, group: string | undefined, member: string): string {
+  const [, cursor, tag, name = member] = /^([do][0-9]+)g([0-9a-f]{8})(?:-(.+))?$/.exec(given) ?? [];
+  if (cursor === undefined) return given;
+  if (tag !== group)
+    throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of another group`, {
+      hint: "save a cursor for each group, for example under the group's `digest`. In a new group, begin without `from`",
+    });
+  if (name === member) return cursor;
+  throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of ${name}, and this is ${member}`, {
+    hint: 'members deliver in different orders, so each needs its own cursor. Only cursors of `ordered` are valid at every member',
+  });
+}
+
 // Delivery numbers differ between members, and consecutive HTTP requests may reach different members. Over
 // HTTP a delivery cursor therefore includes its member's name: `d17-acme`. Cursors of the total order are
 // valid at every member, and have no name.

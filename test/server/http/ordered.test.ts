@@ -24,7 +24,11 @@ test('the total order can be read like deliveries: from a place, by a consumer, 
   ]);
   expect(linesOf((await ask(port, '/v1/ordered?from=o1&limit=1')).text)).toMatchObject([{ index: 2 }]);
 
-  expect((await ask(port, '/v1/consumers/ledger/ack?cursor=o2', { method: 'POST' })).status).toBe(200);
+  const ack = (query) => ask(port, `/v1/consumers/ledger/ack?${query}`, { method: 'POST' });
+  expectProblem(await ack('cursor=o2'), 400, 'ERR_USAGE');
+  expect((await ack('cursor=o1')).status).toBe(200);
+  expectProblem(await ack('cursor=o3&cumulative=false'), 400, 'ERR_USAGE');
+  expect((await ack('cursor=o2')).status).toBe(200);
   expect(linesOf((await ask(port, '/v1/ordered?consumer=ledger')).text)).toMatchObject([{ index: 3 }]);
   const consumers = JSON.parse((await ask(port, '/v1/consumers')).text);
   expect(consumers).toEqual({ consumers: [{ name: 'ledger', cursor: 'o2', lag: 1, reading: false }] });

@@ -123,7 +123,7 @@ describe('a consumer', () => {
       texts((await ask(port, '/v1/deliveries?consumer=ledger&limit=2')).text);
     expect(await read()).toEqual(['m1', 'm2']);
     expect(await read()).toEqual(['m1', 'm2']);
-    const ack = await ask(port, '/v1/consumers/ledger/ack?cursor=d2', { method: 'POST' });
+    const ack = await ask(port, '/v1/consumers/ledger/ack?cursor=d2&cumulative=true', { method: 'POST' });
     expect(ack.json()).toEqual({ consumer: 'ledger', cursor: 'd2' });
     expect(await read()).toEqual(['m3']);
     await ask(port, '/v1/consumers/ledger/ack?cursor=d3', { method: 'POST' });
