@@ -138,6 +138,7 @@ interface GroupOptions {
     readonly storage?: string;
     readonly f?: number;
     readonly unanimous?: boolean;
+    readonly ordered?: boolean;
     readonly payloadBytes?: number;
     readonly packetBytes?: number;
     readonly retentionBytes?: number;

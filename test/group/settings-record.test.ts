@@ -39,6 +39,7 @@ test.each([
   [{ unanimous: true, payloadBytes: 3_000 }, 'payloadBytes: 4000'],
   [{ unanimous: true }, 'payloadBytes: 4000'],
   [{ f: 0, payloadBytes: 4_000 }, 'unanimous: true'],
+  [{ ...STORED, ordered: false }, 'ordered: true'],
 ])('a stored group is not begun anew with %o', async (other, advice) => {
   const { joinWith, firstText, folders } = await afterHello();
   await expect(joinWith(other)).rejects.toMatchObject({

@@ -184,7 +184,8 @@ export class AskRunner {
 
   /** Call it once the member can send, and before it gets packets. Resolves before the book has caught up with the log. */
   async start(): Promise<void> {
-    const { order } = this.follower;
+    const { order, failure } = this.follower;
+    if (failure !== undefined) return;
     this.#earlier = (await unorderedMessages(this.#options, order.floorAt(order.length))).filter(isOfAsk);
     void this.follower.follow();
     this.step();

@@ -35,6 +35,11 @@ export const SETTING_HASH_BYTES = 8;
 /** What a unanimous group hashes in the place of f. */
 export const UNANIMOUS = 'unanimous';
 
+/** A group without an order inverts the hash of `payloadBytes`, so that a `mismatch` tells the two settings apart. */
+export function withOtherOrder(hash: Uint8Array): Uint8Array {
+  return hash.map((byte) => ~byte);
+}
+
 /** What a member says of itself in a handshake. */
 export interface Introduction {
   /** The highest wire version that it supports. */

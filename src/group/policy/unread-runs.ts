@@ -12,10 +12,10 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { DeliveryLog, StoredDelivery } from '../../node/calls/log.ts';
 import { RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { voteBytes } from '../../node/engine/backlog/vote-bytes.ts';
 import type { Node } from '../../node/node.ts';
 import type { MemberFiles } from '../member/member-files.ts';
 import { isReserved, type PrivateMessages } from '../member/private-messages.ts';
-import { roundBytes } from './quota.ts';
 
 const FILE = 'unread-runs';
 const RUNS_MAX = 512;
@@ -137,7 +137,7 @@ export class UnreadRuns {
   #examineBatch(kind: ReaderKind, batch: StoredDelivery, gaps: ReadonlySet<number> | undefined): void {
     const { sender, firstNumber, count, payload } = batch;
     const examined = this.#kinds[kind];
-    const share = Math.ceil((roundBytes(this.#node.cluster.n) + payload.length) / count);
+    const share = Math.ceil((voteBytes(this.#node.current.definition) + payload.length) / count);
     const last = firstNumber + count - 1;
     if (gaps !== undefined)
       for (let number = firstNumber, at = BATCH_FIRST_AT; number <= last; number += 1) {

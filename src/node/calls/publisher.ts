@@ -517,9 +517,12 @@ interface Awaiting {
   readonly certified: (seq: number, asked: Asked) => Promise<Receipt>;
 }
 
+/** A group words this error in its own way. */
+export class NoOrderError extends QuorumcastError {}
+
 /** The error for calls that need the total order in a cluster that has none. */
 export function noOrder(): QuorumcastError {
-  return new QuorumcastError('ERR_USAGE', 'this cluster has no total order', {
+  return new NoOrderError('ERR_USAGE', 'this cluster has no total order', {
     hint: 'messages are ordered only per sender; enable the total order with `cluster init --ordered`, or with `cluster next --ordered` for a running cluster',
   });
 }

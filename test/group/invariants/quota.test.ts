@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { encodeMark } from '../../../src/base/codec/mark.ts';
 import { planOf } from '../../../src/group/member/definition.ts';
-import { roundBytes } from '../../../src/group/policy/quota.ts';
 import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
+import { roundBytes } from '../../../src/node/engine/backlog/vote-bytes.ts';
 import { alone } from './kit.ts';
 
 const COST = roundBytes(4) + 1_000;

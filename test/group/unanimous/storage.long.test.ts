@@ -1,8 +1,8 @@
 // How much of its storage the liars of a unanimous group can make a member use.
 import { expect, test } from 'vitest';
-import { roundBytes } from '../../../src/group/policy/quota.ts';
 import { markingBy } from '../../../src/lab/virtual/false-marks.ts';
 import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
+import { roundBytes } from '../../../src/node/engine/backlog/vote-bytes.ts';
 import { collect } from '../../kit/groups.ts';
 
 const MIB = 2 ** 20;

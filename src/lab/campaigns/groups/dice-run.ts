@@ -9,7 +9,7 @@ import { codeOf } from '../../../base/realm.ts';
 import { ask } from '../../../group/ask/ask.ts';
 import type { AskOptions } from '../../../group/ask/types.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
-import { roundBytes } from '../../../group/policy/quota.ts';
+import { roundBytes } from '../../../node/engine/backlog/vote-bytes.ts';
 import type { AskBook } from '../../../protocol/ask/ask-book.ts';
 import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 import type { Findings } from './ask-judge.ts';

@@ -2,8 +2,8 @@
 
 import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { GroupPlan } from '../../../group/member/definition.ts';
-import { roundBytes } from '../../../group/policy/quota.ts';
 import { pause } from '../../../node/clock.ts';
+import { roundBytes } from '../../../node/engine/backlog/vote-bytes.ts';
 import type { GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
 
 export const HARDSHIPS = ['relay', 'retention', 'quota'] as const;
