@@ -628,6 +628,8 @@ interface NodeOptions {
     readonly retention?: {
         readonly [Name in keyof RetentionLimits]?: number | string;
     };
+    readonly keepMs?: number;
+    readonly quotaBytes?: number;
     readonly pastEpochs?: 'keep' | 'drop';
     readonly expiredHistory?: 'keep' | 'drop';
     readonly logger?: Logger | false;

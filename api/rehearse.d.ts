@@ -71,6 +71,7 @@ interface GroupOptions {
     readonly retentionBytes?: number;
     readonly shards?: boolean;
     readonly quotaBytes?: number;
+    readonly keepMs?: number;
     readonly validateValue?: (proposed: {
         readonly topic: string;
         readonly value: Uint8Array;

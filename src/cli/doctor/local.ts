@@ -14,6 +14,7 @@ import { syncData } from '../../host/platform/durable-file.ts';
 import { diskBoundOf } from '../../host/ports/storage.ts';
 import { DISK } from '../../host/storage/disk.ts';
 import { outcomesOf } from '../../machine/outcomes/saved.ts';
+import { keptBytesMax } from '../../node/engine/backlog/renewing-quota.ts';
 import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
 import { storedEntryBytes } from '../../node/record/recorder.ts';
 import type { Config } from '../../server/config/load.ts';
@@ -180,7 +181,8 @@ export async function examineDisk(
   dataDir: string,
 ): Promise<DoctorFinding> {
   const retention = retentionOf(config.retention);
-  const index = indexBoundBytes(retention);
+  const young = config.quotaBytes === undefined ? 0 : keptBytesMax(cluster, config.quotaBytes);
+  const index = indexBoundBytes({ ...retention, bytes: retention.bytes + young });
   const free = await freeBytes(dataDir);
   const room = free === undefined ? '' : `; ${formatBytes(free)} of the disk are free`;
   if (keepsAll(retention))
@@ -188,7 +190,7 @@ export async function examineDisk(
       'disk',
       `everything is kept: the log grows with all that is delivered, and so does its index in memory${room}`,
     );
-  const bound = diskBoundOf(cluster, retention);
+  const bound = diskBoundOf(cluster, retention) + young;
   const text = `the log takes at most ${formatBytes(bound)}, its index in memory at most ${formatBytes(index)}${room}`;
   if (free === undefined || free + (await fileBytes(dataDir, '.qcl')) >= bound) return ok('disk', text);
   return warn('disk', text, 'a member stops when the disk is full: free some space, or lower `retention`');

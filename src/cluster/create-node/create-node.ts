@@ -5,7 +5,7 @@ import { requireSignatures } from '../../host/membership/definition/signatures.t
 import { verifyInPool } from '../../host/membership/identity/verifier-pool.ts';
 import { agreementJson } from '../../host/options/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../../host/options/api.ts';
-import { checkOptions, limitsOf, loggerOf, pathOf } from '../../host/options/options.ts';
+import { checkOptions, keepingOf, limitsOf, loggerOf, pathOf } from '../../host/options/options.ts';
 import { retentionOf } from '../../host/options/store-notices.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { requireAddress, tlsLinks } from '../../host/ports/links.ts';
@@ -258,6 +258,7 @@ function buildNode(
     recordSupport: RECORD_SUPPORT,
     checkOrdered: checkNoLookalike,
     limits: limitsOf(options.limits),
+    keeping: keepingOf(options),
     validate,
     validateValue,
     logger,

@@ -12,9 +12,10 @@ export const RETRY_MS = 200;
 
 /** Goes past the node, which refuses messages while it drains, and does not hold up `drain`. Resolves once it is stored. */
 export function broadcastOfRound({ node }: Member, payload: Uint8Array): Promise<unknown> {
-  const { publisher } = node.current;
+  const { publisher, engine } = node.current;
   const before = publisher.lastSeq;
-  const accepted = publisher.broadcast(payload, {});
+  const send = (): Promise<unknown> => publisher.broadcast(payload, {});
+  const accepted = engine.quota?.overdraw(send) ?? send();
   publisher.excludeFromDrain(publisher.lastSeq - before);
   return accepted;
 }

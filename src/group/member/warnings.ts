@@ -18,7 +18,7 @@ const HINTS: Readonly<Record<string, string>> = {
   'peer-floods': THROTTLED,
   'peer-asks-too-much': THROTTLED,
   'peer-behind-backlog':
-    'it skips them unless other members have them. A new group with a finite `quotaBytes` drops nothing',
+    'it skips them unless other members have them. With `keepMs`, members keep every message for a time that you choose',
 };
 
 /** The hints of the warnings about mistakes in an application, by code. */
@@ -107,7 +107,7 @@ export class GroupReporter extends EventReporter {
     this.warn({
       code: 'messages-skipped',
       message: `${gap.senderName}#${gap.from} to #${gap.to} are skipped: this member was away for longer than the others keep messages`,
-      hint: 'readers fail with ERR_GAP unless they have `onGap`. A new group with a finite `quotaBytes` drops nothing',
+      hint: 'readers fail with ERR_GAP unless they have `onGap`. With `keepMs`, members keep every message for a time that you choose',
     });
   }
 

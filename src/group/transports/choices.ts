@@ -24,6 +24,9 @@ export function unchosen(call: string, names: readonly string[], hint: string): 
 export const pasteHint = (fresh: string, kept: string): string =>
   `for a new group, add at every member:\n  ${fresh}\nto go on with a group of 0.13.0 as it is, add instead:\n  ${kept}`;
 
+const ENDLESS =
+  '\na group without an end also needs `keepMs`, with which the quota renews: see docs/guides/services.md';
+
 /** `durableStorage` is a value of `storage` that works on this platform. @throws QuorumcastError ERR_CONFIG */
 export function requireChoices(options: GroupOptions, durableStorage: string): void {
   if (isInProcess(options)) return;
@@ -35,5 +38,10 @@ export function requireChoices(options: GroupOptions, durableStorage: string): v
   };
   const missing = (Object.keys(values) as Choice[]).filter((name) => options[name] === undefined);
   const lineOf = (at: 0 | 1): string => missing.map((name) => `${name}: ${values[name][at]},`).join(' ');
-  if (missing.length > 0) throw unchosen('joinGroup', missing, pasteHint(lineOf(0), lineOf(1)));
+  if (missing.length > 0)
+    throw unchosen(
+      'joinGroup',
+      missing,
+      pasteHint(lineOf(0), lineOf(1)) + (missing.includes('quotaBytes') ? ENDLESS : ''),
+    );
 }

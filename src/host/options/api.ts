@@ -125,6 +125,16 @@ export interface NodeOptions {
    */
   readonly retention?: { readonly [Name in keyof RetentionLimits]?: number | string };
   /**
+   * Keeps every message for at least this long, whatever others send and whatever `retention` says. From a minute to 30 days. It needs
+   * `quotaBytes` and a data directory. Set both to the same values at every member. Default: none.
+   */
+  readonly keepMs?: number;
+  /**
+   * With `keepMs`: how many bytes each member may add to the log within that time, from 1 MiB to 1 TiB. A member that sends faster gets
+   * a retryable ERR_BACKLOG_FULL.
+   */
+  readonly quotaBytes?: number;
+  /**
    * `drop`: the logs of past epochs are subject to `retention`. `keep`: they stay until an operator deletes them.
    * Default: `keep` in a data directory that an earlier release created, or that has downloaded the history; otherwise
    * `drop`.

@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import * as v from 'valibot';
 import { parseBytes } from '../../base/text.ts';
 import { suggestName } from '../../node/calls/events.ts';
+import { KEEPING_RANGE, type Keeping } from '../../node/engine/backlog/renewing-quota.ts';
 import { ClusterDefinition } from '../membership/definition/definition.ts';
 import { Identity, nameField } from '../membership/identity/identity.ts';
 import { QuorumcastError } from '../platform/errors.ts';
@@ -23,6 +24,8 @@ const OPTIONS: readonly string[] = [
   'validateValue',
   'limits',
   'retention',
+  'keepMs',
+  'quotaBytes',
   'pastEpochs',
   'expiredHistory',
   'logger',
@@ -79,10 +82,25 @@ export function checkOptions(options: NodeOptions): void {
   for (const name of ['pastEpochs', 'expiredHistory'] as const)
     if (![undefined, 'keep', 'drop'].includes(options[name]))
       throw wrong(`\`${name}\` must be 'keep' or 'drop'`);
+  keepingOf(options);
   const { retention } = options;
   if (retention === undefined) return;
   if (!isObject(retention)) throw wrong('`retention` must be an object');
   checkNames('retention limit', Object.keys(retention), Object.keys(RETENTION_DEFAULT));
+}
+
+/** Returns undefined without `keepMs`. @throws QuorumcastError ERR_CONFIG */
+export function keepingOf({ keepMs, quotaBytes, dataDir }: NodeOptions): Keeping | undefined {
+  if (keepMs === undefined && quotaBytes === undefined) return undefined;
+  if (keepMs === undefined || quotaBytes === undefined || dataDir === false)
+    throw wrong('`keepMs` and `quotaBytes` need each other, and a data directory');
+  const keeping = { keepMs, quotaBytes };
+  for (const name of ['keepMs', 'quotaBytes'] as const) {
+    const [value, [least, most]] = [keeping[name], KEEPING_RANGE[name]];
+    if (!Number.isInteger(value) || value < least || value > most)
+      throw wrong(`\`${name}\` must be an integer from ${least} to ${most}, not ${String(value)}`);
+  }
+  return keeping;
 }
 
 function checkHistoryFor(given: unknown): void {

@@ -135,6 +135,7 @@ export class FileStore extends IndexedStore implements Store {
   readonly #trimmer: Trimmer;
   #settled: (sender: NodeId) => number = () => Number.POSITIVE_INFINITY;
   #pinned = (): number => Number.POSITIVE_INFINITY;
+  #keptAfter: (() => number) | undefined;
   /**
    * False until `open` has finished. No segment is dropped before that: payloads are still being read, and the node has
    * not yet said what its peers need.
@@ -202,6 +203,7 @@ export class FileStore extends IndexedStore implements Store {
       deliveredCount: () => this.#deliveredCount,
       settled: () => this.#settled,
       pinned: () => this.#pinned(),
+      keptAfter: () => this.#keptAfter?.(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
       keepKeys: (watermark) => this.#keepKeys(watermark, parts.keepKeys),
@@ -549,6 +551,10 @@ export class FileStore extends IndexedStore implements Store {
 
   pin(needed: () => number): void {
     this.#pinned = needed;
+  }
+
+  keepAfter(position: () => number): void {
+    this.#keptAfter = position;
   }
 
   async trim(): Promise<void> {

@@ -245,7 +245,14 @@ export class GroupWorld {
       },
     };
     const group = await code.startGroup(
-      { name: 'virtual', members: this.members, key, ...options, transport },
+      {
+        name: 'virtual',
+        members: this.members,
+        key,
+        ...options,
+        ...(calls && options.keepMs !== undefined && { storage: '/group' }),
+        transport,
+      },
       platform,
       internals,
     );

@@ -67,6 +67,8 @@ export interface PublisherOptions {
   /** Whether this member accepts a message. */
   readonly accepts: (candidate: { readonly sender: NodeId; readonly payload: Uint8Array }) => boolean;
   readonly policy?: Pick<NodePolicy, 'checkNew' | 'onKeyUsed' | 'earlierUse'> | undefined;
+  /** Throws if the messages exceed this member's quota. Undefined without `keepMs`. */
+  readonly quota?: { checkNew(messages: readonly Uint8Array[]): void } | undefined;
   readonly log: NodeLog;
   readonly platform: Platform;
   readonly consumers: Consumers;
@@ -375,8 +377,9 @@ export class Publisher {
   }
 
   #checkNew(messages: readonly Uint8Array[], key?: string): void {
-    const { pending, pendingBytesMax, accepts, policy } = this.#options;
+    const { pending, pendingBytesMax, accepts, policy, quota } = this.#options;
     policy?.checkNew(messages, key);
+    quota?.checkNew(messages);
     if (!messages.every((payload) => accepts({ sender: this.#options.self, payload }))) {
       throw usage(
         "this node's own `validate` refuses the message: no member would vote for it",

@@ -19,6 +19,7 @@ import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner
 import { ArchiveResponder } from './archive-responder.ts';
 import { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { loggedSinceEnd } from './backlog/logged-bytes.ts';
+import { RenewingQuota, type RenewingQuotaOptions } from './backlog/renewing-quota.ts';
 import { deliversWithoutReady } from './can-wait.ts';
 import type { Clock } from './clock.ts';
 import { type Coroutine, wait } from './coroutine.ts';
@@ -111,6 +112,8 @@ export interface EngineOptions
   readonly sha256: Sha256;
   readonly checks: Checks;
   readonly policy?: NodePolicy | undefined;
+  /** Undefined without `keepMs`. */
+  readonly quota?: Pick<RenewingQuotaOptions, 'keepMs' | 'quotaBytes' | 'saved' | 'onNear'> | undefined;
   readonly clock: Clock;
   readonly links: Transport;
   /** This epoch's log, and the state that was restored from it. */
@@ -134,6 +137,8 @@ export interface Engine {
   readonly driver: Driver;
   readonly member: Member;
   readonly orderer: Orderer | undefined;
+  /** Undefined without `keepMs`. */
+  readonly quota: RenewingQuota | undefined;
   readonly agreements: Agreements;
   readonly agreementRunner: AgreementRunner;
   readonly peerLogs: PeerLogs;
@@ -192,6 +197,11 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   store.holdBack((sender) =>
     Math.min(backlogs.settled(sender), orderer?.settled(sender) ?? Number.POSITIVE_INFINITY),
   );
+
+  const roundMax = (): number => orderer?.roundMax ?? 0;
+  const quota =
+    options.quota &&
+    new RenewingQuota({ ...options.quota, cluster, self, store, member, roundMax, nowMs: clock.nowMs });
 
   const digest = asDigest(cluster.digest);
   assert(digest !== undefined, 'a cluster digest must have 32 bytes');
@@ -252,6 +262,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       ...(hasAgreements && { agreements: agreementRunner }),
       order: orderer,
       backlogs: hooks.participant === undefined ? backlogs : undefined,
+      quota,
       policy,
       bounds: { committee, limits, epoch },
       observer,
@@ -264,5 +275,5 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
     },
     participant.restore(memory),
   );
-  return { driver, member, orderer, agreements, agreementRunner, peerLogs, validator, values };
+  return { driver, member, orderer, quota, agreements, agreementRunner, peerLogs, validator, values };
 }

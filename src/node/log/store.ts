@@ -278,6 +278,9 @@ export interface Store extends NodeLog {
   /** From now on deliveries from the number `needed()` on are kept beyond retention, since a state machine has yet to apply them. */
   pin?(needed: () => number): void;
 
+  /** From now on the limit in bytes is raised until it holds all records after `position()`. Only a log on disk has this method. */
+  keepAfter?(position: () => number): void;
+
   /**
    * Returns the members of the epoch in which the message with this local delivery number was delivered. Only a store
    * that spans epochs has this method.

@@ -4,6 +4,7 @@ import { LOG_FORMATS, LOG_LEVELS } from '../../host/logging/logger.ts';
 import { nameField } from '../../host/membership/identity/identity.ts';
 import { RETENTION_RANGE } from '../../host/options/store-notices.ts';
 import { addressProblem } from '../../host/platform/address.ts';
+import { KEEPING_RANGE } from '../../node/engine/backlog/renewing-quota.ts';
 import { SHOWN_TOPIC_PATTERN } from '../../proof/events.ts';
 import { COMMAND_BYTES_MAX, RATE_MAX } from '../http/public/settings.ts';
 import { signInSchema } from '../sign-in/schema.ts';
@@ -265,6 +266,20 @@ export const configSchema = v.object({
         ),
       ),
     }),
+  ),
+  keepMs: v.optional(
+    v.pipe(
+      whole(...KEEPING_RANGE.keepMs),
+      v.description(
+        'Milliseconds for which every message is kept, whatever others send. Needs quotaBytes. Default: none.',
+      ),
+    ),
+  ),
+  quotaBytes: v.optional(
+    v.pipe(
+      size(...KEEPING_RANGE.quotaBytes),
+      v.description('Bytes that each member may add to the log within keepMs. Default: no limit.'),
+    ),
   ),
   log: v.optional(
     v.object({

@@ -247,6 +247,8 @@ export const SETTINGS: readonly Setting[] = [
     env: 'QUORUMCAST_RETENTION_LAGGARD_BYTES',
     default: RETENTION_DEFAULT.laggardBytes,
   },
+  { key: 'keepMs', env: 'QUORUMCAST_KEEP_MS' },
+  { key: 'quotaBytes', env: 'QUORUMCAST_QUOTA_BYTES' },
   {
     key: 'log.level',
     env: 'QUORUMCAST_LOG_LEVEL',
