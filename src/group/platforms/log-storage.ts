@@ -55,6 +55,7 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
         hasher,
         identity: newLogIdentity(random),
         keepsDecisions: false,
+        keepsKeys: true,
         async countGapFiles(kept) {
           const count = countTopicFiles(await disk.list(dir));
           if (count > 0) await checkGapFiles?.(count, kept);

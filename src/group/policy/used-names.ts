@@ -1,11 +1,9 @@
 /**
- * Remembers for the whole life of a group which idempotency keys a member has used. The log keeps only the latest ones, and an
- * older one would otherwise be taken for new. It also sums up the decided topics for the reports to peers. Whether a topic is
- * new is the archive's to say, apart from those that a release without an archive has dropped.
+ * Sums up the decided topics for the reports to peers. Whether a topic is new is the archive's to say, apart from those that a release
+ * without an archive has dropped. It also reads the idempotency keys of earlier releases.
  *
  * Invariant: a name is in a file before the log forgets it, and the log's names are added again at each start. A file is written
- * for every `NAMES_PER_FILE` names, and the log keeps four times as many topics. It keeps a key as long as its message, so
- * call `save` before messages are dropped.
+ * for every `NAMES_PER_FILE` names, and the log keeps four times as many topics.
  *
  * Limits: a name takes 8 bytes of memory and 12 of storage, since only a hash of 48 bits is kept, and each of its
  * details as much again. Among a million names, one new name in 280 million is therefore taken for used.

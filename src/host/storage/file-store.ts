@@ -3,6 +3,8 @@ import { assert } from '../../base/assert.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
 import { isError } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { EarlierUse } from '../../node/calls/policy.ts';
 import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
 import { closedError, IndexedStore } from '../../node/log/indexed-store.ts';
 import { hasLateVotes } from '../../node/log/late-votes.ts';
@@ -18,6 +20,7 @@ import { nativeSha256 } from '../platform/sha256.ts';
 import { CommitGroup } from './commit-group.ts';
 import { DecisionFiles, removeDecisionFiles, topicsInFiles } from './decision-files.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
+import { DroppedKeys } from './dropped-keys.ts';
 import { encodeSummary } from './log-summary.ts';
 import {
   lockDirectory,
@@ -73,6 +76,8 @@ export interface FileStoreOptions {
   readonly countGapFiles?: (kept: readonly Subject[]) => Promise<number>;
   /** Stores idempotency keys durably, before the log drops their messages. Without it, the log keeps only the newest ones. */
   readonly keepKeys?: KeepKeys | undefined;
+  /** Whether the log stores those keys itself, for `droppedKey`. Default false. */
+  readonly keepsKeys?: boolean;
   /** Whether the caller already holds the lock of the data directory, so that the store need not take it. */
   readonly isLocked?: boolean;
   /** With `isLocked`: whether the caller's lock still exists. Without it, the store does not notice a deleted directory. */
@@ -161,6 +166,7 @@ export class FileStore extends IndexedStore implements Store {
   #isRemoved = false;
   /** The keys of own messages below this number have been passed to `keepKeys`. */
   #keptBelow = 0;
+  #droppedKeys: DroppedKeys | undefined;
 
   private constructor(parts: Parts, recovered: OpenedLog['recovered'], segment: Segment) {
     const { logIndex } = parts;
@@ -206,7 +212,8 @@ export class FileStore extends IndexedStore implements Store {
       keptAfter: () => this.#keptAfter?.(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
-      keepKeys: (watermark) => this.#keepKeys(watermark, parts.keepKeys),
+      keepKeys: (watermark) =>
+        this.#keepKeys(watermark, parts.keepKeys ?? this.#droppedKeys?.add.bind(this.#droppedKeys)),
       stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
     });
   }
@@ -260,6 +267,10 @@ export class FileStore extends IndexedStore implements Store {
       };
       store = new FileStore(parts, recovered, segment);
       if (!isOver) await store.#openArchive(recovered.summary, options.countGapFiles);
+      if (options.keepsKeys === true) {
+        const onError = (error: unknown): void => onNotice({ kind: 'not-removed', reason: reasonOf(error) });
+        store.#droppedKeys = await DroppedKeys.open({ dir, disk, digest: cluster, onError });
+      }
       await store.#finishRecovery();
       store.#isOpen = true;
       return store;
@@ -378,6 +389,7 @@ export class FileStore extends IndexedStore implements Store {
 
   async #releaseResources(): Promise<void> {
     try {
+      await this.#droppedKeys?.close();
       await this.#decisions.close();
       await this.#reader.close();
       await this.#segment.close();
@@ -543,6 +555,11 @@ export class FileStore extends IndexedStore implements Store {
     this.#reader.add(path);
     this.#trimmer.rotated(full.allocated, { path, agreementBytes, atMs: summary.atMs, watermark });
     await full.close();
+  }
+
+  droppedKey(key: string): EarlierUse | undefined {
+    if (this.#closing !== undefined) throw closedError();
+    return this.#droppedKeys?.find(key);
   }
 
   holdBack(settled: (sender: NodeId) => number): void {

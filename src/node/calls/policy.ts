@@ -18,6 +18,12 @@ export interface OrderingPolicy {
   };
 }
 
+/** A message that was sent under an idempotency key, with the first hexadecimal digits of its digest. */
+export interface EarlierUse {
+  readonly seq: number;
+  readonly digestPrefix: string;
+}
+
 /** What a group adds to the rules of its node. A member of a cluster has no policy. */
 export interface NodePolicy {
   readonly agreements: Pick<AgreementsOptions, 'ownMax' | 'ownValuesMax' | 'wasDecided'>;
@@ -29,15 +35,10 @@ export interface NodePolicy {
   ordering(): OrderingPolicy;
   /** Whether the member may process a message that a sender sent in its own instance. It is asked last. */
   admits(sender: NodeId, instance: number, body: CodedMessage): boolean;
-  /**
-   * Called with own messages before they are submitted, and with an idempotency key that the log does not know.
-   * @throws QuorumcastError to refuse them
-   */
-  checkNew(messages: readonly Uint8Array[], key: string | undefined): void;
-  /** Called when the message with this idempotency key is durable. `digest` is hexadecimal. */
-  onKeyUsed(key: string, seq: number, digest: string): void;
-  /** The message that was sent under an idempotency key which the log has forgotten, with the first digits of its digest. */
-  earlierUse(key: string): { readonly seq: number; readonly digestPrefix: string } | undefined;
+  /** Called with own messages before they are submitted. @throws QuorumcastError to refuse them */
+  checkNew(messages: readonly Uint8Array[]): void;
+  /** The message that was sent under an idempotency key which the log has forgotten. @throws QuorumcastError if that is unknown */
+  earlierUse(key: string): EarlierUse | undefined;
   /** Called when an instance is delivered durably. */
   onDelivered(): void;
   /** Called when a peer requests this member's messages about the agreement on a topic. */

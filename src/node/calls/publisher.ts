@@ -66,7 +66,7 @@ export interface PublisherOptions {
   readonly pendingBytesMax: number;
   /** Whether this member accepts a message. */
   readonly accepts: (candidate: { readonly sender: NodeId; readonly payload: Uint8Array }) => boolean;
-  readonly policy?: Pick<NodePolicy, 'checkNew' | 'onKeyUsed' | 'earlierUse'> | undefined;
+  readonly policy?: Pick<NodePolicy, 'checkNew' | 'earlierUse'> | undefined;
   /** Throws if the messages exceed this member's quota. Undefined without `keepMs`. */
   readonly quota?: { checkNew(messages: readonly Uint8Array[]): void } | undefined;
   readonly log: NodeLog;
@@ -153,8 +153,8 @@ export class Publisher {
    * Validates a new message, and returns bytes that will not change. They are copied if `isLent`, which means
    * that the caller may reuse its buffer.
    */
-  #admit(message: Uint8Array, isLent: boolean, key?: string): Uint8Array {
-    this.#checkNew([message], key);
+  #admit(message: Uint8Array, isLent: boolean): Uint8Array {
+    this.#checkNew([message]);
     return isLent ? this.#copier.copy(message) : message;
   }
 
@@ -166,17 +166,11 @@ export class Publisher {
     const use = key === undefined ? undefined : { key, digest: this.#options.platform.digestOf(message) };
     const known = use && this.#known(use);
     // A duplicate is not submitted again, so its bytes need no validation or copy.
-    const bytes = known === undefined ? this.#admit(message, isLent, key) : message;
+    const bytes = known === undefined ? this.#admit(message, isLent) : message;
     const seq = known?.seq ?? this.#options.submit(bytes);
     if (known === undefined) this.#lastSeq = seq;
     const broadcast = this.#broadcast(seq, bytes, use?.digest, known !== undefined);
     const accepted = known?.accepted ?? this.#own.add(seq, 1, broadcast, use && [use]);
-    const { policy } = this.#options;
-    if (policy !== undefined && use !== undefined && known === undefined)
-      accepted.then(
-        () => policy.onKeyUsed(use.key, seq, use.digest),
-        () => undefined,
-      );
     await withSignal(accepted, signal, 'the broadcast');
     const asked = signal === undefined ? {} : { signal };
     try {
@@ -376,9 +370,9 @@ export class Publisher {
     if (waitFor === 'certified' && this.#options.record === undefined) throw noRecord();
   }
 
-  #checkNew(messages: readonly Uint8Array[], key?: string): void {
+  #checkNew(messages: readonly Uint8Array[]): void {
     const { pending, pendingBytesMax, accepts, policy, quota } = this.#options;
-    policy?.checkNew(messages, key);
+    policy?.checkNew(messages);
     quota?.checkNew(messages);
     if (!messages.every((payload) => accepts({ sender: this.#options.self, payload }))) {
       throw usage(

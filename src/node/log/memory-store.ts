@@ -34,6 +34,8 @@ export interface MemoryStoreOptions {
   readonly log?: MemoryLog;
   /** Whether the archive keeps decisions, and not only their topics. Default true. */
   readonly keepsDecisions?: boolean;
+  /** How many bytes the idempotency keys of dropped messages may take. */
+  readonly keysBytesMax?: number;
 }
 
 /**
@@ -67,7 +69,14 @@ export class MemoryStore extends IndexedStore implements Store {
 
   constructor(options: MemoryStoreOptions) {
     const { committee, self, salt, log } = options;
-    const logIndex = new LogIndex(committee, self, salt, undefined, undefined, options.keepsDecisions);
+    const logIndex = new LogIndex(
+      committee,
+      self,
+      salt,
+      options.keysBytesMax,
+      undefined,
+      options.keepsDecisions,
+    );
     super(logIndex);
     this.logId = options.logId;
     this.#horizon = new MemoryRetention(options.backlog ?? NO_HORIZON);

@@ -20,6 +20,7 @@ import type { Subject, TopicDecision } from '../../protocol/member/agreements/ef
 import type { MemberEffect } from '../../protocol/member/effect.ts';
 import type { CallerRecord, NodeLog } from '../calls/log.ts';
 import type { Members } from '../calls/members.ts';
+import type { EarlierUse } from '../calls/policy.ts';
 import type { DecisionArchive } from './decision-archive.ts';
 
 /** A payload, or the promise of one that has to be read first. Undefined if there is none. */
@@ -277,6 +278,9 @@ export interface Store extends NodeLog {
 
   /** From now on deliveries from the number `needed()` on are kept beyond retention, since a state machine has yet to apply them. */
   pin?(needed: () => number): void;
+
+  /** The message of an idempotency key that `keyOf` has forgotten. Only a group's log on disk knows any. @throws QuorumcastError */
+  droppedKey?(key: string): EarlierUse | undefined;
 
   /** From now on the limit in bytes is raised until it holds all records after `position()`. Only a log on disk has this method. */
   keepAfter?(position: () => number): void;

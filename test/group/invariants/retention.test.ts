@@ -71,7 +71,7 @@ test('a reader does not continue after a dropped message that it would have yiel
   await expect(next(member, member.group.deliveries({ from: cursor }))).rejects.toMatchObject(DROPPED);
 });
 
-test.each(['unread-runs', 'quota', 'idempotency-keys-0'])(
+test.each(['unread-runs', 'quota', 'keys-1.qck', 'keys'])(
   'the log drops nothing until the file %s is durable',
   async (file) => {
     const member = await alone({ quotaBytes: 2 ** 20 });
