@@ -1,6 +1,6 @@
 // Groups without an end: src/node/least-age.ts and src/node/engine/backlog/renewing-quota.ts.
 import { expect, test } from 'vitest';
-import { ask } from '../../src/group.ts';
+import { ask, createMemoryRelay, joinGroup } from '../../src/group.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../kit/groups.ts';
 import { alone, LONG } from './invariants/kit.ts';
@@ -28,10 +28,18 @@ async function spend(world, { group }, payload = SHORT) {
 
 test.each([
   [{ keepMs: KEEP_MS }, /finite `quotaBytes`/],
-  [{ keepMs: KEEP_MS, quotaBytes: 2 ** 20, disk: 'memory' }, /`storage`/],
-  [{ keepMs: 60, quotaBytes: 2 ** 20 }, /`keepMs` must be an integer/],
+  [{ keepMs: KEEP_MS, quotaBytes: 2 ** 20, storage: 'memory' }, /`storage`/],
+  [{ keepMs: 60, quotaBytes: 2 ** 20, storage: 'data' }, /`keepMs` must be an integer/],
 ])('%o is refused', async (options, message) => {
-  await expect(new GroupWorld(4, 1).start(0, options)).rejects.toThrow(message);
+  const { members, keys } = new GroupWorld(4, 1);
+  const joining = joinGroup({
+    name: 'prices',
+    members,
+    key: keys[0],
+    transport: createMemoryRelay(),
+    ...options,
+  });
+  await expect(joining).rejects.toThrow(message);
 });
 
 test('nothing is dropped before `keepMs`, and then it is', async () => {
@@ -59,7 +67,7 @@ test('neither a pause nor a jump of the clock makes a message old, or keeps it y
   expect(member.hasDropped()).toBe(true);
 });
 
-test('messages age in a crash loop, and are young again if the file of ages is lost', async () => {
+test('messages age in a crash loop, and are young again if the file of ages is damaged', async () => {
   for (const isLost of [false, true]) {
     const member = await alone(KEEPING);
     await member.fill();
@@ -67,8 +75,8 @@ test('messages age in a crash loop, and are young again if the file of ages is l
       await member.crash();
       await member.world.pass(2_200);
     }
-    member.kill();
-    if (isLost) member.world.disks[0].point('/group/ages', undefined);
+    expect(member.hasDropped()).toBe(false);
+    if (isLost) await member.world.wait(member.parts.node.ports.storage.files.write('ages', 'damaged'));
     await member.crash();
     await member.world.pass(11_000);
     expect(member.hasDropped()).toBe(!isLost);

@@ -186,7 +186,9 @@ export class GroupWorld {
 
   /** Like `start`, for a caller that advances time itself. */
   async launch(id: number, given: ProcessOptions = {}): Promise<GroupProcess> {
-    const { disk = this.disks[id], clockOffsetMs = 0, code = NODE_CODE, ...rest } = given;
+    const { disk: wanted = this.disks[id], clockOffsetMs = 0, code = NODE_CODE, ...rest } = given;
+    // `keepMs` needs files, so such a process gets a disk that ends with it.
+    const disk = wanted === 'memory' && given.keepMs !== undefined ? new VirtualDisk(this.prng) : wanted;
     const { shrink, hooks, links, onStarted, ...options } = rest;
     const [name, key] = [this.names[id], this.keys[id]];
     assert(name !== undefined && key !== undefined && disk !== undefined, 'there must be such a member');
@@ -250,7 +252,7 @@ export class GroupWorld {
         members: this.members,
         key,
         ...options,
-        ...(calls && options.keepMs !== undefined && { storage: '/group' }),
+        ...(options.keepMs !== undefined && { storage: '/group' }),
         transport,
       },
       platform,
