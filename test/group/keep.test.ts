@@ -83,6 +83,16 @@ test('messages age in a crash loop, and are young again if the file of ages is d
   }
 });
 
+test('a member whose runs last only seconds still trims its log', async () => {
+  const member = await alone({ keeping: { ...SMALL, quotaBytes: 2 ** 20 } });
+  for (let sent = 0; sent < 30; sent += 1) await member.send(LONG);
+  for (let run = 0; run < 8; run += 1) {
+    await member.world.pass(2_200);
+    await member.crash();
+  }
+  expect(member.hasDropped()).toBe(true);
+});
+
 test('a slow consumer is warned, and has its grace on top of the young messages', async () => {
   const member = await alone({ ...KEEPING, retentionBytes: 200_000 });
   const trouble = troubleOf(member.group);
@@ -119,6 +129,17 @@ test('a sender that is too fast is warned and delayed, and loses nothing, also a
   expect(read.texts).toHaveLength(first.count + second.count);
   expect(again.group.status()).toMatchObject({ reasons: [], quota: { leftBytes: SMALL.quotaBytes } });
   expect(trouble.filter(({ kind }) => kind !== 'peer:disconnect')).toEqual([]);
+});
+
+test('a burst is accepted only about as far as the peers admit it', async () => {
+  const world = new GroupWorld(4, 1);
+  const [anna, ben] = await world.startAll({ ...keeping({ ...SMALL, keepMs: DAY_MS }), payloadBytes: 1_024 });
+  const calls = await world.wait(
+    Promise.allSettled(Array.from({ length: 30 }, () => anna.group.broadcast(SHORT))),
+  );
+  await world.pass(1_000);
+  const accepted = calls.filter(({ status }) => status === 'fulfilled').length;
+  expect(accepted - ben.parts.node.store.messageCount(0)).toBeLessThanOrEqual(1);
 });
 
 test('restarts of its peers give a liar no new room', async () => {

@@ -180,7 +180,7 @@ export class RenewingQuota {
   /** Checks own messages before they are submitted. @throws QuorumcastError ERR_BACKLOG_FULL, ERR_PAYLOAD_TOO_LARGE */
   checkNew(messages: readonly Uint8Array[]): void {
     const { self, quotaBytes, keepMs } = this.#options;
-    const cost = messages.reduce((sum, { length }) => sum + length, this.#voteBytes);
+    const cost = this.#leastCost(messages.reduce((sum, { length }) => sum + length, 1));
     const lacking = cost - this.#room(self);
     if (lacking <= 0 || this.#isOverdrawing) return;
     if (cost > quotaBytes)
@@ -243,8 +243,14 @@ export class RenewingQuota {
   #room(sender: NodeId): number {
     const { self, member, quotaBytes } = this.#options;
     const account = this.#account(sender);
-    const underWay = sender === self ? member.pending.bytes + this.#proposedBytes(account) : 0;
+    const underWay =
+      sender === self ? this.#leastCost(member.pending.bytes) + this.#proposedBytes(account) : 0;
     return quotaBytes - account.usedBytes - underWay;
+  }
+
+  /** What messages of so many bytes cost if they fill their batches. */
+  #leastCost(bytes: number): number {
+    return bytes + this.#voteBytes * Math.ceil(bytes / batchBytesMax(this.#options.cluster.limits));
   }
 
   /** The cost of this member's undelivered instances. They are charged on delivery, when the log tells marks from messages. */
