@@ -25,6 +25,10 @@ const RUNS = {
     'simulated groups with a hostile relay, crashes and liars, also slow ones',
   ],
   'group-limits': ['scripts/lab/group-limits.mjs', 'simulated groups beyond their limits, and at their end'],
+  services: [
+    'scripts/lab/services.mjs',
+    'simulated services over ten times `keepMs`, with kills, absences and liars',
+  ],
   'small-limits': [
     'scripts/lab/small-limits/main.mjs',
     'campaigns in a copy of the build whose fixed limits are small',
