@@ -4,6 +4,7 @@ import { runSubcommand } from '../scripts/subcommands.mjs';
 const BENCHMARKS = {
   broadcast: ['bench/cluster/main.mjs', 'broadcast rate and latency of real members'],
   group: ['bench/group/main.mjs', 'groups on wide and narrow lines, beside gossipsub and a trusted server'],
+  services: ['bench/services/main.mjs', 'rate and processor time of services, beside NATS JetStream'],
   broadcaster: ['bench/broadcaster/main.mjs', 'processor time of createBroadcaster, also beside hbbft'],
   features: ['bench/features/main.mjs', 'each feature of groups and games, at a small and a large input'],
   cards: ['bench/cards/main.mjs', 'processor time and delay of hidden cards and roles, in Chromium'],
