@@ -6,7 +6,7 @@
  *
  * Invariant: age is never counted too high. A crash loses what was not saved, and a missing or damaged file makes everything young.
  *
- * Limits: a run loses at most a tenth of its time, or half a second. There are at most `STAMPS` + 2 stamps.
+ * Limits: a run loses at most a tenth of its time, or about a second. There are at most `STAMPS` + 2 stamps.
  */
 
 import { toHex } from '../base/bytes.ts';

@@ -57,3 +57,15 @@ test('a peer with an order is told which setting differs', async () => {
   expect(anna.group.status().reasons).toContain('p01 has other settings: ordered');
   expect(ben.group.status().reasons).toContain('p00 has other settings: ordered');
 });
+
+test('an idle member rests, and reports a new delivery as soon as ever', async () => {
+  const world = new GroupWorld(4, 1);
+  const [anna, ben] = await world.startAll(UNORDERED);
+  const { counters } = anna.parts.node.driver;
+  await world.pass(4_000);
+  const before = counters.turns;
+  await world.pass(10_000);
+  expect(counters.turns - before).toBe(10);
+  await world.wait(ben.group.broadcast('wake up'));
+  expect(await world.until(() => ben.parts.node.member.basesOf(0)[1] === 2, 100)).toBe(true);
+});
