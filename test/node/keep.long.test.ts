@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { alone, errorOf, temporaryFolder } from '../kit/node.ts';
 
 const MIB = 2 ** 20;
-const KEEPING = { keepMs: 3_600_000, quotaBytes: 16 * MIB };
+const KEEPING = { keepMs: 30 * 86_400_000, quotaBytes: 15.5 * MIB };
 
 test('with `keepMs` a node keeps more than its retention, and delays a sender at its quota', async () => {
   const options = {
