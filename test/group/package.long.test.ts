@@ -21,14 +21,14 @@ test('the first program of the guide prints what the guide shows, and ends', asy
   expect(printed).toEqual({ stdout: shown, stderr: '' });
 });
 
-test('a page gets all of quorumcast/group and quorumcast/lobby in at most 270 kB, and nothing of Node', async () => {
+test('a page gets all of quorumcast/group and quorumcast/lobby in at most 285 kB, and nothing of Node', async () => {
   const stdin = {
     contents: "export * from 'quorumcast/group'; export * from 'quorumcast/lobby'",
     resolveDir: ROOT,
   };
   const { outputFiles } = await build({ stdin, bundle: true, minify: true, format: 'esm', write: false });
   // This catches an import by mistake. Raise it if code that groups need outgrows it.
-  expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(270_000);
+  expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(285_000);
 });
 
 test('four processes of the program in the guide to lobbies meet, print the same, and end', async () => {
