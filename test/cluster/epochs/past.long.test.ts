@@ -53,6 +53,17 @@ test('old epochs are read when somebody asks: messages, keys, times and the chai
   expect((await readAll(stage, 'p0'))[0]).toBe('in 3');
 });
 
+test('with `keepMs`, past epochs stay for that time, also across a restart', async () => {
+  const options = { retention: { messages: 1 }, keepMs: 60_000, quotaBytes: 2 ** 20 };
+  const stage = await after(3, options);
+  await stage.pass(21_000);
+  await restart(stage, options);
+  await stage.pass(21_000);
+  expect(logsOf(stage, 'p0')).toEqual([1, 2, 3, 4]);
+  await stage.pass(40_000);
+  expect(logsOf(stage, 'p0')).toEqual([3, 4]);
+});
+
 test('past epochs go once they are beyond retention and read; keys and receipts stay', async () => {
   const stage = await after(4, { retention: { messages: 1 } });
   const reader = stage.node('p0').ordered({ consumer: 'slow' });
