@@ -134,6 +134,8 @@ export const de: Language = languageOf({
   noteLeaving: 'geht',
   noteSitsOut: 'setzt aus',
   noteReady: 'bereit',
+  noteNoSeat: 'ohne Platz',
+  noteAnew: 'beginnt von vorn',
 
   yourName: 'Dein Name',
   sitDown: 'Platz nehmen',
@@ -219,6 +221,21 @@ export const de: Language = languageOf({
     'Sie stimmen mit dem letzten Spielstand überein, den dieses Gerät unter anderen Regeln hatte.',
   winsDiffer: 'Sie weichen vom letzten Spielstand auf diesem Gerät ab.',
   winsUnknown: 'Dieses Gerät hat sie nicht gezählt.',
+  carryHeading: 'Werte aus früheren Partien',
+  carryMatches: 'Diese Werte aus früheren Partien stimmen mit den letzten auf diesem Gerät überein:',
+  carryDiffers: 'Sie weichen von den letzten auf diesem Gerät ab.',
+  carryUnknown: 'Dieses Gerät hat sie nicht gezählt.',
+  carryUnvouched: 'Eine einzelne Person könnte sie erfunden haben.',
+  carryAsk: 'Nimm sie nur an, wenn du dich an sie erinnerst oder zwei Mitspieler sie bestätigen.',
+  carryOfTable: 'Für den ganzen Tisch',
+  carryDropped:
+    'An deinem letzten Tisch blieben Werte wie Chips von Partie zu Partie erhalten. Hier beginnen alle von vorn. Wenn du sie behalten willst, tippe auf „Nein“.',
+  yesAnew: 'Ja zu beidem: von vorn beginnen',
+  yesCarry: 'Ja: weiter mit diesen Werten',
+  acceptCarry: 'Ich weiß, dass diese Werte stimmen',
+  beginAnew: 'An einem anderen Tisch von vorn beginnen',
+  resembles: (name) =>
+    `Ein Name ähnelt nur dem von ${name} und würde von vorn beginnen. Die Person muss genau diesen Namen nehmen oder einen deutlich anderen.`,
 
   waitingForSeat: 'Warten auf einen Platz',
   readDigits: (digits) => `Lies dem Tisch ${digits} einmal vor und merk dir, wer „stimmt“ sagt.`,
@@ -262,6 +279,7 @@ export const de: Language = languageOf({
   seatInUse: 'Das Gerät, das diesen Platz hat, scheint noch verbunden zu sein und würde ihn verlieren.',
   takesWins: (wins) => `Dieser Name übernimmt ${victories(wins)} von jemandem, der früher mitgespielt hat.`,
   takesCarry: 'Dieser Name übernimmt, was ein früherer Mitspieler im Spiel hatte.',
+  takesNoCarry: (people) => `Dieser Name beginnt von vorn und übernimmt nichts von ${few(people)}.`,
   oldDeviceNeeded:
     'Dieser Tisch braucht alle, also muss das alte Gerät zurückkommen und zustimmen. Ist es verloren, eröffne einen neuen Tisch.',
   nobodyIn: (people) => `Niemand kann hereingelassen werden, solange ${few(people)} offline ${are(people)}.`,
@@ -361,6 +379,7 @@ export const de: Language = languageOf({
   newTable: 'Neuen Tisch eröffnen',
   newTableKeeps:
     'Er übernimmt die Siege. Jemand von euch eröffnet ihn und schickt den anderen den neuen Link.',
+  newTableCarries: 'Er übernimmt auch Werte wie Chips, mit dem Stand der letzten gezählten Partie.',
   newTableDrops: 'Alles andere beginnt dort von vorn.',
 
   giveUp: 'Aufgeben',

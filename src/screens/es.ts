@@ -132,6 +132,8 @@ export const es: Language = languageOf({
   noteLeaving: 'se va',
   noteSitsOut: 'descansa',
   noteReady: 'a punto',
+  noteNoSeat: 'sin asiento',
+  noteAnew: 'empieza de cero',
 
   yourName: 'Tu nombre',
   sitDown: 'Sentarse',
@@ -215,6 +217,21 @@ export const es: Language = languageOf({
   winsMatchEarlier: 'Coinciden con la última clasificación de este dispositivo con otras reglas.',
   winsDiffer: 'Son distintas de la última clasificación de este dispositivo.',
   winsUnknown: 'Este dispositivo no las ha contado.',
+  carryHeading: 'Valores de partidas anteriores',
+  carryMatches: 'Estos valores de partidas anteriores coinciden con los últimos de este dispositivo:',
+  carryDiffers: 'No coinciden con los últimos de este dispositivo.',
+  carryUnknown: 'Este dispositivo no los ha contado.',
+  carryUnvouched: 'Un solo jugador podría habérselos inventado.',
+  carryAsk: 'Acéptalos solo si los recuerdas, o si otros dos jugadores los confirman.',
+  carryOfTable: 'Para toda la mesa',
+  carryDropped:
+    'En tu última mesa, valores como las fichas pasaban de una partida a otra. Aquí todos empiezan de cero. Si quieres conservarlos, toca «No».',
+  yesAnew: 'Sí a las dos cosas: empezar de cero',
+  yesCarry: 'Sí: seguir con estos valores',
+  acceptCarry: 'Sé que estos valores son correctos',
+  beginAnew: 'Empezar de cero en otra mesa',
+  resembles: (name) =>
+    `Un nombre solo se parece al de ${name}, y empezaría de cero. Su jugador debe usar ese mismo nombre, o uno claramente distinto.`,
 
   waitingForSeat: 'Esperando un asiento',
   readDigits: (digits) => `Lee ${digits} a la mesa una sola vez, y fíjate en quién dice «coincide».`,
@@ -258,6 +275,7 @@ export const es: Language = languageOf({
   seatInUse: 'Parece que el dispositivo que tiene este asiento sigue conectado, y lo perdería.',
   takesWins: (wins) => `Este nombre hereda ${victories(wins)} de un antiguo jugador.`,
   takesCarry: 'Este nombre hereda lo que un antiguo jugador tenía en el juego.',
+  takesNoCarry: (people) => `Este nombre empieza de cero, y no hereda nada de ${few(people)}.`,
   oldDeviceNeeded:
     'Esta mesa necesita a todos, así que el dispositivo anterior debe volver y aceptar. Si se ha perdido, abre una mesa nueva.',
   nobodyIn: (people) =>
@@ -354,6 +372,8 @@ export const es: Language = languageOf({
     'Las páginas no coinciden, y no pueden saber cuál tiene razón. Esta página muestra lo que ha contado.',
   newTable: 'Abrir una mesa nueva',
   newTableKeeps: 'Conserva las victorias. Un jugador la abre y envía el nuevo enlace a los demás.',
+  newTableCarries:
+    'También conserva valores como las fichas, tal como quedaron en la última partida contada.',
   newTableDrops: 'Todo lo demás empieza allí de cero.',
 
   giveUp: 'Abandonar',

@@ -141,6 +141,8 @@ export const fr: Language = languageOf({
   noteLeaving: 's’en va',
   noteSitsOut: 'en pause',
   noteReady: 'va jouer',
+  noteNoSeat: 'sans place',
+  noteAnew: 'repart de zéro',
 
   yourName: 'Votre nom',
   sitDown: 'Prendre place',
@@ -228,6 +230,21 @@ export const fr: Language = languageOf({
   winsMatchEarlier: 'Elles correspondent au dernier classement sur cet appareil avec d’autres règles.',
   winsDiffer: 'Elles diffèrent du dernier classement sur cet appareil.',
   winsUnknown: 'Cet appareil ne les a pas comptées.',
+  carryHeading: 'Valeurs des parties précédentes',
+  carryMatches: 'Ces valeurs des parties précédentes correspondent aux dernières sur cet appareil\u00a0:',
+  carryDiffers: 'Elles diffèrent des dernières sur cet appareil.',
+  carryUnknown: 'Cet appareil ne les a pas comptées.',
+  carryUnvouched: 'Un seul joueur a pu les inventer.',
+  carryAsk: 'Ne les acceptez que si vous vous en souvenez, ou si deux autres joueurs les confirment.',
+  carryOfTable: 'Pour toute la table',
+  carryDropped:
+    'À votre dernière table, des valeurs comme les jetons passaient d’une partie à l’autre. Ici, tout le monde repart de zéro. Pour les garder, appuyez sur «\u00a0Non\u00a0».',
+  yesAnew: 'Oui aux deux\u00a0: repartir de zéro',
+  yesCarry: 'Oui\u00a0: continuer avec ces valeurs',
+  acceptCarry: 'Je sais que ces valeurs sont justes',
+  beginAnew: 'Repartir de zéro à une autre table',
+  resembles: (name) =>
+    `Un nom ne fait que ressembler à celui ${of(name)}, et repartirait de zéro. Son joueur doit prendre exactement ce nom, ou un nom bien différent.`,
 
   waitingForSeat: 'En attente d’une place',
   readDigits: (digits) =>
@@ -272,6 +289,7 @@ export const fr: Language = languageOf({
   seatInUse: 'L’appareil qui a cette place semble encore connecté, et la perdrait.',
   takesWins: (wins) => `Ce nom reprend ${counted(wins, 'victoire')} d’un ancien joueur.`,
   takesCarry: 'Ce nom reprend ce qu’un ancien joueur avait dans le jeu.',
+  takesNoCarry: (people) => `Ce nom repart de zéro, et ne reprend rien ${of(few(people))}.`,
   oldDeviceNeeded:
     'Cette table a besoin de tout le monde, l’ancien appareil doit donc revenir et accepter. S’il est perdu, ouvrez une nouvelle table.',
   nobodyIn: (people) =>
@@ -365,6 +383,8 @@ export const fr: Language = languageOf({
     'Les pages ne sont pas d’accord, et ne peuvent pas savoir laquelle a raison. Cette page montre ce qu’elle a compté.',
   newTable: 'Ouvrir une nouvelle table',
   newTableKeeps: 'Elle garde les victoires. L’un de vous l’ouvre, et envoie le nouveau lien aux autres.',
+  newTableCarries:
+    'Elle garde aussi les valeurs comme les jetons, telles que la dernière partie comptée les a laissées.',
   newTableDrops: 'Tout le reste y repart de zéro.',
 
   giveUp: 'Abandonner',

@@ -118,6 +118,8 @@ export const ja: Language = languageOf({
   noteLeaving: '退席中',
   noteSitsOut: '休み',
   noteReady: '準備完了',
+  noteNoSeat: '席なし',
+  noteAnew: '最初から',
 
   yourName: 'あなたの名前',
   sitDown: '席に着く',
@@ -199,6 +201,21 @@ export const ja: Language = languageOf({
   winsMatchEarlier: 'この端末にある、別のルールでの最新の成績と一致しています。',
   winsDiffer: 'この端末の最新の成績と異なります。',
   winsUnknown: 'この端末はこの勝利数を記録していません。',
+  carryHeading: 'これまでのゲームの持ち越し',
+  carryMatches: '次の持ち越しの値は、この端末の最新の記録と一致しています。',
+  carryDiffers: 'この端末の最新の記録とは異なります。',
+  carryUnknown: 'この端末はこの値を記録していません。',
+  carryUnvouched: '1人のプレイヤーがでっち上げた可能性があります。',
+  carryAsk: '自分で覚えているか、ほかの2人のプレイヤーが正しいと認めた場合にのみ受け入れてください。',
+  carryOfTable: 'テーブル全体',
+  carryDropped:
+    '前のテーブルでは、チップなどの値が持ち越されていました。ここでは全員が最初からになります。値を残したい場合は「いいえ」をタップしてください。',
+  yesAnew: '両方とも「はい」：最初から始める',
+  yesCarry: 'はい：この値で続ける',
+  acceptCarry: 'この値が正しいと確認しました',
+  beginAnew: '別のテーブルで最初から始める',
+  resembles: (name) =>
+    `${name}に似ているだけの名前があり、このままでは最初からになります。まったく同じ名前か、はっきり違う名前を使う必要があります。`,
 
   waitingForSeat: '席を待っています',
   readDigits: (digits) =>
@@ -242,6 +259,7 @@ export const ja: Language = languageOf({
   seatInUse: 'この席を持つ端末はまだ接続中のようです。その端末は席を失うことになります。',
   takesWins: (wins) => `この名前は、以前のプレイヤーの${wins}勝を引き継ぎます。`,
   takesCarry: 'この名前は、以前のプレイヤーがゲームで持っていたものを引き継ぎます。',
+  takesNoCarry: (people) => `この名前は最初から始まり、${few(people)}からは何も引き継ぎません。`,
   oldDeviceNeeded:
     'このテーブルには全員が必要なため、以前の端末が戻って承認する必要があります。端末をなくした場合は、新しいテーブルを開いてください。',
   nobodyIn: (people) => `${few(people)}が不在の間は、誰の参加も認められません。`,
@@ -328,6 +346,7 @@ export const ja: Language = languageOf({
     'ページ同士の内容が食い違っており、どれが正しいか判断できません。このページは自分の集計を表示しています。',
   newTable: '新しいテーブルを開く',
   newTableKeeps: '勝利数は引き継がれます。誰か1人が開き、新しいリンクをほかの人に送ってください。',
+  newTableCarries: 'チップなどの値も、最後に集計されたゲームの時点のまま引き継がれます。',
   newTableDrops: 'それ以外はすべて最初からになります。',
 
   giveUp: '降参',

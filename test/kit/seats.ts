@@ -1,6 +1,7 @@
 // Seats of the screens without a page, in this process. A `game` has `version` and `play`, and `place` has the relay and the storage.
 import { onTestFinished } from 'vitest';
 import { invite as inviteTo, takeSeat } from '../../dist/screens/table/seat.js';
+import { dataOf } from '../../dist/screens/table/standings.js';
 import { until } from './until.ts';
 
 export const NAMES = ['Anna', 'Ben', 'Cleo', 'Dan', 'Eve', 'Fay'];
@@ -22,7 +23,7 @@ export const diceOf = ({ VERSION, playDice }) => ({
 });
 
 export const invite = (game, place, rows = undefined): Promise<string> =>
-  inviteTo(setupOf(game, place), rows);
+  inviteTo(setupOf(game, place), dataOf(setupOf(game, place).terms.version, rows));
 
 /** Opens the link, and types the name unless it is stored. `act` is called with the seat after each change. */
 export async function sitDown(game, place, invitation: string, name: string, act) {

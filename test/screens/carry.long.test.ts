@@ -32,7 +32,7 @@ function carriedAt({ seat }) {
   };
 }
 
-test('chips outlast a reload, a game that is called off and changes of seats, but not the table', async () => {
+test('chips outlast a reload, a game that is called off and changes of seats', async () => {
   const evening = eveningWithChips([2]);
   const [anna, ben, cleo] = await evening.start(['Anna', 'Ben', 'Cleo']);
   await evening.finishGame([anna, ben, cleo]);
@@ -46,21 +46,23 @@ test('chips outlast a reload, a game that is called off and changes of seats, bu
   await evening.finishGame([anna, ben]);
   expect(carriedAt(ben)).toEqual({ table: 1, Anna: 99, Ben: 99 });
 
-  const back = await evening.page('new phone').open('cleo');
+  const back = await evening.page('new phone').open('cle\u043e');
   await anna.reads(/Cleo asks to join/);
   expect(textOf(anna.cards[0])).toContain('goes on with what a former player had');
   for (const page of [anna, ben]) await page.tap(/^Same digits: let Cleo in/);
   await back.tap(/^Yes to both/);
+  await back.reads(/has not counted them\. Accept them only.* Anna 98 Ben 98 Cleo 99 For the whole table 3/);
+  await back.tap(/^Yes: go on with these values/);
   await evening.until(() => back.status.seats.some(({ plays }) => plays));
   back.moves = true;
   await evening.finishGame([anna, ben]);
   for (const page of [anna, ben, back])
     expect(carriedAt(page)).toEqual({ table: 3, Anna: 98, Ben: 98, Cleo: 99 });
   await anna.tap(/^Rules, code and link/);
-  await anna.reads(/It keeps the wins.* All else begins anew there/);
+  await anna.reads(/It keeps the wins.* It also keeps values such as chips/);
 });
 
-test('the opener of a table cannot make up chips', async () => {
+test('data of version 2 brings no chips', async () => {
   const evening = eveningWithChips();
   const rows = [{ name: 'Anna', wins: 1, carry: 1e6 }];
   const data = JSON.stringify({

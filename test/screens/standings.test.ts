@@ -4,6 +4,7 @@ import {
   addGame,
   carriedOf,
   dataOf,
+  handoverOf,
   ROWS_MAX,
   readStandings,
   readWins,
@@ -54,7 +55,7 @@ test('the longest names, version and scores, and the most wins, fit a result and
 test.each([
   ['the text of 0.9.0', 'dice 3'],
   ['the standings of 0.11.0', '{"rules":"r","rows":[]}'],
-  ['a later format', '{"standings":3,"version":"r","rows":[]}'],
+  ['a later format', '{"standings":4,"version":"r","rows":[]}'],
   ['other rules', dataOf('other')],
   ['a name that is too long as JSON', [row('"'.repeat(65))]],
   ['a name that ends its isolation', [row('Ben\u2069 has cheated')]],
@@ -136,7 +137,21 @@ test('the largest carry fits beside the longest names and scores, and former pla
   expect(read.rows).toHaveLength(13);
 });
 
-test('no first game gets a carry, from the data of a new table or from an invented result', () => {
+test('version 3 has this text, hands the carry to a first game, and is no result', () => {
+  const data = handoverOf(CHIPS);
+  expect(data).toBe(
+    '{"standings":3,"version":"r","rows":[{"name":"B","wins":1,"carry":[105]},{"name":"A","wins":0,"carry":95}],' +
+      '"carry":{"table":5,"hasMembers":true}}',
+  );
+  const { seats } = gameOf(['A', 'B']);
+  const before = standingsBefore('r', { number: 1, data }, undefined);
+  expect(carriedOf(before, seats)).toEqual(carriedOf(CHIPS, seats));
+  expect(handoverOf(before)).toBe(data);
+  expect(readStandings('r', '', JSON.parse(data))).toBeUndefined();
+  expect(handoverOf(START)).toBe(dataOf('r'));
+});
+
+test('no first game gets a carry from data of version 2, or from an invented result', () => {
   const wins = { standings: 1, version: 'r', rows: [row('B')] };
   expect(standingsBefore('r', { number: 1, data: JSON.stringify(CHIPS) }, undefined)).toEqual(wins);
   expect(standingsBefore('r', { number: 2, data: JSON.stringify(CHIPS) }, undefined)).toEqual(wins);

@@ -95,7 +95,7 @@ export interface Game<View = unknown, Move = unknown> {
   readonly number: number;
   /** The members that play. The others run the rules too. A liar can choose its place in this list, so draw the order of play. */
   readonly players: readonly string[];
-  /** The last `carry` of this table, without those who have no seat now. Undefined until a game of this table has returned one. */
+  /** The last `carry` of this table, without those who have no seat now. Undefined until a game has returned one, here or at the table that this one continues. */
   readonly carried: Carry | undefined;
   /** Replaces `view` on this page's board. Nobody else gets it, so it may hold this player's secrets. */
   show(view: View): void;

@@ -29,6 +29,7 @@ import type { Obstacle } from './support.ts';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 import { ShareWithWatchers, useSharing, Watching } from './watchers.tsx';
 import { useWays, WAYS, type Ways } from './ways.ts';
+import { useWitnessedCarry } from './witness.ts';
 
 export interface AppProps {
   readonly setup: Setup;
@@ -168,6 +169,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   const { isLeaving, check } = seat.state;
   useWakeLock(needsScreen(seat));
   useRememberedStandings(seat);
+  useWitnessedCarry(seat);
   useKeptIncident(seat);
   const sharing = useSharing(seat);
   const [isVoting, setVoting] = useState(false);

@@ -9,6 +9,7 @@ import { Slot } from './frame.tsx';
 import { Action, Chip, Fold, Problem, type SeatProps, Submit } from './parts.tsx';
 import { Settled } from './settled.tsx';
 import { Link } from './share.tsx';
+import { lookalikeAt } from './values.tsx';
 import { isolated, sentences, winsAt } from './words.ts';
 
 const OBSTACLES = { declined: 'declinedSeat', ended: 'seemsEnded', unanswered: 'nobodyAnswers' } as const;
@@ -30,11 +31,12 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
   const missing = seat.terms.playersMin - seats.length;
   const isNamed = state !== 'unnamed';
   const wins = seats.length > 0 ? winsAt(seat) : '';
+  const lookalike = seat.isHost ? lookalikeAt(seat) : undefined;
   let progress = seat.isHost ? t.startWhenAll : t.waitingForStart;
   if (missing > 0) progress = t.waitingForMore(missing);
   if (state === 'joining') progress = t.askingHost;
   if (!isNamed) progress = '';
-  progress = obstacleAt(seat) ?? progress;
+  progress = obstacleAt(seat) ?? lookalike ?? progress;
   return (
     <>
       {!isNamed && !seat.isHost && <Slot name="welcome" />}
@@ -60,7 +62,7 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
         {seat.isHost && isNamed && <small>{t.hostMustStay}</small>}
       </section>
       {seat.isHost && isNamed && (
-        <Action look="main" disabled={missing > 0} run={() => seat.start()}>
+        <Action look="main" disabled={missing > 0 || lookalike !== undefined} run={() => seat.start()}>
           {t.start}
         </Action>
       )}

@@ -196,6 +196,24 @@ li b {
   font-variant-numeric: tabular-nums;
 }
 
+.value {
+  max-width: 60%;
+  font-weight: 600;
+}
+
+#values li {
+  min-height: 2em;
+}
+
+#values li > small {
+  flex: none;
+}
+
+.answers {
+  display: grid;
+  gap: 0.75em;
+}
+
 li[aria-current="true"] {
   font-weight: 600;
   color: var(--_accent);

@@ -1,8 +1,14 @@
 // What a game's board learns of its table.
 import { isGameOn, presenceAt } from './presence.ts';
 import type { Seat } from './seat.ts';
-import { type Row, readStandings } from './standings.ts';
+import { type Row, readStandings, type Standings, standingsBefore } from './standings.ts';
 import type { Board } from './types.ts';
+
+/** The standings from which the next game would go on, or the running one has. */
+export function standingsAt({ status, terms }: Seat): Standings | undefined {
+  const { games, data, result } = status();
+  return standingsBefore(terms.version, { number: games + 1, data }, result);
+}
 
 /** The standings as the table has agreed on them, with a row for each seat. A former player has no `member`. */
 export function rowsAt(seat: Seat): (Row & { readonly member: string | undefined })[] {

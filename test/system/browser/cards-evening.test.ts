@@ -68,7 +68,9 @@ test('of three, one reloads and one leaves; then one comes late, and one changes
     await all((other) => see(other, '.knock .digits', digits));
     await all((other) => tap(other, `Same digits: ${effectAt(other)}`));
     await see(tab, '#check .digits', digits);
-    await tap(tab, 'Yes to both: play');
+    await tap(tab, 'Yes to both: go on');
+    await see(tab, '#values', 'Anna');
+    await tap(tab, 'Yes: go on with these values');
     await see(tab, '#break .main', 'You are ready');
   }
   const playAgain = () =>

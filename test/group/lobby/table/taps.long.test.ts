@@ -135,3 +135,18 @@ test('a typed code waits ten minutes for its knock', async () => {
   await scene.pass(3_000);
   expect([anna.names, zoe.status.state]).toEqual([['Anna', 'Max'], 'knocking']);
 });
+
+test('a tap for a seat that has just become free gives no new seat to a name that only resembles it', async () => {
+  const scene = new Scene({ isIdle: true, rules });
+  const [anna, ben] = await scene.begin(2);
+  const { code } = await scene.knock('ben', [anna]);
+  let hasVoted: Promise<boolean> | undefined;
+  // The next list is stored by now, and the status still shows the last.
+  anna.onGroup = () => {
+    expect(anna.status.knocks[0].replaces).toBeDefined();
+    hasVoted ??= anna.table.approve(code);
+  };
+  await scene.leave(ben);
+  await scene.until(() => hasVoted !== undefined);
+  expect(await scene.wait(hasVoted)).toBe(false);
+});

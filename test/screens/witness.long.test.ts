@@ -1,0 +1,176 @@
+// A carry counts only if the person has witnessed it, or has seen and accepted it.
+import { createHash } from 'node:crypto';
+import { expect, test } from 'vitest';
+import { PLATFORM } from '../../src/group/platforms/node.ts';
+import { dataOf, handoverOf, readStandings } from '../../src/screens/table/standings.ts';
+import { Pages, TERMS, textOf } from './pages.ts';
+
+/** All begin with 100 chips, and in each game the last player pays 40 to the first. The view is what the game has got. */
+function eveningWithChips() {
+  const evening = new Pages();
+  const { play } = evening;
+  evening.play = async (group, game) => {
+    const chips = new Map(game.players.map((one) => [one, game.carried?.members.get(one) ?? 100]));
+    game.show(new Map(chips));
+    await play(group, game);
+    const [winner, loser] = [game.players[0], game.players.at(-1)];
+    chips.set(winner, chips.get(winner) + 40).set(loser, chips.get(loser) - 40);
+    return { carry: { members: chips } };
+  };
+  return evening;
+}
+
+/** Anna has 140 chips, and Ben 60. */
+async function afterDuel() {
+  const evening = eveningWithChips();
+  const [anna, ben] = await evening.start(['Anna', 'Ben']);
+  await evening.finishGame([anna, ben]);
+  const handover = handoverOf(readStandings(TERMS.version, '', anna.status.result));
+  return { evening, anna, ben, handover };
+}
+
+/** The chips with which the next game begins. */
+async function chipsAt(evening, page) {
+  const { state, nameOf } = page.seat;
+  await evening.until(() => state.about?.number === page.status.games + 1 && state.view);
+  return Object.fromEntries([...state.view].map(([member, chips]) => [nameOf(member), chips]));
+}
+
+async function leave(page) {
+  await page.tap(/^Leave$/);
+  await page.tap(/^Yes, leave$/);
+  await page.reads(/You have left the table/);
+}
+
+/** The first page opens a table with this `data`, and all sit down. */
+async function moveTo(evening, pages, data) {
+  for (const page of pages) page.close();
+  await evening.invite(pages[0].device, { profile: pages[0].name, seatsMax: 12, data });
+  for (const page of pages) await page.open(page.name);
+}
+
+/** Asks for a seat as a changed page would, which does not correct the spelling. */
+async function askAs(evening, name) {
+  const { table } = await evening.device('changed page').open({ name });
+  return table;
+}
+
+test('the friend of one who has played alone sees his chips, and the main button begins anew', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await leave(ben);
+  const cleo = await evening.page('Cleo').open('Cleo');
+  await anna.reads(/This name begins anew, and takes over nothing from Ben/);
+  await anna.tap(/^Same digits/);
+  await cleo.reads(/Yes to both/);
+  expect(cleo.text).not.toContain('140 ');
+  await cleo.tap(/^Yes to both/);
+  await cleo.reads(
+    /One player alone could have made them up.* Anna 140 Cleo begins anew Ben ?has no seat 60/,
+  );
+  await evening.pass(30_000);
+  expect(cleo.status.state).toBe('confirming');
+  expect(cleo.element.querySelector('.digits')).toBeNull();
+  expect(textOf(cleo.element.querySelector('button.main'))).toBe('Begin anew at another table');
+  await cleo.tap(/^I know that these values are right/);
+  await anna.tap(/^Play again/);
+  expect(await chipsAt(evening, cleo)).toEqual({ Anna: 140, Cleo: 100 });
+});
+
+test('a loser who leaves and returns has the loss, and needs no further tap', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await leave(ben);
+  const back = await evening.page('Ben').open('ben');
+  await anna.tap(/^Same digits/);
+  await back.reads(/match the last ones on this device: Anna 140 Ben 60/);
+  await back.tap(/^Yes to both: play/);
+  await anna.tap(/^Play again/);
+  expect(await chipsAt(evening, anna)).toEqual({ Anna: 140, Ben: 60 });
+});
+
+test('a new table goes on with the chips', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await anna.tap(/^Rules, code and link/);
+  const [real, button] = [{ ...PLATFORM }, anna.control(/^Open a new table/)];
+  anna.device.kill();
+  // The host's key must reach this device's simulated disk.
+  Object.assign(PLATFORM, anna.device.boot().platform);
+  button.click();
+  await evening.until(() => anna.entered).finally(() => Object.assign(PLATFORM, real));
+  evening.invitation = anna.entered;
+  for (const page of [anna, ben]) page.close();
+  for (const page of [anna, ben]) await page.open(page.name);
+  await anna.tap(/^Start/);
+  for (const page of [anna, ben]) await page.tap(/^Yes to both: play/);
+  expect(await chipsAt(evening, ben)).toEqual({ Anna: 140, Ben: 60 });
+});
+
+test('an opener who changes the chips is noticed', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  await moveTo(evening, [ben, anna], handover.replace('60', '600'));
+  await ben.tap(/^Start/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones on this device.* Ben 600 Anna 140/);
+  expect(anna.status.state).toBe('confirming');
+});
+
+test('an opener who omits the chips is noticed, and the next table says nothing of them', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await moveTo(evening, [ben, anna], dataOf(TERMS.version));
+  await ben.tap(/^Start/);
+  await anna.reads(/Here everybody begins anew/);
+  for (const page of [anna, ben]) await page.tap(/^Yes to both: begin anew/);
+  expect(await chipsAt(evening, anna)).toEqual({ Anna: 100, Ben: 100 });
+  await moveTo(evening, [ben, anna], dataOf(TERMS.version));
+  await ben.tap(/^Start/);
+  await anna.reads(/Yes to both: play/);
+});
+
+test('a look at an abandoned table does not make its chips match again', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  const abandoned = evening.invitation;
+  await moveTo(evening, [anna, ben], handover);
+  await anna.tap(/^Start/);
+  for (const page of [anna, ben]) await page.tap(/^Yes to both: play/);
+  await chipsAt(evening, anna);
+  await evening.finishGame([anna, ben]);
+  anna.close();
+  evening.invitation = abandoned;
+  await anna.open();
+  expect(anna.status.result.rows[0].carry).toBe(140);
+  await moveTo(evening, [ben, anna], handover);
+  await ben.tap(/^Start/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones/);
+});
+
+test('the item has this text, and a table that was stored without it writes it', async () => {
+  const { evening, anna } = await afterDuel();
+  anna.close();
+  localStorage.clear();
+  await anna.open();
+  const hashOf = (text) => createHash('sha256').update(text).digest('hex');
+  expect(localStorage.getItem('quorumcast/carry/1 race 1 Anna')).toBe(
+    `${hashOf('[{"hasMembers":true},[["Anna",140],["Ben",60]]]')} ${hashOf(evening.invitation)}`,
+  );
+});
+
+test('a knock under a name that only resembles a former one gets no vote', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await leave(ben);
+  await askAs(evening, 'B\u0435n');
+  await anna.reads(/only resembles that of Ben/);
+  await evening.pass(15_000);
+  expect(anna.control(/^Same/)).toBeUndefined();
+});
+
+test('a first list with such a name can be neither started nor accepted', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  ben.close();
+  await moveTo(evening, [anna], handover);
+  await askAs(evening, 'ben');
+  await anna.reads(/only resembles that of Ben/);
+  expect(anna.control(/^Start/)).toBeUndefined();
+  await evening.wait(anna.seat.start());
+  await anna.reads(/only resembles that of Ben.* Refuse this list/);
+  expect(anna.text).not.toContain('Yes');
+});
