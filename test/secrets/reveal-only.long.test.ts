@@ -40,6 +40,20 @@ test.each(variants([2, 4, 7]))(
   },
 );
 
+test.each([
+  ['with a shuffle', 33, (card) => card < 8],
+  ['without one', 70, (card) => card],
+])('more items than one batch holds get their results, %s', async (_, count, rule) => {
+  async function rules(secrets) {
+    const deck = await secrets.shuffle(range(16));
+    const items = range(count).map((at) => deck[at % 15]);
+    const found = await secrets.revealOnly(items, rule);
+    await secrets.reveal(deck);
+    expect(found).toEqual(items.map((item) => rule(item.peek())));
+  }
+  expect((await played(rules, table(2))).outcomes.size).toBe(2);
+});
+
 test('it tests secret moves, missed ones and role cards', async () => {
   async function rules(secrets, { players }) {
     const roles = await (await secrets.dealRoles(players, ['wolf', 'seer'])).cards();
