@@ -54,7 +54,7 @@ async function participate(invitation, name) {
       !window.confirm('Erase this participant from this browser? Its share of the key is then lost for ever.')
     )
       return;
-    await lobby.leave();
+    await lobby.leave({ force: true });
     await ceremony?.finished.catch(() => {});
     await Promise.all([lieStore.erase(), store.erase()]);
     location.replace(location.pathname);
