@@ -28,7 +28,7 @@ interface SavedNotes extends SavedTexts {
 export class AskNotes {
   /** By id: when this member's time is up in a round that is not finished. */
   readonly deadlines: Map<string, StoredDeadline>;
-  /** The most draws of questions that this member has had open at once. A start keeps room for them until it has read the log. */
+  /** The most draws that this member has had open at once. A start keeps room for them until it has read the log. */
   drawsMax: number;
   readonly #files: MemberFiles;
   /** By id: the unsealed answers of finished rounds whose outcomes the saved book lacks, as far as `ask-notes` has them. */

@@ -1,7 +1,7 @@
 /** What `ask` needs of the draws that its option `random` adds. `question` is a question's id, and `topic` names it in errors. */
 export interface QuestionDraws {
-  /** `heldDraws` is the number of unfinished draws of questions in which this member takes part. */
-  readonly book: { readonly heldDraws: number };
+  /** `draws` is the number of unfinished draws in which this member takes part. */
+  readonly book: { readonly draws: number };
   /** Whether the draws are still reading what was ordered before this start. */
   readonly isRestoring: boolean;
   /** Resolves once the draws have seen all that is ordered now, or have stopped. */

@@ -1,4 +1,4 @@
-/** The room that a member keeps in its quota for the rest of its open questions and their draws. */
+/** The room that a member keeps in its quota for the rest of its open questions and draws. */
 
 export class QuotaReserve {
   readonly #owed: () => readonly number[];

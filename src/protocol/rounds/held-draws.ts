@@ -30,7 +30,7 @@ export function revealBytes(committee: Committee): number {
 }
 
 /**
- * The greatest lengths of the bodies that a member sends in a held draw, the deal first. `strangers` is the number of members
+ * The greatest lengths of the bodies that a member sends in any draw, the deal first. `strangers` is the number of members
  * whose points it must supply later. After its first confirmation, a member may confirm each deal that was absent, and each
  * liar's once more, if the order has accepted another than the delivered one.
  */
