@@ -120,20 +120,8 @@ export async function exchange(group: Group, topic: string, round: Round): Promi
  */
 export async function keygenSeed(group: Group, { signal }: Pick<Round, 'signal'> = {}): Promise<Uint8Array> {
   checkGroup(group);
-  const label = labelOf('seed', '');
-  const wait = signal && { signal };
-  try {
-    const fresh = crypto.getRandomValues(new Uint8Array(32));
-    await group.sendPrivate(group.name, framed(label, fresh), { idempotencyKey: label, ...wait });
-    return fresh;
-  } catch (error) {
-    // A conflict means that an earlier call has stored its seed.
-    if ((error as QuorumcastError).code !== 'ERR_IDEMPOTENCY_CONFLICT') throw error;
-  }
-  const stored = new Inbox(label, [group.name]);
-  await stored.fill(() => group.privateMessages(wait));
-  if (stored.missing.size > 0) throw new IncompleteError(group, 'seed', [group.name], signal?.reason);
-  return stored.messages.get(group.name) as Uint8Array;
+  const hex = await group.secret(labelOf('seed', ''), signal && { signal });
+  return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
 function checkGroup(group: Group): void {
