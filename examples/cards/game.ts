@@ -53,6 +53,8 @@ interface Course {
   readonly gaveUp: string[];
   chips: ReadonlyMap<string, number>;
   pot: number;
+  /** Set if all have passed, and the stock has no new middle. */
+  isStockOut?: boolean;
   /** Set once the hand is over. */
   scores?: Map<string, number>;
 }
@@ -136,7 +138,10 @@ export async function playHand(
     if ((move ?? 'pass') === 'pass') passed.add(player);
     else passed.clear();
     const isRenewed = remaining().every((member) => passed.has(member));
-    if (isRenewed && stock.length < 3) break;
+    if (isRenewed && stock.length < 3) {
+      course.isStockOut = true;
+      break;
+    }
     if (isRenewed) {
       passed.clear();
       middle = stock.splice(0, 3);
@@ -152,7 +157,6 @@ export async function playHand(
   const { chips, pot } = payOut(course, winners);
   Object.assign(course, { player: undefined, scores, chips, pot });
   show();
-  // The standings show `scores`, so the chips go there too.
   return { winners, scores: chips, carry: { table: pot, members: chips } };
 }
 

@@ -140,6 +140,9 @@ export const de: Language = languageOf({
   yourName: 'Dein Name',
   sitDown: 'Platz nehmen',
   looking: 'Der Tisch wird gesucht…',
+  loading: 'Der Rest des Spiels wird geladen…',
+  notLoaded:
+    'Ein Teil dieser Seite wurde nicht geladen, und ohne ihn kannst du nicht spielen. Prüfe deine Verbindung und versuche es erneut.',
   nameKeeps: (wins) => `Mit demselben Namen behältst du deine Siege: ${wins}.`,
   playedHere: 'Schon hier gespielt? Mit demselben Namen behältst du deine Siege.',
   atTable: 'Am Tisch',
@@ -238,12 +241,14 @@ export const de: Language = languageOf({
     `Ein Name ähnelt nur dem von ${name} und würde von vorn beginnen. Die Person muss genau diesen Namen nehmen oder einen deutlich anderen.`,
 
   waitingForSeat: 'Warten auf einen Platz',
+  noSeat: 'Kein Platz',
   readDigits: (digits) => `Lies dem Tisch ${digits} einmal vor und merk dir, wer „stimmt“ sagt.`,
   readLong: 'Lies dem Tisch diesen langen Code vor:',
   mayRenew:
     'Der Tisch oder dein Name scheint sich geändert zu haben, deshalb haben vielleicht nicht alle Ziffern für dich. Wenn gerade jemand hereingelassen wurde, warte, bis diese Person auf „Ja“ getippt hat.',
   renew: 'Neue Ziffern erzeugen',
   compareAnyway: 'Wenn alle da sind, einen Code vergleichen',
+  compareAfterAll: 'Wenn die Mitspieler dich doch wollen, vergleicht einen Code',
   otherName: 'Anderen Namen verwenden',
   seatBetweenGames:
     'Sobald die Mitspieler dich hereingelassen haben, bekommst du deinen Platz zwischen zwei Partien. Bis dahin ändert sich diese Seite nicht, also lass sie offen.',
@@ -253,7 +258,7 @@ export const de: Language = languageOf({
     `${needed} der ${all} Mitspieler müssen dich hereinlassen, und ${persons(refusals)} ${seem(refusals)} Nein gesagt zu haben.`,
   waitForAbsent: 'Wenn außerdem jemand fehlt, musst du auf diese Person warten.',
   refused:
-    'Die Mitspieler scheinen Nein gesagt zu haben, also bekommst du keinen Platz. Du kannst auf „Verlassen“ tippen. Wenn sie dir etwas anderes sagen, lass diese Seite offen: Wer versehentlich Nein gesagt hat, lädt die Seite neu und kann dich dann hereinlassen.',
+    'Die Mitspieler scheinen Nein gesagt zu haben, also bekommst du keinen Platz. Du kannst auf „Verlassen“ tippen. Wenn sie dir etwas anderes sagen, lass diese Seite offen: Wer versehentlich Nein gesagt hat, kann das zurücknehmen.',
   declinedSeat:
     'Du hast zu einer Liste mit einem Platz für dich Nein gesagt, deshalb warten die anderen vielleicht. Lade diese Seite neu, um noch einmal gefragt zu werden, oder tippe auf „Verlassen“.',
   seemsEnded: 'Dieser Tisch scheint beendet zu sein: Alle sind gegangen. Bitte um einen neuen Link.',
@@ -276,7 +281,10 @@ export const de: Language = languageOf({
   giveSeat: (owner, isLong) => `${same(isLong)}: dem Gerät ${seat(owner)} geben`,
   refuse: (name) => `Nein: ${name} ablehnen`,
   refuseDevice: 'Nein: dieses Gerät ablehnen',
-  seatInUse: 'Das Gerät, das diesen Platz hat, scheint noch verbunden zu sein und würde ihn verlieren.',
+  refusedByYou: 'Von dir abgelehnte Personen',
+  refusedByOthers: 'Personen, die andere wohl abgelehnt haben',
+  undoRefusal: (name) => `Nein zu ${name} zurücknehmen`,
+  seatInUse: 'Das alte Gerät scheint noch verbunden zu sein.',
   takesWins: (wins) => `Dieser Name übernimmt ${victories(wins)} von jemandem, der früher mitgespielt hat.`,
   takesCarry: 'Dieser Name übernimmt, was ein früherer Mitspieler im Spiel hatte.',
   takesNoCarry: (people) => `Dieser Name beginnt von vorn und übernimmt nichts von ${few(people)}.`,
@@ -303,6 +311,7 @@ export const de: Language = languageOf({
   shuffling: 'Es wird gemischt…',
   delayedBy: (people) => `Warten auf ${few(people, 'dich')}`,
   halted: 'Die Partie kann gerade nicht weitergehen.',
+  begunWithout: 'Diese Partie hat ohne dich begonnen. Bei der nächsten kannst du mitspielen.',
   cutOff: 'Diese Seite hat ihre Verbindung verloren.',
   unconfirmed: 'Nicht alle Seiten haben dieses Ergebnis bestätigt.',
   gaveUp: (people) =>
@@ -323,10 +332,12 @@ export const de: Language = languageOf({
   youWin: 'Du gewinnst!',
   winners: (people) => `${few(people)} ${formOf(people.length, 'gewinnt', 'gewinnen')}`,
   standings: 'Spielstand',
+  score: 'Punkte',
   winCount: victories,
   winsOf: (name, wins) => `${name} ${wins}`,
   left: (people) => `${list(people)} ${are(people)} gegangen.`,
   joined: (people) => `${list(people)} ${are(people)} dazugekommen.`,
+  back: (people) => `${list(people)} ${are(people)} zurück.`,
   changedDevices: (people) => `${list(people)} ${have(people)} das Gerät gewechselt.`,
 
   play: 'Spielen',
@@ -347,6 +358,8 @@ export const de: Language = languageOf({
   aboutToBegin: 'Die Partie beginnt gleich.',
   beginsSoon: (people) =>
     `Die Partie beginnt spätestens in 20 Sekunden, notfalls ohne ${few(people, 'dich')}.`,
+  waitsForCheck: (people) =>
+    `Die Partie wartet bis zu 90 Sekunden, bis ${few(people)} den Code geprüft ${have(people)}.`,
   waitingFor: (people) => `Warten auf ${few(people, 'dich')}.`,
   noConnectionToFew: (people) => `Keine Verbindung zu ${few(people, 'dir')}.`,
   shortage: (count, min) => `Der Tisch hat ${persons(count)}, und eine Partie braucht ${min}.`,
@@ -422,6 +435,8 @@ export const de: Language = languageOf({
     'Der Link gibt keinen Platz. Wer ihn hat, kann deine Verbindung überlasten, also überleg dir, wem du ihn gibst.',
   watching: 'Du schaust aus der Sicht eines Spielers zu.',
   waitingForMaker: 'Warten auf die Person, die diesen Link erstellt hat…',
+  makerIsSilent:
+    'Es kommt nichts an. Wer diesen Link erstellt hat, ist vielleicht weg oder hat ihn abgeschaltet.',
   noWatching: 'Dieses Spiel hat keine Links zum Zuschauen.',
   watchUnstored: 'Dieser Browser kann keinen Link zum Zuschauen speichern.',
   watchCutOff: 'Zuschauer bekommen nichts, weil kein Relay antwortet. Diese Seite versucht es weiter.',

@@ -138,6 +138,9 @@ export const es: Language = languageOf({
   yourName: 'Tu nombre',
   sitDown: 'Sentarse',
   looking: 'Buscando la mesa…',
+  loading: 'Cargando el resto del juego…',
+  notLoaded:
+    'Una parte de esta página no se ha cargado, y sin ella no puedes jugar. Comprueba tu conexión e inténtalo de nuevo.',
   nameKeeps: (wins) => `Con el mismo nombre conservas tus victorias: ${wins}.`,
   playedHere: '¿Ya has jugado aquí? Con el mismo nombre conservas tus victorias.',
   atTable: 'En la mesa',
@@ -234,12 +237,14 @@ export const es: Language = languageOf({
     `Un nombre solo se parece al de ${name}, y empezaría de cero. Su jugador debe usar ese mismo nombre, o uno claramente distinto.`,
 
   waitingForSeat: 'Esperando un asiento',
+  noSeat: 'Sin asiento',
   readDigits: (digits) => `Lee ${digits} a la mesa una sola vez, y fíjate en quién dice «coincide».`,
   readLong: 'Lee este código largo a la mesa:',
   mayRenew:
     'Parece que la mesa o tu nombre han cambiado, así que quizá no todos tengan cifras para ti. Si acaban de dejar entrar a alguien, espera a que haya tocado «Sí».',
   renew: 'Generar cifras nuevas',
   compareAnyway: 'Si están todos, compara un código',
+  compareAfterAll: 'Si al final te aceptan, compara un código',
   otherName: 'Usar otro nombre',
   seatBetweenGames:
     'Cuando los jugadores te hayan dejado entrar, recibirás tu asiento entre dos partidas. Hasta entonces esta página no cambia, así que déjala abierta.',
@@ -249,7 +254,7 @@ export const es: Language = languageOf({
     `Necesitas que ${needed} de los ${all} jugadores te dejen entrar, y parece que ${refusals} ${formOf(refusals, 'ha', 'han')} dicho que no.`,
   waitForAbsent: 'Si otro está ausente, tendrás que esperarlo.',
   refused:
-    'Parece que los jugadores han dicho que no, así que no tendrás asiento. Puedes tocar «Salir». Si te dicen otra cosa, deja esta página abierta: quien haya dicho que no por error recarga la página, y entonces puede dejarte entrar.',
+    'Parece que los jugadores han dicho que no, así que no tendrás asiento. Puedes tocar «Salir». Si te dicen otra cosa, deja esta página abierta: quien haya dicho que no por error puede retirarlo.',
   declinedSeat:
     'Has dicho que no a una lista con un asiento para ti, así que puede que los demás estén esperando. Recarga esta página para que se te pregunte de nuevo, o toca «Salir».',
   seemsEnded: 'Parece que esta mesa ha terminado: todos se han ido. Pide un enlace nuevo.',
@@ -272,7 +277,10 @@ export const es: Language = languageOf({
   giveSeat: (owner, isLong) => `${same(isLong)}: darle ${seat(owner)}`,
   refuse: (name) => `No: rechazar a ${name}`,
   refuseDevice: 'No: rechazar este dispositivo',
-  seatInUse: 'Parece que el dispositivo que tiene este asiento sigue conectado, y lo perdería.',
+  refusedByYou: 'Personas que has rechazado',
+  refusedByOthers: 'Personas que otros parecen haber rechazado',
+  undoRefusal: (name) => `Retirar el no a ${name}`,
+  seatInUse: 'El dispositivo anterior parece seguir conectado.',
   takesWins: (wins) => `Este nombre hereda ${victories(wins)} de un antiguo jugador.`,
   takesCarry: 'Este nombre hereda lo que un antiguo jugador tenía en el juego.',
   takesNoCarry: (people) => `Este nombre empieza de cero, y no hereda nada de ${few(people)}.`,
@@ -300,6 +308,7 @@ export const es: Language = languageOf({
   shuffling: 'Barajando…',
   delayedBy: awaiting,
   halted: 'La partida no puede continuar por ahora.',
+  begunWithout: 'Esta partida ha empezado sin ti. Puedes jugar la siguiente.',
   cutOff: 'Esta página ha perdido la conexión.',
   unconfirmed: 'No todas las páginas han confirmado este resultado.',
   gaveUp: (people) => capitalized(`${list(people)} ${have(people)} abandonado.`),
@@ -317,10 +326,12 @@ export const es: Language = languageOf({
   youWin: '¡Has ganado!',
   winners: (people) => `${formOf(people.length, 'Gana', 'Ganan')} ${few(people)}`,
   standings: 'Clasificación',
+  score: 'Puntos',
   winCount: victories,
   winsOf: (name, wins) => `${name} ${wins}`,
   left: (people) => `${list(people)} se ${have(people)} ido.`,
   joined: (people) => `${list(people)} se ${have(people)} unido.`,
+  back: (people) => `${list(people)} ${have(people)} vuelto.`,
   changedDevices: (people) => `${list(people)} ${have(people)} cambiado de dispositivo.`,
 
   play: 'Jugar',
@@ -341,6 +352,8 @@ export const es: Language = languageOf({
   tooFewWilling: (min) => `Una partida necesita ${players(min)}. Quien descansa aún puede decidir jugar.`,
   aboutToBegin: 'La partida está a punto de empezar.',
   beginsSoon: (people) => `${missing(people)}. La partida empieza de todos modos en 20 segundos como máximo.`,
+  waitsForCheck: (people) =>
+    `La partida espera hasta 90 segundos a que ${few(people)} ${formOf(people.length, 'compruebe', 'comprueben')} el código.`,
   waitingFor: (people) => `${awaiting(people)}.`,
   noConnectionToFew: (people) => `Sin conexión con ${few(people)}.`,
   shortage: (count, min) => `La mesa tiene ${players(count)}, y una partida necesita ${min}.`,
@@ -417,6 +430,7 @@ export const es: Language = languageOf({
     'El enlace no da asiento. Quien lo tenga puede saturar tu conexión, así que elige bien a quién se lo das.',
   watching: 'Estás viendo la vista de un jugador.',
   waitingForMaker: 'Esperando al jugador que creó este enlace…',
+  makerIsSilent: 'No llega nada. Puede que quien creó este enlace esté ausente, o que lo haya desactivado.',
   noWatching: 'Este juego no tiene enlaces para espectadores.',
   watchUnstored: 'Este navegador no puede guardar un enlace para espectadores.',
   watchCutOff:

@@ -147,6 +147,9 @@ export const fr: Language = languageOf({
   yourName: 'Votre nom',
   sitDown: 'Prendre place',
   looking: 'Recherche de la table…',
+  loading: 'Chargement du reste du jeu…',
+  notLoaded:
+    'Une partie de cette page n’a pas été chargée, et vous ne pouvez pas jouer sans elle. Vérifiez votre connexion et réessayez.',
   nameKeeps: (wins) => `Avec le même nom, vous gardez vos victoires\u00a0: ${wins}.`,
   playedHere: 'Vous avez déjà joué ici\u00a0? Avec le même nom, vous gardez vos victoires.',
   atTable: 'À la table',
@@ -247,6 +250,7 @@ export const fr: Language = languageOf({
     `Un nom ne fait que ressembler à celui ${of(name)}, et repartirait de zéro. Son joueur doit prendre exactement ce nom, ou un nom bien différent.`,
 
   waitingForSeat: 'En attente d’une place',
+  noSeat: 'Pas de place',
   readDigits: (digits) =>
     `Lisez ${digits} à la table une seule fois, et notez qui dit «\u00a0identique\u00a0».`,
   readLong: 'Lisez ce code long à la table\u00a0:',
@@ -254,6 +258,7 @@ export const fr: Language = languageOf({
     'La table ou votre nom semble avoir changé, donc tout le monde n’a peut-être pas de chiffres pour vous. Si on vient de laisser entrer quelqu’un, attendez que cette personne ait appuyé sur «\u00a0Oui\u00a0».',
   renew: 'Créer de nouveaux chiffres',
   compareAnyway: 'Si tout le monde est là, comparez un code',
+  compareAfterAll: 'Si les joueurs vous acceptent finalement, comparez un code',
   otherName: 'Utiliser un autre nom',
   seatBetweenGames:
     'Quand les joueurs auront accepté votre entrée, vous recevrez votre place entre deux parties. D’ici là, cette page ne change pas\u00a0: gardez-la ouverte.',
@@ -263,7 +268,7 @@ export const fr: Language = languageOf({
     `Il faut que ${needed} des ${all} joueurs vous laissent entrer, et ${refusals} ${seem(refusals)} avoir dit non.`,
   waitForAbsent: 'Si un autre est absent, vous devez l’attendre.',
   refused:
-    'Les joueurs semblent avoir dit non, vous n’aurez donc pas de place. Vous pouvez appuyer sur «\u00a0Quitter\u00a0». S’ils vous disent le contraire, gardez cette page ouverte\u00a0: qui a dit non par erreur recharge la page, et peut alors vous laisser entrer.',
+    'Les joueurs semblent avoir dit non, vous n’aurez donc pas de place. Vous pouvez appuyer sur «\u00a0Quitter\u00a0». S’ils vous disent le contraire, gardez cette page ouverte\u00a0: qui a dit non par erreur peut revenir sur sa décision.',
   declinedSeat:
     'Vous avez dit non à une liste où vous aviez une place, les autres attendent donc peut-être. Rechargez cette page pour revoir la question, ou appuyez sur «\u00a0Quitter\u00a0».',
   seemsEnded: 'Cette table semble terminée\u00a0: tout le monde est parti. Demandez un nouveau lien.',
@@ -286,7 +291,10 @@ export const fr: Language = languageOf({
   giveSeat: (owner, isLong) => `${same(isLong)}\u00a0: lui donner ${seat(owner)}`,
   refuse: (name) => `Non\u00a0: refuser ${name}`,
   refuseDevice: 'Non\u00a0: refuser cet appareil',
-  seatInUse: 'L’appareil qui a cette place semble encore connecté, et la perdrait.',
+  refusedByYou: 'Personnes que vous avez refusées',
+  refusedByOthers: 'Personnes que d’autres semblent avoir refusées',
+  undoRefusal: (name) => `Retirer le non à ${name}`,
+  seatInUse: 'L’ancien appareil semble encore connecté.',
   takesWins: (wins) => `Ce nom reprend ${counted(wins, 'victoire')} d’un ancien joueur.`,
   takesCarry: 'Ce nom reprend ce qu’un ancien joueur avait dans le jeu.',
   takesNoCarry: (people) => `Ce nom repart de zéro, et ne reprend rien ${of(few(people))}.`,
@@ -313,6 +321,7 @@ export const fr: Language = languageOf({
   shuffling: 'Mélange en cours…',
   delayedBy: awaiting,
   halted: 'La partie ne peut pas continuer pour le moment.',
+  begunWithout: 'Cette partie a commencé sans vous. Vous pourrez jouer la prochaine.',
   cutOff: 'Cette page a perdu sa connexion.',
   unconfirmed: 'Certaines pages n’ont pas confirmé ce résultat.',
   gaveUp: (people) => capitalized(`${list(people)} ${have(people)} abandonné.`),
@@ -329,10 +338,12 @@ export const fr: Language = languageOf({
   youWin: 'Vous gagnez\u00a0!',
   winners: (people) => `${few(people)} ${formOf(people.length, 'gagne', 'gagnent')}`,
   standings: 'Classement',
+  score: 'Points',
   winCount: (wins) => counted(wins, 'victoire'),
   winsOf: (name, wins) => `${name} ${wins}`,
   left: (people) => `${list(people)} ${have(people)} quitté la table.`,
   joined: (people) => `${list(people)} ${have(people)} rejoint la table.`,
+  back: (people) => `${list(people)} ${formOf(people.length, 'est', 'sont')} de retour.`,
   changedDevices: (people) => `${list(people)} ${have(people)} changé d’appareil.`,
 
   play: 'Jouer',
@@ -352,6 +363,8 @@ export const fr: Language = languageOf({
     `Il faut ${counted(min, 'joueur')} pour une partie. Qui est en pause peut encore choisir de jouer.`,
   aboutToBegin: 'La partie va commencer.',
   beginsSoon: (people) => `La partie commence d’ici 20 secondes, avec ou sans ${few(people)}.`,
+  waitsForCheck: (people) =>
+    `La partie attend jusqu’à 90 secondes ${that(few(people))} ${check(people)} le code.`,
   waitingFor: (people) => `${awaiting(people)}.`,
   noConnectionToFew: (people) => `Pas de connexion avec ${few(people)}.`,
   shortage: (count, min) => `La table a ${counted(count, 'joueur')}, et il en faut ${min} pour une partie.`,
@@ -430,6 +443,7 @@ export const fr: Language = languageOf({
     'Le lien ne donne pas de place. Qui le possède peut saturer votre connexion, choisissez donc à qui vous le donnez.',
   watching: 'Vous regardez la vue d’un joueur.',
   waitingForMaker: 'On attend le joueur qui a créé ce lien…',
+  makerIsSilent: 'Rien n’arrive. Le joueur qui a créé ce lien est peut-être absent, ou l’a désactivé.',
   noWatching: 'Ce jeu n’a pas de liens pour spectateurs.',
   watchUnstored: 'Ce navigateur ne peut pas enregistrer de lien pour spectateurs.',
   watchCutOff:

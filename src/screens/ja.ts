@@ -124,6 +124,9 @@ export const ja: Language = languageOf({
   yourName: 'あなたの名前',
   sitDown: '席に着く',
   looking: 'テーブルを探しています…',
+  loading: 'ゲームの残りを読み込んでいます…',
+  notLoaded:
+    'このページの一部が読み込まれていないため、プレイできません。接続を確認して、もう一度お試しください。',
   nameKeeps: (wins) => `同じ名前なら勝利数を引き継げます：${wins}。`,
   playedHere: 'ここで遊んだことがありますか？同じ名前なら勝利数を引き継げます。',
   atTable: '参加者',
@@ -218,6 +221,7 @@ export const ja: Language = languageOf({
     `${name}に似ているだけの名前があり、このままでは最初からになります。まったく同じ名前か、はっきり違う名前を使う必要があります。`,
 
   waitingForSeat: '席を待っています',
+  noSeat: '席に着けません',
   readDigits: (digits) =>
     `${digits} をテーブルの全員に1回だけ読み上げ、誰が「同じ」と答えたか覚えておいてください。`,
   readLong: 'この長いコードをテーブルの全員に読み上げてください：',
@@ -225,6 +229,7 @@ export const ja: Language = languageOf({
     'テーブルかあなたの名前が変わったようなので、あなた用の数字がない人がいるかもしれません。参加を認められたばかりの人がいる場合は、その人が「はい」をタップするまで待ってください。',
   renew: '新しい数字を作成する',
   compareAnyway: '全員いるなら、コードを照合する',
+  compareAfterAll: 'やはり参加を認められる場合は、コードを照合',
   otherName: '別の名前を使う',
   seatBetweenGames:
     'プレイヤーが参加を認めると、ゲームとゲームの間に席に着けます。それまでこのページは変わらないので、開いたままにしてください。',
@@ -233,7 +238,7 @@ export const ja: Language = languageOf({
     `参加には${all}人中${needed}人の承認が必要で、${refusals}人が拒否したようです。`,
   waitForAbsent: 'ほかに不在の人がいる場合は、その人を待つ必要があります。',
   refused:
-    'プレイヤーが拒否したようなので、席には着けません。「退席」をタップできます。そうではないと言われた場合は、このページを開いたままにしてください。間違えて拒否した人は、ページを再読み込みすれば参加を認められます。',
+    'プレイヤーが拒否したようなので、席には着けません。「退席」をタップできます。そうではないと言われた場合は、このページを開いたままにしてください。間違えて拒否した人は、それを取り消せます。',
   declinedSeat:
     'あなたの席があるリストを拒否したため、ほかの人が待っているかもしれません。このページを再読み込みして確認をやり直すか、「退席」をタップしてください。',
   seemsEnded: 'このテーブルは終了したようです。全員が退席しました。新しいリンクをもらってください。',
@@ -256,7 +261,10 @@ export const ja: Language = languageOf({
   giveSeat: (owner, isLong) => `${same(isLong)}：この端末に${seat(owner)}を渡す`,
   refuse: (name) => `いいえ：${name}を拒否する`,
   refuseDevice: 'いいえ：この端末を拒否する',
-  seatInUse: 'この席を持つ端末はまだ接続中のようです。その端末は席を失うことになります。',
+  refusedByYou: 'あなたが拒否した人',
+  refusedByOthers: 'ほかの人が拒否したらしい人',
+  undoRefusal: (name) => `${name}への拒否を取り消す`,
+  seatInUse: '以前の端末はまだ接続中のようです。',
   takesWins: (wins) => `この名前は、以前のプレイヤーの${wins}勝を引き継ぎます。`,
   takesCarry: 'この名前は、以前のプレイヤーがゲームで持っていたものを引き継ぎます。',
   takesNoCarry: (people) => `この名前は最初から始まり、${few(people)}からは何も引き継ぎません。`,
@@ -280,6 +288,7 @@ export const ja: Language = languageOf({
   shuffling: 'シャッフルしています…',
   delayedBy: (people) => `${few(people)}を待っています`,
   halted: '現在、ゲームを続けられません。',
+  begunWithout: 'このゲームはあなた抜きで始まりました。次のゲームから参加できます。',
   cutOff: 'このページの接続が切れました。',
   unconfirmed: 'この結果をまだ確定していないページがあります。',
   gaveUp: (people) => `${list(people)}が降参しました。`,
@@ -296,10 +305,12 @@ export const ja: Language = languageOf({
   youWin: 'あなたの勝ち！',
   winners: (people) => `${few(people)}の勝ち`,
   standings: '成績',
+  score: '得点',
   winCount: (wins) => `${wins}勝`,
   winsOf: (name, wins) => `${name} ${wins}勝`,
   left: (people) => `${list(people)}が退席しました。`,
   joined: (people) => `${list(people)}が参加しました。`,
+  back: (people) => `${list(people)}が戻りました。`,
   changedDevices: (people) => `${list(people)}が端末を変えました。`,
 
   play: '遊ぶ',
@@ -318,6 +329,7 @@ export const ja: Language = languageOf({
   tooFewWilling: (min) => `ゲームには${min}人必要です。休む人も、まだ参加に変更できます。`,
   aboutToBegin: 'まもなくゲームが始まります。',
   beginsSoon: (people) => `${few(people)}が参加してもしなくても、20秒以内にゲームが始まります。`,
+  waitsForCheck: (people) => `${few(people)}がコードを確認するまで、最大90秒待ちます。`,
   waitingFor: (people) => `${few(people)}を待っています。`,
   noConnectionToFew: (people) => `${few(people)}と接続できません。`,
   shortage: (count, min) => `テーブルには${count}人いますが、ゲームには${min}人必要です。`,
@@ -389,6 +401,8 @@ export const ja: Language = languageOf({
     'このリンクでは席に着けません。リンクを持つ人はあなたの回線に大量の通信を送れるので、渡す相手を選んでください。',
   watching: '1人のプレイヤーの視点で観戦しています。',
   waitingForMaker: 'このリンクを作成したプレイヤーを待っています…',
+  makerIsSilent:
+    '何も届きません。このリンクを作成したプレイヤーが不在か、リンクを無効にした可能性があります。',
   noWatching: 'このゲームには観戦用リンクがありません。',
   watchUnstored: 'このブラウザは観戦用リンクを保存できません。',
   watchCutOff: '中継サーバーが応答しないため、観戦者には何も届いていません。接続を試し続けます。',

@@ -36,6 +36,7 @@ export function fakeSeat(version: string, names = ['Anna', 'Ben'], texts = ENGLI
         knocks: {},
         arrivals: [],
         door: {},
+        refused: [],
         unheardMax: 0,
         ...checks,
       },

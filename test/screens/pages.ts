@@ -35,6 +35,8 @@ class Page {
   moves = false;
   /** The language in which the page opens. */
   texts = ENGLISH;
+  /** Further parts of its setup. */
+  options = {};
 
   constructor(evening, name, terms, place) {
     Object.assign(this, {
@@ -63,7 +65,7 @@ class Page {
   async open(name = undefined) {
     const life = this.device.boot();
     const place = { transport: life.options.transport, storage: 'disk', profile: this.name, ...this.place };
-    const setup = { terms: this.terms, texts: this.texts, play: this.evening.play, place };
+    const setup = { terms: this.terms, texts: this.texts, play: this.evening.play, place, ...this.options };
     this.element = document.body.appendChild(document.createElement('div'));
     this.seat = undefined;
     const ways = { enter: (invitation) => (this.entered = invitation), reload: ignore };

@@ -29,10 +29,12 @@ test.each([
     await evening.pass(5_000);
     expect(fred.text).not.toMatch(REFUSED);
     await page.tap(/^No: refuse Fred/);
-    expect(page.cards).toEqual([]);
+    await evening.until(() => page.cards.length === 0);
   }
   await fred.reads(REFUSED);
   expect(fred.status).toMatchObject({ state: 'knocking', isRefused: true });
+  expect(fred.text).not.toMatch(/Waiting for a seat|Read \d{3}/);
+  await pages.at(-1).tap(/^People whom others seem to have refused/);
   await pages.at(-1).reads(/said no. If so, too few are left to agree/);
   await evening.finishGame(pages);
   await reload(fred);
@@ -54,15 +56,23 @@ test('one No keeps nobody out whom enough others let in, and that page still has
   await evening.until(() => fred.status.state === 'break');
 });
 
-test('a No takes back a vote, and a reload takes back a No', async () => {
+test('a No takes back a vote, outlasts a reload, and can be taken back', async () => {
   const { evening, pages, fred } = await inBreak(2);
   const [anna, ben] = pages;
   await anna.tap(/^Same digits/);
   await evening.until(() => ben.status.knocks[0].approvedBy.length === 1);
   await anna.tap(/^No: refuse Fred/);
   await evening.until(() => ben.status.knocks[0].approvedBy.length === 0);
+  await ben.tap(/^People whom others seem to have refused/);
   await ben.tap(/^Same digits/);
   await fred.reads(REFUSED);
+  await reload(anna);
+  await evening.pass(15_000);
+  expect(anna.cards).toEqual([]);
+  expect(fred.text).toMatch(REFUSED);
+  await anna.tap(/^People you have refused/);
+  await anna.tap(/^Take back the No to Fred/);
+  await anna.reads(/Fred asks to join/);
   await reload(anna);
   await fred.reads(/Once the players have let you in/);
   await anna.tap(/^Same digits/);
@@ -84,8 +94,12 @@ test('refusals of strangers count for nothing, and replayed ones end no knock', 
   expect(fred.text).not.toContain('said no');
   keys = own;
   await fred.reads(REFUSED);
+  await fred.tap(/^If the players want you after all/);
   expect(fred.text).toMatch(/Read \d{3} \d{3} to the table/);
-  for (const page of pages.slice(1)) await page.tap(/^Same digits: let Fred in/);
+  for (const page of pages.slice(1)) {
+    await page.tap(/^People whom others seem to have refused/);
+    await page.tap(/^Same digits: let Fred in/);
+  }
   await fred.tap(/^Yes to both/);
   await evening.until(() => fred.status.state === 'break');
 });
@@ -138,6 +152,7 @@ test('the others learn that a player has said no to a weaker table, until that p
   for (const page of [cleo, dan]) await page.tap(/^Yes: go on/);
   for (const page of [cleo, dan])
     await page.reads(/Ben seems to have said no to this list of players.*Open a new table/);
+  expect(cleo.text).not.toContain('Waiting for');
   await reload(ben);
   await ben.tap(/^Yes: go on/);
   await ben.reads(/Play again/);
@@ -179,6 +194,7 @@ test('no page states a refusal as a fact, since it may be replayed', async () =>
   const [anna, ben, cleo, dan] = pages;
   await evening.until(() => fred.status.code);
   await replay(evening, [cleo, dan], fred.status.code);
+  await ben.tap(/^People whom others seem to have refused/);
   expect(ben.text).toContain('Cleo and Dan seem to have said no');
   fred.close();
   await evening.wait(anna.seat.leave());

@@ -27,6 +27,7 @@ function start(texts: Texts): void {
     play,
     seatsMax: PLAYERS_MAX,
     language: texts.screens,
+    carryLabel: texts.chipsLabel,
     relay: import.meta.env.VITE_RELAY || undefined,
     relays: import.meta.env.VITE_RELAYS?.match(/[^\s,]+/g) ?? undefined,
     onChange: (board) => draw(<Stage board={withLastHand(board)} />),

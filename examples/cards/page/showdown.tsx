@@ -26,6 +26,7 @@ export function Showdown({ board, hand }: { board: CardsBoard; hand: View }): Re
             {score === undefined ? <small>{texts.notes.gaveUp}</small> : <b>{scoreText(score)}</b>}
           </li>
         ))}
+      {hand.isStockOut && <li id="stock-out">{texts.stockOut}</li>}
     </ul>
   );
 }

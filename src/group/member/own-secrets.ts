@@ -14,7 +14,8 @@ const PREFIX = '\0secret/1 ';
 const HIDDEN = [PREFIX, SEED_LABEL].map(encodeUtf8);
 
 /** Whether a member's message to itself is one that no inbox shows. Copies of earlier recipes still read theirs from the inbox. */
-export const isHidden = (payload: Uint8Array): boolean => HIDDEN.some((head) => bytesEqualAt(head, payload, 0));
+export const isHidden = (payload: Uint8Array): boolean =>
+  HIDDEN.some((head) => bytesEqualAt(head, payload, 0));
 
 export interface OwnSecretsOptions {
   /** Sends a private message to this member. */
@@ -49,9 +50,13 @@ export class OwnSecrets {
       // Another message can look like it. Only the very one passes as a repetition under this key.
       if (secret !== undefined && (await this.#isStored(payload, label))) return secret;
     }
-    throw new QuorumcastError('ERR_IDEMPOTENCY_CONFLICT', 'this label is the idempotency key of another message', {
-      hint: 'give the secret a label of its own',
-    });
+    throw new QuorumcastError(
+      'ERR_IDEMPOTENCY_CONFLICT',
+      'this label is the idempotency key of another message',
+      {
+        hint: 'give the secret a label of its own',
+      },
+    );
   }
 
   async #isStored(payload: Uint8Array | string, label: string): Promise<boolean> {
@@ -70,5 +75,7 @@ function secretIn(payload: Uint8Array, label: string): string | undefined {
   const head = [PREFIX + label, label].map(encodeUtf8).find((one) => bytesEqualAt(one, payload, 0));
   const body = head && payload.subarray(head.length);
   if (body?.length === SECRET_BYTES) return toHex(body);
-  return body?.length === 2 * SECRET_BYTES ? /^[0-9a-f]+$/.exec(String.fromCharCode(...body))?.[0] : undefined;
+  return body?.length === 2 * SECRET_BYTES
+    ? /^[0-9a-f]+$/.exec(String.fromCharCode(...body))?.[0]
+    : undefined;
 }

@@ -18,7 +18,7 @@ import { Knocking } from './knocking.tsx';
 import { lastTable } from './last-table.ts';
 import { Exits, Farewell, Leaving, VoteOut } from './leaving.tsx';
 import { Lobby } from './lobby.tsx';
-import { NewTable } from './notices.tsx';
+import { Download, NewTable } from './notices.tsx';
 import { Doubt, Objection } from './objection.tsx';
 import { Action, Code, Fold, NewGame, Problem, Reload, type SeatProps } from './parts.tsx';
 import { isInForeignFrame, linkTo } from './place.ts';
@@ -204,6 +204,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
     <>
       {waitingFor === 'relay' && !isSeated && <NoRelay />}
       {isSeated ? <Stage seat={seat} isVoting={isVoting} /> : <Entrance seat={seat} />}
+      <Download seat={seat} />
       {(waitingFor !== 'relay' || isSeated) && <Relays seat={seat} />}
       {isSeated ? <About seat={seat} /> : <Slot name="rules" />}
       <ShareWithWatchers seat={seat} sharing={sharing} />

@@ -12,7 +12,8 @@ export const isNavigating = (): boolean => Boolean(navigationApi()?.transition);
 
 /** Such a router takes each write for a new page, after which the browser would scroll to the top and reset the focus. */
 function keepPlace(event: NavigateEvent): void {
-  if (event.canIntercept) event.intercept({ scroll: 'manual', focusReset: 'manual' });
+  if (event.canIntercept && !event.defaultPrevented)
+    event.intercept({ scroll: 'manual', focusReset: 'manual' });
 }
 
 /** Changes only the fragment. The entry keeps the states of both kinds of router. */

@@ -82,19 +82,25 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
   );
 }
 
-export function NameForm({ seat }: SeatProps): ComponentChild {
+export function NameForm({
+  seat,
+  onNamed,
+}: SeatProps & { readonly onNamed?: () => Promise<void> }): ComponentChild {
   const t = seat.texts;
   const [name, setName] = useState('');
   const [error, setError] = useState<Error>();
   const [isWaiting, setWaiting] = useState(false);
   const { seats } = seat.status();
   const wins = seats.length > 0 || seat.isHost ? winsAt(seat) : '';
+  let delay = hasSeenList(seat.status()) ? '' : t.looking;
+  if (seat.state.download === 'pending') delay = t.loading;
   function submit(event: Event): void {
     event.preventDefault();
     setError(undefined);
     setWaiting(true);
     seat
       .setName(name)
+      .then(onNamed)
       .catch(setError)
       .finally(() => setWaiting(false));
   }
@@ -114,7 +120,7 @@ export function NameForm({ seat }: SeatProps): ComponentChild {
       </Submit>
       <Problem error={error ?? seat.status().error} />
       <small role="status" className="aside">
-        {isWaiting && !hasSeenList(seat.status()) ? t.looking : ''}
+        {isWaiting ? delay : ''}
       </small>
       {wins !== '' && <small>{t.nameKeeps(wins)}</small>}
       {!seat.isHost && seats.length === 0 && <small>{t.playedHere}</small>}

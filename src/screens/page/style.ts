@@ -196,6 +196,16 @@ li b {
   font-variant-numeric: tabular-nums;
 }
 
+.unit {
+  margin-bottom: -0.75em;
+  text-align: end;
+}
+
+li b .value {
+  display: block;
+  max-width: 8em;
+}
+
 .value {
   max-width: 60%;
   font-weight: 600;
@@ -254,7 +264,7 @@ button[aria-disabled="true"] {
   cursor: default;
 }
 
-/* The main button of a screen stays in view, however long the list above it is. */
+/* The main button of a screen stays in view, however long the list above it is. A Yes does not, since it would cover what it is for. */
 .frame > button.main {
   position: sticky;
   bottom: 0.5em;
@@ -340,6 +350,10 @@ section.knock {
   gap: 0.5em;
   padding: 0.75em;
   border-color: var(--_accent);
+}
+
+.knock button.quiet {
+  min-height: 2em;
 }
 
 .whole {

@@ -39,24 +39,27 @@ export function Values({ seat }: SeatProps): ComponentChild {
   const valueFor = (name: string): unknown => rows.find((row) => row.name === name)?.carry;
   const absent = rows.filter((row) => row.carry !== undefined && !names.includes(row.name));
   return (
-    <ul id="values" aria-label={t.carryHeading}>
-      {(carry?.hasMembers ? [...names, ...absent.map(({ name }) => name)] : []).map((name) => (
-        <li key={name}>
-          <Avatar name={name} />
-          <div className="who">
-            <bdi translate={false}>{name}</bdi>
-            <small>{names.includes(name) ? '' : t.noteNoSeat}</small>
-          </div>
-          {valueFor(name) === undefined ? <small>{t.noteAnew}</small> : <Value value={valueFor(name)} />}
-        </li>
-      ))}
-      {carry?.table !== undefined && (
-        <li>
-          <div className="who">{t.carryOfTable}</div>
-          <Value value={carry.table} />
-        </li>
-      )}
-    </ul>
+    <>
+      {seat.carryLabel !== undefined && <small className="unit">{seat.carryLabel}</small>}
+      <ul id="values" aria-label={t.carryHeading}>
+        {(carry?.hasMembers ? [...names, ...absent.map(({ name }) => name)] : []).map((name) => (
+          <li key={name}>
+            <Avatar name={name} />
+            <div className="who">
+              <bdi translate={false}>{name}</bdi>
+              <small>{names.includes(name) ? '' : t.noteNoSeat}</small>
+            </div>
+            {valueFor(name) === undefined ? <small>{t.noteAnew}</small> : <Value value={valueFor(name)} />}
+          </li>
+        ))}
+        {carry?.table !== undefined && (
+          <li>
+            <div className="who">{t.carryOfTable}</div>
+            <Value value={carry.table} />
+          </li>
+        )}
+      </ul>
+    </>
   );
 }
 

@@ -115,6 +115,8 @@ export function Watching({ setup, watchers, code }: WatchingProps): ComponentChi
   const [isLive, setLive] = useState<boolean>();
   const [error, setError] = useState<Error>();
   useWakeLock(isLive === true);
+  const isSilent = useHasLasted(isLive === undefined, SILENCE_MS) || isLive === false;
+  const waiting = isSilent ? t.makerIsSilent : t.waitingForMaker;
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined;
     function show(scene: unknown, isNew = true): void {
@@ -134,7 +136,7 @@ export function Watching({ setup, watchers, code }: WatchingProps): ComponentChi
     <>
       {isLive !== undefined && <Slot />}
       <small role="status" className="aside">
-        {isLive ? t.watching : t.waitingForMaker}
+        {isLive ? t.watching : waiting}
       </small>
     </>
   );

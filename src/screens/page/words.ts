@@ -49,6 +49,13 @@ export function resignationsAt(seat: Seat): string {
   return sentences(t, t.gaveUp(names), isNeeded && t.stay);
 }
 
+/** Who has left during the running game; empty if nobody has. Their pages help until its end. */
+export function departuresAt(seat: Seat): string {
+  const { seats, member } = seat.status();
+  const leavers = seats.filter((one) => one.isLeaving && one.member !== member).map((one) => one.member);
+  return isGameOn(seat) && leavers.length > 0 ? seat.texts.left(peopleOf(seat, leavers)) : '';
+}
+
 /** What stands beside a member's name. */
 export function noteOn(seat: Seat, member: string | undefined): string {
   const t = seat.texts;
@@ -78,15 +85,27 @@ export function changeOf(seat: Seat): string {
   const gone = former.filter(({ name }) => seatOf(seats, name) === undefined);
   const moved = come.filter(({ name }) => seatOf(before, name) !== undefined);
   const namesIn = (people: readonly { readonly name: string }[]): string[] => people.map(({ name }) => name);
-  return changeText(seat.texts, namesIn([...gone, ...moved]), namesIn(come));
+  return changeText(seat.texts, namesIn([...gone, ...moved]), namesIn(come), seat.state.leavers);
 }
 
-/** A name in both lists has changed devices. */
-export function changeText(t: Texts, gone: readonly string[], come: readonly string[]): string {
+/** A name in both lists has changed devices, unless it is one of the `leavers`. */
+export function changeText(
+  t: Texts,
+  gone: readonly string[],
+  come: readonly string[],
+  leavers: readonly string[] = [],
+): string {
   const say = (names: readonly string[], text: (people: People) => string): string | false =>
     names.length > 0 && text([...new Set(names.map(isolated))]);
-  const moved = come.filter((name) => gone.includes(name));
-  const left = gone.filter((name) => !moved.includes(name));
-  const fresh = come.filter((name) => !moved.includes(name));
-  return sentences(t, say(left, t.left), say(fresh, t.joined), say(moved, t.changedDevices));
+  const back = come.filter((name) => leavers.includes(name));
+  const moved = come.filter((name) => gone.includes(name) && !back.includes(name));
+  const left = gone.filter((name) => !come.includes(name));
+  const fresh = come.filter((name) => !moved.includes(name) && !back.includes(name));
+  return sentences(
+    t,
+    say(left, t.left),
+    say(fresh, t.joined),
+    say(back, t.back),
+    say(moved, t.changedDevices),
+  );
 }

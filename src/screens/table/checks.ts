@@ -25,6 +25,7 @@ const NO_CHECKS: Checks = {
   isUnconfirmed: false,
   consent: undefined,
   door: { list: undefined, obstacle: undefined },
+  refused: [],
   isLeftBehind: false,
   news: undefined,
 };

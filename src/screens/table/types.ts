@@ -50,6 +50,8 @@ export interface ScreensOptions<View = unknown, Move = unknown, Scene = unknown>
   onChange(board: Board<View, Move>): void;
   /** The screens' texts, such as `de` of `quorumcast/screens/de`; there are `es`, `fr` and `ja` too. Default: English. Players of one table may differ. */
   readonly language?: Language | undefined;
+  /** What to call the values of the carry's `members`, such as `'Chips'`. The standings then show those in place of `scores`, also for whoever has sat out. */
+  readonly carryLabel?: string | undefined;
   /** The fewest players of a game. Default 2. */
   readonly seatsMin?: number | undefined;
   /** Up to 12, which is the default. */

@@ -55,7 +55,9 @@ test('`force` gives that message up', async () => {
 
 test('people who leave one by one all succeed', async () => {
   const { world, devices, lobbies, groups } = await started();
-  await world.wait(Promise.all(groups.map((group) => group.broadcast('hello').then(() => group.random('end')))));
+  await world.wait(
+    Promise.all(groups.map((group) => group.broadcast('hello').then(() => group.random('end')))),
+  );
   for (const lobby of lobbies) await world.wait(lobby.leave());
   expect(devices.map(({ disk }) => disk.names.size)).toEqual([0, 0, 0, 0]);
 });

@@ -112,8 +112,7 @@ test('of six, two leave, one closes the tab and one changes phones, and one come
     await see(tab, '#knocking', 'to the table');
     const digits = await textOf(tab, '#knocking .digits');
     await all((other) => see(other, '.knock .digits', digits));
-    // While the old device counts as connected, a warning pushes the edge of the No off this phone.
-    await look(anna, `knock-${name}`, 'h2, button.main, .knock button:not(small + *)');
+    await look(anna, `knock-${name}`, 'h2, button.main, .knock button');
     for (const voter of [...seated.values()].slice(0, votes)) await tap(voter, `Same digits: ${effect}`);
     await see(tab, 'h2', 'Check before you play');
     await see(tab, '#check .digits', digits);

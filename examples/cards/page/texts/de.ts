@@ -13,7 +13,7 @@ export const texts: Texts = {
   promise: 'Die Seiten mischen gemeinsam und prüfen einander. Kein Server sieht deine Karten.',
   rules: (chipsAtFirst, roundsMax) => [
     'Sammle die meisten Punkte in einer Farbe. Ein Ass zählt 11, ein Bild 10, drei Gleiche zählen 30½.',
-    `Wenn du dran bist, tausche eine Karte oder alle drei mit der Mitte, schiebe oder klopfe. Schieben alle, kommen neue Karten in die Mitte. Nach dem Klopfen sind die anderen noch einmal dran. Ein Spiel hat höchstens ${roundsMax} Runden.`,
+    `Wenn du dran bist, tausche eine Karte oder alle drei mit der Mitte, schiebe oder klopfe. Schieben alle, kommen neue Karten in die Mitte. Ist der Stapel aufgebraucht, endet das Spiel. Nach dem Klopfen sind die anderen noch einmal dran. Ein Spiel hat höchstens ${roundsMax} Runden.`,
     `Alle beginnen mit ${chipsAtFirst} Chips. Jedes Spiel kostet einen, und die besten Karten bekommen den Pott.`,
   ],
   smallPrint: (playersMax) =>
@@ -25,6 +25,8 @@ export const texts: Texts = {
   hand: 'Deine Karten',
   stock: (count) => `${count} Karten im Stapel`,
   showdown: 'Die Karten',
+  stockOut: 'Alle haben geschoben, und der Stapel ist aufgebraucht.',
+  chipsLabel: 'Chips',
   players: 'Die Mitspielenden',
 
   shuffling: 'Es wird gemischt…',

@@ -14,7 +14,7 @@ export const texts = {
   promise: 'The pages shuffle together, and check each other. No server sees your hand.',
   rules: (chipsAtFirst: number, roundsMax: number) => [
     'Collect the most points in one suit. An ace counts 11, a picture 10, and three of a kind 30½.',
-    `On your turn, swap one card or all three with the middle, pass, or knock. If all pass, the middle gets new cards. After a knock the others move once more. A hand has at most ${roundsMax} rounds.`,
+    `On your turn, swap one card or all three with the middle, pass, or knock. If all pass, the middle gets new cards, or the hand ends if the stock has run out. After a knock the others move once more. A hand has at most ${roundsMax} rounds.`,
     `All begin with ${chipsAtFirst} chips. Each hand costs one, and the best cards take the pot.`,
   ],
   smallPrint: (playersMax: number) =>
@@ -27,6 +27,8 @@ export const texts = {
   hand: 'Your hand',
   stock: (count: number) => `${count} cards in the stock`,
   showdown: 'The cards',
+  stockOut: 'All have passed, and the stock has run out.',
+  chipsLabel: 'Chips',
   players: 'The players',
 
   shuffling: 'Shuffling…',

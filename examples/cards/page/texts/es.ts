@@ -13,7 +13,7 @@ export const texts: Texts = {
   promise: 'Las páginas barajan juntas y se vigilan entre sí. Ningún servidor ve tus cartas.',
   rules: (chipsAtFirst, roundsMax) => [
     'Reúne más puntos que nadie en un palo. El as vale 11, una figura 10 y un trío 30½.',
-    `En tu turno, cambia una carta o las tres con el centro, pasa o plántate. Si todos pasan, el centro recibe cartas nuevas. Cuando alguien se planta, los demás juegan una vez más. Una mano tiene como máximo ${roundsMax} rondas.`,
+    `En tu turno, cambia una carta o las tres con el centro, pasa o plántate. Si todos pasan, el centro recibe cartas nuevas, o la mano termina si el mazo se ha agotado. Cuando alguien se planta, los demás juegan una vez más. Una mano tiene como máximo ${roundsMax} rondas.`,
     `Todos empiezan con ${chipsAtFirst} fichas. Cada mano cuesta una, y las mejores cartas se llevan el bote.`,
   ],
   smallPrint: (playersMax) =>
@@ -25,6 +25,8 @@ export const texts: Texts = {
   hand: 'Tus cartas',
   stock: (count) => `${count} cartas en el mazo`,
   showdown: 'Las cartas',
+  stockOut: 'Todos han pasado, y el mazo se ha agotado.',
+  chipsLabel: 'Fichas',
   players: 'Los jugadores',
 
   shuffling: 'Barajando…',

@@ -13,7 +13,7 @@ export const texts: Texts = {
   promise: 'Les pages mélangent ensemble et se contrôlent entre elles. Aucun serveur ne voit vos cartes.',
   rules: (chipsAtFirst, roundsMax) => [
     'Réunissez le plus de points dans une couleur. Un as vaut 11, une figure 10 et un brelan 30½.',
-    `À votre tour, échangez une carte ou les trois avec le centre, passez ou frappez. Si tout le monde passe, le centre reçoit de nouvelles cartes. Quand quelqu’un frappe, les autres jouent encore une fois. Une manche dure au plus ${roundsMax} tours.`,
+    `À votre tour, échangez une carte ou les trois avec le centre, passez ou frappez. Si tout le monde passe, le centre reçoit de nouvelles cartes, ou la manche se termine si la pioche est épuisée. Quand quelqu’un frappe, les autres jouent encore une fois. Une manche dure au plus ${roundsMax} tours.`,
     `Chacun commence avec ${chipsAtFirst} jetons. Chaque manche en coûte un, et les meilleures cartes remportent le pot.`,
   ],
   smallPrint: (playersMax) =>
@@ -25,6 +25,8 @@ export const texts: Texts = {
   hand: 'Vos cartes',
   stock: (count) => `${count} cartes dans la pioche`,
   showdown: 'Les cartes',
+  stockOut: 'Tout le monde a passé, et la pioche est épuisée.',
+  chipsLabel: 'Jetons',
   players: 'Les joueurs',
 
   shuffling: 'Mélange des cartes…',

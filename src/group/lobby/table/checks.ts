@@ -66,6 +66,8 @@ export interface DoorView {
 /** What the screens learn beside the public status. */
 export interface Checks extends Comparisons {
   readonly door: DoorView;
+  /** The knocks that go on although this person has refused them. `seek` takes a refusal back. */
+  readonly refused: readonly { readonly code: string; readonly name: string }[];
   /** Whether the table seems to have gone on with seats that this member cannot check. */
   readonly isLeftBehind: boolean;
   /** What more members than may lie have passed to `tell` about the last game. */

@@ -58,6 +58,7 @@ const STEPS = [
   [moved('knock', { knocker: BEN }), 'You have 30 points · Last moves!'],
   [moved('give up', { gaveUp: [BEN] }), 'Ben gave up.'],
   [{ game: ended }, 'Liar10JQ22Ben'],
+  [{ game: { ...ended, isStockOut: true } }, 'All have passed, and the stock has run out.'],
 ];
 
 test('a translated page shows each step of a hand, and keeps the ranks of cards', async () => {

@@ -72,6 +72,7 @@ test('at an ordinary table, missed moves are passes: they renew the middle, and 
     [3, 4, 5],
   ]);
   expect(views.anna.map(({ middle }) => middle[0])).toEqual([12, 12, 12, 12, 15, 15, 15, 15, 15]);
+  expect(views.anna.at(-1).isStockOut).toBe(true);
 });
 
 test('an ordinary table finishes the hand without a player who has gone', async () => {
