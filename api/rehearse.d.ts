@@ -135,6 +135,9 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
         readonly seq: number;
     }>;
     privateMessages(options?: DeliveriesOptions): AsyncIterableIterator<PrivateMessage> & AsyncDisposable;
+    secret(label: string, options?: {
+        readonly signal?: Signal;
+    }): Promise<string>;
     gather(topic: string, value: Uint8Array | string, options?: {
         readonly signal?: Signal;
     }): Promise<Gathered>;

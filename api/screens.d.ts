@@ -208,6 +208,9 @@ interface Group extends AsyncDisposable, Pick<AgreeingNode, 'agree'> {
         readonly seq: number;
     }>;
     privateMessages(options?: DeliveriesOptions): AsyncIterableIterator<PrivateMessage> & AsyncDisposable;
+    secret(label: string, options?: {
+        readonly signal?: Signal;
+    }): Promise<string>;
     gather(topic: string, value: Uint8Array | string, options?: {
         readonly signal?: Signal;
     }): Promise<Gathered>;
@@ -569,6 +572,7 @@ interface ScreensOptions<View = unknown, Move = unknown, Scene = unknown> {
     readonly play: Play<View, Move>;
     onChange(board: Board<View, Move>): void;
     readonly language?: Language | undefined;
+    readonly carryLabel?: string | undefined;
     readonly seatsMin?: number | undefined;
     readonly seatsMax?: number | undefined;
     readonly relay?: string | undefined;

@@ -432,7 +432,7 @@ describe('the quota', () => {
     const options = { sealed: true, timeoutMs: 500 };
     expect(await world.wait(asking(spent, 'a', options).result)).toMatchObject({
       code: 'ERR_PAYLOAD_TOO_LARGE',
-      message: expect.stringContaining('open calls of ask need'),
+      message: expect.stringContaining('open calls of ask or random need'),
     });
     const result = await common(world, askAll(others, 'a', options));
     await world.pass(500);

@@ -77,10 +77,15 @@ test('the dice of a key are those of version 1, and the draw decides them', asyn
   expect(await diceOf(new Uint8Array(32))).not.toEqual(await diceOf(DRAW));
 });
 
-test('nothing public decides the dice: the same run gives others', async () => {
-  const rules = async (group) => (await rollHidden(group, 'round 1', new Map([['anna', 40]]))).open();
-  const run = async () => (await rehearse(rules, { ...DUEL, random: () => DRAW })).result.get('anna');
-  expect(await run()).not.toEqual(await run());
+test('nothing public decides the dice: the same run with another secret gives others', async () => {
+  async function run(key: string) {
+    async function rules(group) {
+      const own = { ...group, secret: async () => key };
+      return (await rollHidden(own, 'round 1', new Map([['anna', 40]]))).open();
+    }
+    return (await rehearse(rules, { ...DUEL, random: () => DRAW })).result.get('anna');
+  }
+  expect(await run(KEY)).not.toEqual(await run('02'.repeat(32)));
 });
 
 test.each([

@@ -126,21 +126,23 @@ describe('the end of a quota', () => {
 
   test('is announced once, while a draw and a vote still fit', async () => {
     const world = new GroupWorld(4, 11);
-    const all = await world.startAll({ ...SMALL, disk: 'memory' });
+    // A draw reserves room for its worst case, which a quarter of this holds.
+    const quotaBytes = 2 * SMALL_BYTES;
+    const all = await world.startAll({ shrink: (plan) => ({ ...plan, quotaBytes }), disk: 'memory' });
     const warnings = all.map(({ group }) => troubleOf(group));
-    expect(quotaOf(all[0])).toEqual({ totalBytes: SMALL_BYTES, leftBytes: SMALL_BYTES, exhausted: [] });
-    for (let count = 0; count < 15; count += 1) await send(world, all[0]);
+    expect(quotaOf(all[0])).toEqual({ totalBytes: quotaBytes, leftBytes: quotaBytes, exhausted: [] });
+    for (let count = 0; count < 30; count += 1) await send(world, all[0]);
     expect(warnings[0]).toEqual([]);
     expect(quotaOf(all[1]).exhausted).toEqual([]);
     await send(world, all[0]);
     expect(warnings[0]).toMatchObject([
-      { code: 'quota-near', message: 'this member has used 79 % of its quota' },
+      { code: 'quota-near', message: 'this member has used 76 % of its quota' },
     ]);
     expect(all[0].group.status().reasons).toEqual([warnings[0][0].message]);
-    expect(quotaOf(all[1]).exhausted).toEqual(['p00']);
 
     await world.wait(Promise.all(all.map(({ group }) => group.random('roll'))));
     await send(world, all[0], 'vote');
+    expect(quotaOf(all[1]).exhausted).toEqual(['p00']);
     expect(warnings.map(({ length }) => length)).toEqual([1, 0, 0, 0]);
   });
 
@@ -234,7 +236,10 @@ describe('a correct member that has used up its quota', () => {
 
   test('during a draw does not keep trying to reveal its points', async () => {
     const world = new GroupWorld(4, 7);
-    const shrink = (plan) => ({ ...plan, quotaBytes: 5 * roundBytes(4) - 100 });
+    const shrink = (plan) => ({
+      ...plan,
+      quotaBytes: plan.self === 0 ? 5 * roundBytes(4) - 100 : SMALL_BYTES,
+    });
     const all = await world.startAll({ shrink, disk: 'memory' });
     const [spent] = all;
     await send(world, spent);
@@ -247,6 +252,7 @@ describe('a correct member that has used up its quota', () => {
       if (attempts === 100) spent.kill();
       // The third message reveals. It is told to retry while this one is under way, and is then refused for good.
       if (attempts === 3) node.driver.submit(Uint8Array.of(1));
+      // It keeps no reserve, so that the draw can begin.
       checkNew(messages);
     };
     const own = spent.group.random('roll');

@@ -66,10 +66,12 @@ export function Watching({ scene, isLive }: { scene: Scene; isLive: boolean }): 
         <ul id="showdown" aria-label={texts.players}>
           {[...scene.rows.entries()].map(([at, { name, wins, cards, score }]) => (
             <li key={at}>
-              <bdi translate="no">{name}</bdi>
+              <span className="who">
+                <bdi translate="no">{name}</bdi>
+                <small>{texts.wins(wins)}</small>
+              </span>
               {cardsOf(cards)}
               <b>{score === undefined ? '' : scoreText(score)}</b>
-              <small>{texts.wins(wins)}</small>
             </li>
           ))}
         </ul>

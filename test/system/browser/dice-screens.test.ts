@@ -195,7 +195,7 @@ test('a screen shows the scene of a liar as text, and names a damaged link', SLO
   expect(await cut.textContent('[role=alert]')).toContain('damaged');
 });
 
-test('among twelve, each screen shows its main button without scrolling', SLOW, async () => {
+test('among twelve, each screen but the check shows its main button without scrolling', SLOW, async () => {
   const { url, relay } = await startSite();
   const page = await open(url, { ...PHONE, colorScheme: 'dark' });
   await page.waitForSelector('button.main');
@@ -215,7 +215,12 @@ test('among twelve, each screen shows its main button without scrolling', SLOW, 
   await look(page, 'lobby-of-12');
   await press(page, 'Start', 1);
   await page.waitForSelector('#check .digits');
-  await look(page, 'check-of-12');
+  await look(page, 'check-of-12', 'h2, .digits');
+  // The Yes covers nothing of what it is for.
+  const [list, yes] = await Promise.all(
+    ['#check', 'button.main'].map((one) => page.locator(one).boundingBox()),
+  );
+  expect(yes.y).toBeGreaterThan(list.y + list.height);
   await press(page, 'Yes to both: play');
   await page.getByText('Waiting for 11 players to check the code').waitFor();
   await look(page, 'break-of-12');

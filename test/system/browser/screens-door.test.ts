@@ -33,9 +33,13 @@ test('four refuse one latecomer, welcome another, and go on without a lost page'
   await play(pages);
 
   const fred = await knock(link, 'Fred');
-  for (const page of pages) await tap(page, 'No: refuse');
+  for (const [at, page] of pages.entries()) {
+    // After two refusals no vote can let him in, so his card is folded.
+    if (at >= 2) await page.getByText('People whom others seem to have refused').click();
+    await tap(page, 'No: refuse');
+  }
   await see(fred, 'The players seem to have said no');
-  expect(await anna.locator('.knock').count()).toBe(0);
+  await anna.locator('.knock').waitFor({ state: 'detached' });
 
   const eva = await knock(link, 'Eva');
   await tap(anna, 'No: refuse');

@@ -55,7 +55,7 @@ test('--phones serves the page with HTTPS until Ctrl-C', { skip: !canMakeNetwork
   const { url, stop } = await serve(ROOT, command, { TMPDIR });
   expect(url).toBe('https://192.168.77.1:8443/');
   const get = `https.get('${url}', { rejectUnauthorized: false }, (page) => page.pipe(process.stdout))`;
-  expect(phone.run('node', '-e', get)).toContain('<title>Thirty-One</title>');
+  expect(phone.run('node', '-e', get)).toContain('<title>31</title>');
   expect(await stop('SIGINT')).toBe(0);
 });
 
