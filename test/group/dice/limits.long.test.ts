@@ -88,6 +88,8 @@ test("at the others' last bytes of quota, a plain draw does not rest on points t
   const { world, members } = await seated(4, QUOTA);
   const filling = new Uint8Array(QUOTA.quotaBytes - 10_000);
   for (const id of [1, 2]) await world.wait(members[id].group.broadcast(filling, { waitFor: 'ordered' }));
+  // As in 0.14.0, these two reserve nothing, and so deal without the room to reveal.
+  for (const id of [1, 2]) members[id].parts.policy.reservedBytes = () => [];
   await world.pass(1_000);
   const { publisher } = members[3].parts.node.current;
   const broadcast = publisher.broadcast.bind(publisher);
