@@ -7,8 +7,9 @@ import { bytesEqualAt, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { codeOf } from '../../base/realm.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { SEED_LABEL } from '../ask/inner.ts';
 
+/** The label of the secret that is the seed of `withSecrets`. */
+export const SEED_LABEL = 'secrets/1 seed ';
 export const SECRET_BYTES = 32;
 const PREFIX = '\0secret/1 ';
 const HIDDEN = [PREFIX, SEED_LABEL].map(encodeUtf8);

@@ -18,12 +18,7 @@ test('a generation needs no receipts, so it runs with the messages of version 1'
     await generate(noted, { threshold: 2, async save() {} });
     return labels;
   });
-  expect(topics).toEqual([
-    '["seed",1,""]',
-    '["round",1,"commit"]',
-    '["round",1,"deal"]ben',
-    '["round",1,"confirm"]',
-  ]);
+  expect(topics).toEqual(['["round",1,"commit"]', '["round",1,"deal"]ben', '["round",1,"confirm"]']);
 });
 
 test('nobody gets the key while one holder is still saving its share', async () => {
