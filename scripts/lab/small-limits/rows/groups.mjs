@@ -157,7 +157,10 @@ export const REASONS = {
   'it only delays a warning': [['group/books/', 'TOPICS_MAX']],
   'the person is asked again, and nothing is accepted unasked': [['group/lobby/table/', 'DECLINED_MAX']],
   'a forgotten key can be listed again, but has no votes': [['group/lobby/table/', 'DEPARTED_MAX']],
-  'a forgotten refusal shows its knock again, and casts no vote': [['group/lobby/table/', 'REMEMBERED_MAX']],
+  'a forgotten refusal shows its knock again, and casts no vote': [
+    ['group/lobby/table/', 'REMEMBERED_MAX'],
+    ['group/lobby/table/', 'REFUSED_MAX'],
+  ],
   'without digits people compare the long code, and the attempts under the current list are all kept': [
     ['group/lobby/table/short-codes/attempts.js', 'KEPT_MAX'],
     ['group/lobby/table/short-codes/own-knock.js', 'LISTS_MAX'],
