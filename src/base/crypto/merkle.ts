@@ -28,12 +28,20 @@ export interface MerkleTree {
  * proof is valid for one position in trees of one size. [Merkle, A Certified Digital Signature, CRYPTO 1989]
  */
 export function merkleTree(sha256: Sha256, leaves: readonly Uint8Array[]): MerkleTree {
-  const count = leaves.length;
+  return treeOver(
+    sha256,
+    leaves.map((leaf, index) => leafHash(sha256, leaf, index, leaves.length)),
+  );
+}
+
+/** As `merkleTree`, from the `leafHash` of each leaf. */
+export function treeOver(sha256: Sha256, leafHashes: readonly Digest[]): MerkleTree {
+  const count = leafHashes.length;
   assert(
     count >= 1 && count <= LEAVES_MAX,
     `a Merkle tree must have 1 to ${LEAVES_MAX} leaves, not ${count}`,
   );
-  const levels = [leaves.map((leaf, index) => leafHash(sha256, leaf, index, count))];
+  const levels = [leafHashes];
   for (let level = levels[0] ?? []; level.length > 1; level = levels.at(-1) ?? []) {
     const above: Digest[] = [];
     for (let at = 0; at < level.length; at += 2)
@@ -63,10 +71,21 @@ export function provenRoot(
   count: number,
   proof: Uint8Array,
 ): Digest | undefined {
+  return rootAbove(sha256, leafHash(sha256, leaf, index, count), index, count, proof);
+}
+
+/** As `provenRoot`, from the `leafHash` of the leaf. */
+export function rootAbove(
+  sha256: Sha256,
+  leaf: Digest,
+  index: number,
+  count: number,
+  proof: Uint8Array,
+): Digest | undefined {
   const hashes = proofHashes(count);
   if (index < 0 || index >= count || count > LEAVES_MAX || proof.length !== hashes * DIGEST_BYTES)
     return undefined;
-  let hash = leafHash(sha256, leaf, index, count);
+  let hash = leaf;
   for (let height = 0, width = count; height < hashes; height += 1, width = (width + 1) >> 1) {
     const place = index >> height;
     const beside = proof.subarray(height * DIGEST_BYTES, (height + 1) * DIGEST_BYTES);
@@ -77,7 +96,7 @@ export function provenRoot(
   return hash;
 }
 
-function leafHash(sha256: Sha256, leaf: Uint8Array, index: number, count: number): Digest {
+export function leafHash(sha256: Sha256, leaf: Uint8Array, index: number, count: number): Digest {
   return sha256(Uint8Array.of(LEAF, index >> 8, index, count >> 8, count), leaf) as Digest;
 }
 

@@ -6,7 +6,7 @@ import type { CodedMessage, ShardMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest, PayloadHasher, Sha256 } from '../../base/crypto/digest.ts';
 import type { ErasureCode } from '../../base/crypto/erasure/code.ts';
-import { merkleTree, proofHashes, provenRoot } from '../../base/crypto/merkle.ts';
+import { leafHash, merkleTree, proofHashes, rootAbove, treeOver } from '../../base/crypto/merkle.ts';
 
 /** How the payloads of one instance are coded, and how their digests are computed. */
 export interface CodingOptions {
@@ -30,9 +30,11 @@ export interface CodeWord {
 /** The payload of a code word; undefined if the shards do not decode, whichever of them are used. */
 export type Decoding = { readonly payload: Uint8Array | undefined };
 
-/** Encodes payloads into code words, and decodes shards. Stateless. */
+/** Encodes payloads into code words, and decodes shards. */
 export class Coding {
   readonly #options: CodingOptions;
+  /** By member, its last shard that `holds` has accepted: the code word, and the hash that `decode` would compute again. */
+  #proven: Map<number, { readonly digest: Digest; readonly leaf: Digest }> | undefined;
 
   constructor(options: CodingOptions) {
     this.#options = options;
@@ -72,8 +74,13 @@ export class Coding {
   holds({ digest, length, proof, shard }: ShardMessage, member: number): boolean {
     const { code, sha256, digestOf } = this.#options;
     if (length < 1 || shard.length !== code.shardBytes(length)) return false;
-    const root = provenRoot(sha256, shard, member, code.n, proof);
-    return root !== undefined && bytesEqual(digestOf(length, root), digest);
+    const leaf = leafHash(sha256, shard, member, code.n);
+    const root = rootAbove(sha256, leaf, member, code.n, proof);
+    const proven = root && digestOf(length, root);
+    if (proven === undefined || !bytesEqual(proven, digest)) return false;
+    this.#proven ??= new Map();
+    this.#proven.set(member, { digest: proven, leaf });
+    return true;
   }
 
   /**
@@ -83,15 +90,25 @@ export class Coding {
    * was faulty.
    */
   decode(shards: ReadonlyMap<number, ShardMessage>): Decoding {
-    const { code } = this.#options;
-    const chosen = [...shards].slice(0, code.k);
-    const [, first] = chosen[0] ?? [];
+    const { code, sha256, digestOf } = this.#options;
+    const chosen = new Map([...shards].slice(0, code.k));
+    const [first] = chosen.values();
     if (first === undefined) return { payload: undefined };
-    const payload = code.decode(
-      chosen.map(([index, { shard }]) => ({ index, bytes: shard })),
-      first.length,
+    const { digest, length } = first;
+    const padded = code.decode(
+      Array.from(chosen, ([index, { shard }]) => ({ index, bytes: shard })),
+      code.k * code.shardBytes(length),
     );
-    return { payload: bytesEqual(this.encode(payload).digest, first.digest) ? payload : undefined };
+    if (padded.subarray(length).some((byte) => byte !== 0)) return { payload: undefined };
+    // Encoding gives the chosen shards back, so their hashes are known.
+    const leaves = code.encode(padded).map((shard, member) => {
+      const proven = chosen.has(member) ? this.#proven?.get(member) : undefined;
+      return proven && bytesEqual(proven.digest, digest)
+        ? proven.leaf
+        : leafHash(sha256, shard, member, code.n);
+    });
+    const isWord = bytesEqual(digestOf(length, treeOver(sha256, leaves).root), digest);
+    return { payload: isWord ? padded.subarray(0, length) : undefined };
   }
 }
 

@@ -36,16 +36,16 @@ export const CODED_MUTANTS: readonly Mutant[] = [
   {
     name: 'no-re-encode',
     file: CODE_WORD,
-    find: 'bytesEqual(this.encode(payload).digest, first.digest) ? payload : undefined',
-    replace: 'payload',
+    find: 'isWord ? padded.subarray(0, length) : undefined',
+    replace: 'padded.subarray(0, length)',
     wrong: 'what some shards give is delivered, though other shards give something else',
   },
   {
     name: 'shard-number-unbound',
     file: CODE_WORD,
-    find: 'const root = provenRoot(sha256, shard, member, code.n, proof);',
+    find: 'const root = rootAbove(sha256, leaf, member, code.n, proof);',
     replace:
-      'const roots = Array.from({ length: code.n }, (_, any) => provenRoot(sha256, shard, any, code.n, proof));\n' +
+      'const roots = Array.from({ length: code.n }, (_, any) => rootAbove(sha256, leafHash(sha256, shard, any, code.n), any, code.n, proof));\n' +
       'const root = roots.find((each) => each !== undefined && bytesEqual(digestOf(length, each), digest));',
     wrong: 'a shard is taken under another number than the one it is proven for',
   },

@@ -248,10 +248,17 @@ describe('the shard of another member', () => {
 
   test('counts toward READY like an ECHO, and the READY precedes a refusal of the payload', () => {
     const member = seven.member(1);
-    seven.shards(member, 1, 'X', [2, 3, 4]);
+    seven.shards(member, 1, 'X', [2, 3]);
+    seven.handle(member, 4, { kind: 'echo', digest: seven.words.X.digest });
     expect(seven.handle(member, 5, seven.words.X.shardOf(6))).toEqual([
       'all: ready X',
       'fault p5 wrong-shard',
     ]);
+  });
+
+  test('is not checked once enough are here to decode', () => {
+    const member = seven.member(1);
+    seven.shards(member, 1, 'X', [2, 3, 4]);
+    expect(seven.handle(member, 5, seven.words.X.shardOf(6))).toEqual(['all: ready X']);
   });
 });
