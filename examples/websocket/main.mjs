@@ -9,6 +9,8 @@ import { Links } from './links.js';
 import { site } from './site.mjs';
 
 const committee = new Committee(4, 1);
+/** Each start of this program has links of its own, so the name can stay. */
+const name = 'websocket example';
 const hashOf = (secret) => createHash('sha256').update(secret).digest('hex');
 
 /** By default `ws` accepts messages of 100 MiB, and queues a pong for each ping of a peer that never reads. */
@@ -42,7 +44,7 @@ function startCorrect(self, links) {
     console.log(`p${self} delivers p${sender}#${seq}: ${JSON.stringify(new TextDecoder().decode(payload))}`);
   const onGap = ({ sender, fromSeq, nextSeq }) =>
     console.log(`p${self} misses p${sender}#${fromSeq} to #${nextSeq - 1}`);
-  links.onPacket = createBroadcaster({ committee, self, send: links.send, onDeliver, onGap }).receive;
+  links.onPacket = createBroadcaster({ name, committee, self, send: links.send, onDeliver, onGap }).receive;
 }
 
 /**
@@ -52,7 +54,7 @@ function startCorrect(self, links) {
 function startLiar(self, links) {
   const start = (audience, onDeliver) => {
     const send = (to, bytes) => audience.includes(to) && links.send(to, bytes);
-    return createBroadcaster({ committee, self, send, onDeliver, onGap() {}, onFault() {} });
+    return createBroadcaster({ name, committee, self, send, onDeliver, onGap() {}, onFault() {} });
   };
   const no = start([0], () => {});
   const yes = start([1, 2], ({ sender, seq }) => {

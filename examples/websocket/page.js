@@ -12,6 +12,7 @@ function show(list, text) {
 const links = new Links();
 const accusations = new Set();
 const member = createBroadcaster({
+  name: 'websocket example',
   committee: new Committee(4, 1),
   self: 0,
   send: links.send,

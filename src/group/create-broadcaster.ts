@@ -1,7 +1,7 @@
 import { HASHING } from '#runtime-crypto';
+import type { LinkError } from '../protocol/broadcaster/link-errors.ts';
 import { MemberDriver, TICK_MS } from '../protocol/broadcaster/member-driver.ts';
 import type { Broadcaster, BroadcasterOptions } from '../protocol/broadcaster/options.ts';
-import { RETENTION } from '../protocol/broadcaster/settings.ts';
 
 /** The timer is late after this many ticks. A hidden tab runs it as rarely as once a minute, but still gets packets at once. */
 const LATE_TICKS = 5;
@@ -12,7 +12,7 @@ const OWED_TICKS_MAX = 20;
  * Runs one member of Bracha's reliable broadcast over a transport of your own, in Node or in a browser.
  *
  * While at most f members are faulty, all correct members deliver every message of a correct sender. Of a faulty sender they all
- * deliver the same messages. The exception is a member that lags by more than the others retain: its `onGap` reports what it
+ * deliver the same messages. The exception is a member that lags by more than `keepBytes`: its `onGap` reports what it
  * misses. The links must be authenticated, but may lose, duplicate and reorder packets.
  *
  * All state is in memory, so a member that restarts counts as faulty, and stops once its peers show that it has forgotten something:
@@ -21,6 +21,7 @@ const OWED_TICKS_MAX = 20;
  * @example
  * ```ts
  * const member = createBroadcaster({
+ *   name: 'ceremony 7',
  *   committee: new Committee(4, 1),
  *   self: 0,
  *   send: (to, bytes) => transport.send(to, bytes),
@@ -34,7 +35,8 @@ const OWED_TICKS_MAX = 20;
  * @throws UsageError or RangeError for an invalid option
  */
 export function createBroadcaster(options: BroadcasterOptions): Broadcaster {
-  const driver = new MemberDriver(options, RETENTION, HASHING);
+  const { onLinkError = warn } = options;
+  const driver = new MemberDriver({ ...options, onLinkError }, HASHING);
   // Not every runtime has a monotonic clock. A jump of the wall clock costs only some extra ticks.
   const clock = globalThis.performance ?? Date;
   let tickedMs = clock.now();
@@ -58,4 +60,8 @@ export function createBroadcaster(options: BroadcasterOptions): Broadcaster {
       driver.close();
     },
   };
+}
+
+function warn({ message, cause }: LinkError): void {
+  console.warn(`quorumcast: ${message}`, ...(cause === undefined ? [] : [cause]));
 }

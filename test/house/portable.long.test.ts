@@ -44,6 +44,7 @@ test('createBroadcaster needs only the language, codecs and a timer, and has und
   }).outputFiles;
   const delivered = [];
   const program = `const members = [0, 1, 2, 3].map((self) => protocols.createBroadcaster({
+      name: 'hello',
       committee: new protocols.Committee(4, 1),
       self,
       send: (to, bytes) => members[to].receive(self, bytes),

@@ -53,7 +53,7 @@ const selected = (line: string) =>
   );
 
 test.each([
-  ['0.5.0', ['0.5.0 data solo | cli resend | testing broadcaster proofs']],
+  ['0.5.0', ['0.5.0 data solo | cli resend | testing proofs']],
   ['0.5.0 cli solo data', ['0.5.0 data solo | cli']],
   ['0.5.0:solo 0.1.0:data 0.5.0:cli 0.5.0:solo', ['0.1.0 data', '0.5.0 solo | cli']],
   ['0.1.0 cli 0.2.0:traced 0.2.0', ['0.1.0 cli', '0.2.0 data | traced']],

@@ -53,7 +53,7 @@ export const RELEASES = [
     lanes: [
       ['data', 'solo'],
       ['cli', 'resend'],
-      ['testing', 'broadcaster', 'proofs'],
+      ['testing', 'proofs'],
     ],
     stored: ['solo'],
   },

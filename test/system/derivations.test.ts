@@ -13,7 +13,6 @@ import { pseudonymOfName } from '../../src/machine/users/named-user.ts';
 import { logKey, memberKey } from '../../src/proof/checkpoint.ts';
 import { formatKey } from '../../src/proof/note.ts';
 import { Topic } from '../../src/proof/trie/topic.ts';
-import { settingsOf } from '../../src/protocol/broadcaster/settings.ts';
 import { dealCoins, dealDigest } from '../../src/protocol/coin/dealt.ts';
 import { createTopicMachine } from '../../src/protocol/member/agreements/forms.ts';
 import { alone } from '../kit/executor.ts';
@@ -95,14 +94,6 @@ describe('0.4.0', () => {
   test('the key of a named client', () => {
     expect(keyNamed('zoë').publicKey).toBe(
       'fc56da00237d9a3d6851118c8920c7f0107171aa29275d97645f3561eadf7f0b',
-    );
-  });
-});
-
-describe('0.5.0', () => {
-  test("the digest of a broadcaster's settings", () => {
-    expect(toHex(settingsOf({ committee, self: 0, send() {}, onDeliver() {}, onGap() {} }).digest)).toBe(
-      '08b4bcf9c2d8efc1919804f90398550576f0c336c625f341269798f5d77f0ddd',
     );
   });
 });

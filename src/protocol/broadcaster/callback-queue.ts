@@ -2,17 +2,11 @@
 const ERRORS_MAX = 64;
 const KEPT_PLACES = 1_024;
 
-/** An exception, and whether a transport has thrown it, or else the program that gets the deliveries. */
-interface Failure {
-  readonly error: unknown;
-  readonly isOfTransport: boolean;
-}
-
 /**
  * What any queue has last rethrown. Where broadcasters are connected by direct calls, the exception of one member's `onDeliver`
- * comes out of another member's `send`.
+ * comes out of another member's `send`, and is no failure of the transport.
  */
-let rethrown: Failure | undefined;
+let rethrown: { readonly error: unknown } | undefined;
 
 /** A call of `send`. Most callbacks are, and a closure for each would cost more than the packet. */
 interface Sending {
@@ -22,19 +16,22 @@ interface Sending {
 
 /** Runs the user's callbacks one at a time and in order. An exception holds up no other callback, and waits for `rethrow`. */
 export class CallbackQueue {
-  readonly #send: (to: number, packet: Uint8Array<ArrayBuffer>) => void;
-  readonly #isLoss: () => boolean;
+  readonly #send: (to: number, packet: Uint8Array<ArrayBuffer>) => unknown;
+  readonly #onLoss: (to: number, error: unknown) => void;
   /** The places from `#next` up to before `#end` wait. The array keeps its length, and so its memory. */
   readonly #callbacks: (Sending | (() => void) | undefined)[] = [];
   #next = 0;
   #end = 0;
-  readonly #errors: Failure[] = [];
+  readonly #errors: unknown[] = [];
   #isRunning = false;
 
-  /** An exception of the transport is dropped if it `isLoss` then. */
-  constructor(send: (to: number, packet: Uint8Array<ArrayBuffer>) => void, isLoss: () => boolean) {
+  /** `onLoss` gets what `send` throws, or what its promise is rejected with. */
+  constructor(
+    send: (to: number, packet: Uint8Array<ArrayBuffer>) => unknown,
+    onLoss: (to: number, error: unknown) => void,
+  ) {
     this.#send = send;
-    this.#isLoss = isLoss;
+    this.#onLoss = onLoss;
   }
 
   add(callback: Sending | (() => void)): void {
@@ -78,30 +75,31 @@ export class CallbackQueue {
     try {
       callback();
     } catch (error) {
-      this.#keep({ error, isOfTransport: false });
+      this.#keep(error);
     }
   }
 
   #transmit({ to, packet }: Sending): void {
     try {
-      this.#send(to, packet);
+      const sent = this.#send(to, packet) as
+        | { catch?: (onError: (error: unknown) => void) => void }
+        | undefined;
+      sent?.catch?.((error) => this.#onLoss(to, error));
     } catch (error) {
-      const failure =
-        rethrown && Object.is(rethrown.error, error) ? rethrown : { error, isOfTransport: true };
+      if (rethrown !== undefined && Object.is(rethrown.error, error)) this.#keep(error);
+      else this.#onLoss(to, error);
       rethrown = undefined;
-      if (!(failure.isOfTransport && this.#isLoss())) this.#keep(failure);
     }
   }
 
   /** Throws the oldest exception that waits, unless called inside a callback. */
   rethrow(): void {
-    const failure = this.#isRunning ? undefined : this.#errors.shift();
-    if (failure === undefined) return;
-    rethrown = failure;
-    throw failure.error;
+    if (this.#isRunning || this.#errors.length === 0) return;
+    rethrown = { error: this.#errors.shift() };
+    throw rethrown.error;
   }
 
-  #keep(failure: Failure): void {
-    if (this.#errors.length < ERRORS_MAX) this.#errors.push(failure);
+  #keep(error: unknown): void {
+    if (this.#errors.length < ERRORS_MAX) this.#errors.push(error);
   }
 }

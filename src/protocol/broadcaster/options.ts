@@ -3,15 +3,21 @@
 import type { Committee } from '../../base/committee/committee.ts';
 import type { FaultCode } from '../protocol.ts';
 
-/** Options of `createBroadcaster`. All members must have the same `committee` and `payloadBytes`. */
+/** Options of `createBroadcaster`. All members must have the same `name`, `committee`, `payloadBytes` and `keepBytes`. */
 export interface BroadcasterOptions {
+  /**
+   * Names this run. Packets with another name are dropped, so runs may share links. Take a new name whenever the members start anew,
+   * since numbers begin at 1 again.
+   */
+  readonly name: string;
   /** The number of members and the number of faulty ones to tolerate, such as `new Committee(4, 1)`. */
   readonly committee: Committee;
   /** This member's number, from 0 to n-1. */
   readonly self: number;
   /**
    * Sends one packet to another member. The transport may lose, duplicate, delay and reorder packets, but must not split or join
-   * them. If the link is down or congested, drop the packet: the broadcaster repeats what the peer still needs.
+   * them. If the link is down or congested, drop the packet: the broadcaster repeats what the peer still needs. If it throws, or
+   * returns a promise that is rejected, the packet counts as lost too.
    */
   readonly send: (to: number, bytes: Uint8Array & { readonly buffer: ArrayBuffer }) => void;
   /** Receives the messages of all members, including this one. The messages of each sender arrive in the order of `seq`. */
@@ -28,7 +34,21 @@ export interface BroadcasterOptions {
    */
   readonly onFault?: (fault: { readonly accused: number; readonly code: FaultCode }) => void;
   /**
-   * This member has fallen behind by more than the others retain. It will never deliver the messages of `sender` from `fromSeq`
+   * Reports a link that does not work, although nobody need have lied. Each code comes once for each peer, and the member goes on.
+   * Default: `console.warn`.
+   *
+   * - `send-failed`: `send` has thrown `cause`.
+   * - `other-name`: for two seconds, the peer has sent only packets with another `name`.
+   * - `other-version`: the peer runs a release with other packets.
+   */
+  readonly onLinkError?: (error: {
+    readonly peer: number;
+    readonly code: 'send-failed' | 'other-name' | 'other-version';
+    readonly message: string;
+    readonly cause?: unknown;
+  }) => void;
+  /**
+   * This member has fallen behind by more than `keepBytes`. It will never deliver the messages of `sender` from `fromSeq`
    * up to before `nextSeq`, and continues with `nextSeq`. A faulty sender can cause a gap in its own messages, so do not throw here.
    */
   readonly onGap: (gap: {
@@ -38,6 +58,11 @@ export interface BroadcasterOptions {
   }) => void;
   /** The length of the longest message, from 1 byte to 1 MiB. Default: 64 KiB. */
   readonly payloadBytes?: number;
+  /**
+   * How many bytes of each sender's messages a member keeps for a peer that lags. A message counts 4 bytes more than its length, or 36
+   * where shards exist. At least 4 KiB and 8 times `payloadBytes`. Default: 16 MiB, or 64 times `payloadBytes` if that is more.
+   */
+  readonly keepBytes?: number;
 }
 
 /** One member of a reliable broadcast over a transport of your own. */
@@ -50,8 +75,8 @@ export interface Broadcaster {
    */
   broadcast(payload: Uint8Array | string): number;
   /**
-   * Handles a packet. `from` must come from the authentication of the link, never from the packet. Anything but a valid packet is
-   * reported as the fault `malformed-message` of that member.
+   * Handles a packet. `from` must come from the authentication of the link, never from the packet. A packet of another name or version is dropped.
+   * Anything else that is no valid packet is reported as the fault `malformed-message` of that member.
    * @throws RangeError if `from` is not the number of a member
    * @throws UsageError if `bytes` is not binary for f+1 peers, and no valid packet has ever arrived
    * @throws QuorumcastError ERR_STATE_LOST, once and only without `onFault`, if f+1 peers show that this member has restarted

@@ -1,219 +1,144 @@
 /**
- * The packets of a broadcaster: `docs/reference/formats/wire.md#packets-of-a-broadcaster`.
+ * The packets of a broadcaster: `docs/reference/formats/broadcaster.md`.
  *
- * A link begins with version 1, in which a member offers version 2. With one vote, a packet of version 2 has 64 bytes, up to which
- * V8 allocates an array much faster. Both checksums also cover the settings that members must share, so a member with other settings
- * is refused instead of misunderstood.
+ * With one vote, a packet has less than 64 bytes, up to which V8 allocates an array much faster. The ticks follow the messages, so
+ * that all but the last bytes of a packet, and their checksum, serve for all peers.
  */
 
-import { bytesEqualAt, copyBytes } from '../../base/bytes.ts';
+import { bytesEqualAt, concatBytes, copyBytes } from '../../base/bytes.ts';
 import { ByteReader, readU32 } from '../../base/codec/byte-reader.ts';
 import { ByteWriter } from '../../base/codec/byte-writer.ts';
-import { FRAME_HEADER_BYTES } from '../../base/codec/frame.ts';
-import { FrameCursor, type MessageBounds } from '../../base/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../base/codec/message.ts';
-import { encodedBytes, FramePacker, frameBytesMax } from '../../base/codec/message-codec.ts';
-import { copyDigest, DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
-import { type Hashing, PORTABLE_HASHING } from './hashing.ts';
+import { type Message, messageBytes, readMessage, writeMessage } from './messages.ts';
+import { PAYLOAD_BYTES_MAX, type Settings } from './settings.ts';
 
+const VERSION = 3;
+const TAG_BYTES = 4;
+const HEAD_BYTES = 1 + 2 * TAG_BYTES;
+const TICK_BYTES = 5;
 const CHECKSUM_BYTES = 4;
-/** Version 1 has the version and two ticks before the body. */
-const FIRST_HEAD_BYTES = 1 + 8 + 8;
-/** Version 2 has the flags and two ticks behind the body, so that the checksum of the body serves for all peers. */
-const TAIL_BYTES = 1 + 4 + 4 + CHECKSUM_BYTES;
-const TICK_MAX = 0xffff_ffff;
-const TAKES_SHARDS = 1;
-/** Added to the author's tick in version 1, as the offer of version 2. Earlier releases only compare and echo ticks. */
-const OFFER = 2 ** 48;
-/** The length field of a frame does not count itself. */
-const LENGTH_BYTES = 4;
-/** The messages of a packet may take this much more than `payloadBytes`. The rest of the documented 1 KiB is for the headers. */
-const EXTRA_BYTES = 960;
-/** The most digests in a DIGESTS message, so that it fits a packet of any `payloadBytes`. */
-export const DIGESTS_MAX = 28;
-/** Echoed in place of a tick, to a member that has forgotten deliveries which it had reported. */
-export const RESTARTED = Number.MAX_SAFE_INTEGER;
+const TAIL_BYTES = 2 * TICK_BYTES + CHECKSUM_BYTES;
+/** A packet may be this much longer than `payloadBytes`. */
+const EXTRA_BYTES = 1_024;
+const WORD = 2 ** 32;
 
 /** The messages that one member sends to another in one call of `send`. */
 export interface Packet {
   /** The author's tick when it sent the packet. */
   readonly tick: number;
-  /** The highest `tick` that the author had received from the recipient, or `RESTARTED`. */
+  /** The highest `tick` that the author had received from the recipient. */
   readonly echoedTick: number;
-  readonly messages: readonly MemberMessage[];
-  /** Whether the other end of the link knows version 2: the recipient for `encode`, and the author after `decode`. */
-  readonly isCurrent: boolean;
-  /** Whether the author accepts payloads in shards. Version 1 cannot say so. */
-  readonly takesShards: boolean;
+  readonly messages: readonly Message[];
 }
 
-/** The body of a frame in the codec's buffer, and the checksum of version 2 up to its end. */
-interface Body {
-  readonly from: number;
-  readonly until: number;
+/** Why bytes are no packet of this run. Other settings under the same name are `invalid`. */
+export type Refusal = 'invalid' | 'other-name' | 'other-version';
+
+/** A packet, and its checksum up to the ticks. */
+interface Template {
+  readonly bytes: Uint8Array;
   readonly crc: number;
 }
 
-/** Encodes and decodes packets, each of which has the body of one frame of messages. */
 export class PacketCodec {
-  readonly #bounds: MessageBounds;
-  readonly #settingsDigest: Uint8Array;
-  readonly #hashing: Hashing;
-  /** The CRC-32 of the settings' digest and the version. */
-  readonly #seed: number;
-  readonly #bytesMax: number;
-  readonly #frames = new ByteWriter();
-  readonly #packer: FramePacker;
-  readonly #cursor: FrameCursor;
-  /** What `#frames` holds. A message for all peers comes once for each. */
-  #packed: readonly MemberMessage[] = [];
-  #bodies: Body[] = [];
-  /** That of the last vote. Most votes repeat it, and then need no copy. */
-  #digest = copyDigest(new Uint8Array(DIGEST_BYTES));
+  readonly #settings: Settings;
+  readonly #nameTag: Uint8Array;
+  readonly #head: Uint8Array;
+  readonly #reader = new ByteReader(new Uint8Array(0));
+  /** The last messages that were encoded, and their packets. Most go to all peers. */
+  #packed: readonly Message[] = NONE;
+  #templates: readonly Template[] = NONE;
 
-  constructor(bounds: MessageBounds, settingsDigest: Uint8Array, hashing: Hashing = PORTABLE_HASHING) {
-    this.#bounds = bounds;
-    this.#settingsDigest = settingsDigest;
-    this.#hashing = hashing;
-    this.#seed = hashing.crc32(Uint8Array.of(...settingsDigest, 2), 0, DIGEST_BYTES + 1);
-    this.#bytesMax = FIRST_HEAD_BYTES + frameBytesMax(bounds.limits) + CHECKSUM_BYTES;
-    this.#packer = new FramePacker(bounds.epoch, this.#frames);
-    this.#cursor = new FrameCursor(bounds);
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.#nameTag = settings.nameDigest.slice(0, TAG_BYTES);
+    this.#head = concatBytes(Uint8Array.of(VERSION), this.#nameTag, settings.digest.slice(0, TAG_BYTES));
   }
 
-  /** Returns as many packets as the messages need. Each has a buffer of its own. */
-  encode(packet: Packet): Uint8Array<ArrayBuffer>[] {
-    if (!isSameList(packet.messages, this.#packed)) this.#pack(packet.messages);
-    const isSecond = packet.isCurrent && Math.max(packet.tick, packet.echoedTick) <= TICK_MAX;
-    const packets = new Array<Uint8Array<ArrayBuffer>>(this.#bodies.length);
-    for (let at = 0; at < packets.length; at += 1) {
-      const body = this.#bodies[at] as Body;
-      packets[at] = isSecond ? this.#second(body, packet) : this.#first(body, packet);
+  /**
+   * Passes as many packets to `emit` as the messages need. Each has a buffer of its own. Neither the packets nor the list of messages
+   * may change before `forget`.
+   */
+  encode({ tick, echoedTick, messages }: Packet, emit: (packet: Uint8Array<ArrayBuffer>) => void): void {
+    const isNew = !isSameList(messages, this.#packed);
+    if (isNew) this.#pack(messages);
+    for (const { bytes, crc } of this.#templates) {
+      const packet = isNew ? bytes : copyBytes(bytes);
+      const [tail, end] = [packet.length - TAIL_BYTES, packet.length - CHECKSUM_BYTES];
+      writeTick(packet, tail, tick);
+      writeTick(packet, tail + TICK_BYTES, echoedTick);
+      writeU32(packet, end, this.#settings.hashing.crc32(packet, tail, end, crc));
+      emit(packet as Uint8Array<ArrayBuffer>);
     }
-    return packets;
+  }
+
+  forget(): void {
+    this.#packed = NONE;
+    this.#templates = NONE;
   }
 
   /** A transport such as UDP drops a long packet every time, so `payloadBytes` also limits packets of many short messages. */
-  #pack(messages: readonly MemberMessage[]): void {
-    const bytesMax = this.#bounds.limits.payloadBytes + EXTRA_BYTES;
-    this.#packed = messages.slice();
-    this.#frames.clear();
-    let start = 0;
-    for (const message of messages) {
-      if (this.#packer.length - start + encodedBytes(message) > bytesMax) {
-        this.#packer.finish();
-        start = this.#packer.length;
+  #pack(messages: readonly Message[]): void {
+    const { payloadBytes, hashing } = this.#settings;
+    const templates: Template[] = [];
+    for (let [from, until] = [0, 0]; from < messages.length; from = until) {
+      let length = HEAD_BYTES + TAIL_BYTES;
+      for (; until < messages.length; until += 1) {
+        const more = length + messageBytes(messages[until] as Message);
+        if (until > from && more > payloadBytes + EXTRA_BYTES) break;
+        length = more;
       }
-      this.#packer.add(message);
+      const writer = new ByteWriter(length).raw(this.#head);
+      for (let at = from; at < until; at += 1) writeMessage(writer, messages[at] as Message);
+      templates.push({ bytes: writer.bytes, crc: hashing.crc32(writer.bytes, 0, writer.length) });
     }
-    this.#packer.finish();
-    const { bytes, length } = this.#frames;
-    this.#bodies = [];
-    for (let at = 0; at < length; ) {
-      const from = at + FRAME_HEADER_BYTES;
-      at += LENGTH_BYTES + readU32(bytes, at);
-      this.#bodies.push({ from, until: at, crc: this.#hashing.crc32(bytes, from, at, this.#seed) });
+    this.#packed = messages;
+    this.#templates = templates;
+  }
+
+  /** The result does not refer to `bytes`, which a transport may reuse. */
+  decode(bytes: Uint8Array): Packet | Refusal {
+    const { payloadBytes, hashing } = this.#settings;
+    const [tail, end] = [bytes.length - TAIL_BYTES, bytes.length - CHECKSUM_BYTES];
+    if (tail <= HEAD_BYTES) return 'invalid';
+    // Earlier versions have other checksums.
+    if (bytes[0] === 1 || bytes[0] === 2) return 'other-version';
+    if (bytes.length > PACKET_BYTES_MAX || readU32(bytes, end) !== hashing.crc32(bytes, 0, end))
+      return 'invalid';
+    if (!bytesEqualAt(this.#head, bytes, 0)) {
+      if (bytes[0] !== VERSION) return 'other-version';
+      return bytesEqualAt(this.#nameTag, bytes, 1) ? 'invalid' : 'other-name';
     }
+    const messages = bytes.length <= payloadBytes + EXTRA_BYTES && this.#read(bytes, tail);
+    if (!messages) return 'invalid';
+    return { tick: readTick(bytes, tail), echoedTick: readTick(bytes, tail + TICK_BYTES), messages };
   }
 
-  #first({ from, until }: Body, { tick, echoedTick }: Packet): Uint8Array<ArrayBuffer> {
-    const end = FIRST_HEAD_BYTES + until - from;
-    const writer = new ByteWriter(end + CHECKSUM_BYTES);
-    writer.u8(1).u64(Math.min(OFFER + tick, RESTARTED));
-    writer.u64(echoedTick).raw(this.#frames.bytes.subarray(from, until));
-    return writer.u32(this.#firstChecksum(writer.bytes, end)).takeWhole() as Uint8Array<ArrayBuffer>;
-  }
-
-  #second({ from, until, crc }: Body, { tick, echoedTick, takesShards }: Packet): Uint8Array<ArrayBuffer> {
-    const frames = this.#frames.bytes;
-    const tail = 1 + until - from;
-    const packet = new Uint8Array(tail + TAIL_BYTES);
-    // A view of a few bytes costs more than this loop.
-    if (tail < 128) for (let at = 1; at < tail; at += 1) packet[at] = frames[from + at - 1] as number;
-    else packet.set(frames.subarray(from, until), 1);
-    packet[0] = 2;
-    packet[tail] = takesShards ? TAKES_SHARDS : 0;
-    writeU32(packet, tail + 1, tick);
-    writeU32(packet, tail + 5, echoedTick);
-    writeU32(packet, tail + 9, this.#hashing.crc32(packet, tail, tail + 9, crc));
-    return packet;
-  }
-
-  #firstChecksum(bytes: Uint8Array, end: number): number {
-    return readU32(this.#hashing.sha256(this.#settingsDigest, bytes.subarray(0, end)), 0);
-  }
-
-  /** Returns undefined unless `input` is a valid packet. The result does not refer to `input`, which a transport may reuse. */
-  decode(input: unknown): Packet | undefined {
-    const bytes = bytesIn(input);
-    if (bytes === undefined || bytes.length > this.#bytesMax) return undefined;
-    if (bytes[0] === 2) return this.#decodeSecond(bytes);
-    return bytes[0] === 1 ? this.#decodeFirst(bytes) : undefined;
-  }
-
-  #decodeFirst(bytes: Uint8Array): Packet | undefined {
-    const end = bytes.length - CHECKSUM_BYTES;
-    if (end < FIRST_HEAD_BYTES || readU32(bytes, end) !== this.#firstChecksum(bytes, end)) return undefined;
-    const reader = new ByteReader(bytes.subarray(1, FIRST_HEAD_BYTES));
-    const [tick, echoedTick] = [reader.u64(), reader.u64()];
-    const messages = reader.end() === undefined ? this.#read(bytes, FIRST_HEAD_BYTES, end) : undefined;
-    const ticks = { tick: withoutOffer(tick), echoedTick: withoutOffer(echoedTick) };
-    return messages && { ...ticks, messages, isCurrent: tick >= OFFER, takesShards: false };
-  }
-
-  #decodeSecond(bytes: Uint8Array): Packet | undefined {
-    const tail = bytes.length - TAIL_BYTES;
-    if (tail < 1 || (bytes[tail] as number) > TAKES_SHARDS) return undefined;
-    if (readU32(bytes, tail + 9) !== this.#hashing.crc32(bytes, 1, tail + 9, this.#seed)) return undefined;
-    const messages = this.#read(bytes, 1, tail);
-    if (messages === undefined) return undefined;
-    const [tick, echoedTick] = [readU32(bytes, tail + 1), readU32(bytes, tail + 5)];
-    return { tick, echoedTick, messages, isCurrent: true, takesShards: bytes[tail] === TAKES_SHARDS };
-  }
-
-  /** The messages do not refer to `bytes`. */
-  #read(bytes: Uint8Array, from: number, until: number): readonly MemberMessage[] | undefined {
-    const cursor = this.#cursor;
-    if (cursor.open(bytes, from, until) !== undefined) return undefined;
-    // An empty array would grow to 17 places at its first `push`.
-    const messages = new Array<MemberMessage>(cursor.count);
-    for (let count = 0; cursor.next(); count += 1) {
-      const { vote } = cursor;
-      if (vote === undefined) messages[count] = detached(cursor.message() as MemberMessage);
-      else {
-        const { kind, sender, instance, at } = vote;
-        const body = { kind, digest: this.#digestAt(bytes, at) };
-        messages[count] = { kind: 'instance', sender, instance, body };
-      }
+  #read(bytes: Uint8Array, until: number): readonly Message[] | undefined {
+    const reader = this.#reader.begin(bytes, HEAD_BYTES, until);
+    let messages: Message[] | undefined;
+    while (reader.remaining > 0) {
+      const message = readMessage(reader, this.#settings);
+      if (message === undefined || reader.error !== undefined) return undefined;
+      // An empty array would grow to 17 places at its first `push`.
+      if (messages === undefined) messages = [message];
+      else messages.push(message);
     }
     return messages;
   }
-
-  #digestAt(bytes: Uint8Array, at: number): Digest {
-    if (!bytesEqualAt(this.#digest, bytes, at)) this.#digest = copyDigest(bytes, at);
-    return this.#digest;
-  }
 }
 
-/** The same message with copies of its bytes. */
-function detached(message: MemberMessage): MemberMessage {
-  if (message.kind === 'status') return message;
-  const { sender, instance, body } = message;
-  if (body.kind === 'initial' || body.kind === 'payload')
-    return {
-      kind: 'instance',
-      sender,
-      instance,
-      body: { kind: body.kind, payload: copyBytes(body.payload) },
-    };
-  const fields = Object.entries(body).map(([name, value]) => [
-    name,
-    value instanceof Uint8Array ? copyBytes(value) : value,
-  ]);
-  return { ...message, body: Object.fromEntries(fields) };
+const NONE: readonly never[] = [];
+/** With any settings. */
+const PACKET_BYTES_MAX = PAYLOAD_BYTES_MAX + EXTRA_BYTES;
+
+function readTick(bytes: Uint8Array, at: number): number {
+  return (bytes[at] as number) * WORD + readU32(bytes, at + 1);
 }
 
-const withoutOffer = (tick: number): number => (tick >= OFFER && tick !== RESTARTED ? tick - OFFER : tick);
+function writeTick(bytes: Uint8Array, at: number, tick: number): void {
+  bytes[at] = tick / WORD;
+  writeU32(bytes, at + 1, tick);
+}
 
 function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
@@ -222,7 +147,7 @@ function writeU32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at + 3] = value;
 }
 
-function isSameList(one: readonly MemberMessage[], other: readonly MemberMessage[]): boolean {
+function isSameList(one: readonly Message[], other: readonly Message[]): boolean {
   if (one.length !== other.length) return false;
   for (let at = 0; at < one.length; at += 1) if (one[at] !== other[at]) return false;
   return true;

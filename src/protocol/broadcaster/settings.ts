@@ -1,76 +1,101 @@
 // Checks the options of a broadcaster, and derives its limits from them.
 
-import { Committee } from '../../base/committee/committee.ts';
-import type { Limits } from '../../base/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
+import { Committee, type NodeId } from '../../base/committee/committee.ts';
+import { DIGEST_BYTES, PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
+import { ErasureCode } from '../../base/crypto/erasure/code.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
-import { CODED_BYTES_MIN } from '../member/coding.ts';
-import type { MemberOptions } from '../member/options.ts';
+import { type Rules, rulesOf } from '../broadcast/rules.ts';
+import { CODED_BYTES_MIN, CODED_MEMBERS_MIN } from '../member/coding.ts';
 import { type Hashing, PORTABLE_HASHING } from './hashing.ts';
 import type { BroadcasterOptions } from './options.ts';
-import type { Retention } from './retained-stream.ts';
 
 const MIB = 1_048_576;
+export const PAYLOAD_BYTES_MAX: number = MIB;
 const PAYLOAD_BYTES_DEFAULT = 65_536;
-/** The window of a peer that knows only version 1 of the packets, and the least of any. */
-export const NARROW_WINDOW = 64;
+/** By default so many bytes are kept, or so many longest messages if that is more. */
+const KEEP_BYTES_DEFAULT = 16 * MIB;
+const KEPT_PAYLOADS_DEFAULT = 64;
+/** The same for the least value of `keepBytes`, with which what is in flight is still a small part of it. */
+const KEEP_BYTES_MIN = 4_096;
+const KEPT_PAYLOADS_MIN = 8;
+const WINDOW_MIN = 64;
 const WINDOW_MAX = 1_024;
-/** Each liar can vote in every instance of every stream. Wide windows together have room for so many of those. */
-const FALSE_VOTES = 65_536;
-/** The payloads of one sender's undelivered instances may take as much memory as this many longest messages. */
-const OPEN_PAYLOADS = 16;
-const CALLBACKS = ['send', 'onDeliver', 'onFault', 'onGap'] as const;
-const OPTIONS: readonly string[] = ['committee', 'self', 'payloadBytes', ...CALLBACKS];
+/**
+ * Each liar can vote in every instance of every stream. The windows together have room for so many of those. An instance takes about
+ * as much memory as the votes of three liars.
+ */
+const FALSE_VOTES = 81_920;
+const INSTANCE_VOTES = 3;
+/** A sender has the bytes of so many longest messages in flight. */
+const FLYING_PAYLOADS = 16;
+const PIECE_BYTES_MAX = 16_384;
+/** By so much a PIECE may exceed `payloadBytes`, and still fit into a packet. */
+const PIECE_EXTRA_BYTES = 960;
+const CALLBACKS = ['send', 'onDeliver', 'onGap', 'onFault', 'onLinkError'] as const;
+const OPTIONS: readonly string[] = ['name', 'committee', 'self', 'payloadBytes', 'keepBytes', ...CALLBACKS];
 
-/** The limits on retained messages of each sender. They also apply to own messages that wait to be sent. */
-export const RETENTION: Retention = { bytes: 16 * MIB, instances: 16_384, window: NARROW_WINDOW };
-
-/** The options of a broadcaster's `Member`, and the digest of all that members must have in common. */
-export interface Settings extends MemberOptions {
+/** The options of a broadcaster, and what follows from them. The limits are for each sender. */
+export interface Settings {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly rules: Rules;
+  readonly payloadBytes: number;
+  readonly keepBytes: number;
+  /** How many instances from its base on a member accepts. */
+  readonly window: number;
+  /** The most bytes of own messages that n−f members may not have delivered yet. */
+  readonly flightBytes: number;
+  /** The most bytes of a PIECE with several messages. */
+  readonly pieceBytes: number;
+  /** Undefined if these settings have no shards. */
+  readonly code: ErasureCode | undefined;
+  /** The bytes of its digest that are kept with each message. Without shards there are none, since it follows from the message. */
+  readonly keptDigestBytes: number;
+  readonly hashing: Hashing;
+  readonly hasher: PayloadHasher;
+  readonly nameDigest: Uint8Array;
+  /** The digest of all that members must have in common. */
   readonly digest: Uint8Array;
-  /** The most payload bytes of one sender that a member fetches ahead while it catches up. */
-  readonly bytesAhead: number;
 }
 
 /** @throws UsageError or RangeError for an invalid option */
-export function settingsOf(
-  options: BroadcasterOptions,
-  { sha256, product }: Hashing = PORTABLE_HASHING,
-): Settings {
+export function settingsOf(options: BroadcasterOptions, hashing: Hashing = PORTABLE_HASHING): Settings {
   checkTypes(options);
-  const { committee, self, payloadBytes = PAYLOAD_BYTES_DEFAULT } = options;
+  const { name, committee, self, payloadBytes = PAYLOAD_BYTES_DEFAULT } = options;
   const { n, f, quorums } = committee;
   if (!Number.isInteger(payloadBytes) || payloadBytes < 1 || payloadBytes > MIB)
     throw new RangeError(`payloadBytes must be an integer from 1 to ${MIB}, not ${payloadBytes}`);
-  // One message in each instance, so that the instance is the message's number.
-  const limits: Limits = {
-    payloadBytes,
-    window: Math.max(NARROW_WINDOW, Math.min(WINDOW_MAX, Math.floor(FALSE_VOTES / (n * f)))),
-    bytesPerSender: OPEN_PAYLOADS * Math.max(payloadBytes, PAYLOAD_BYTES_DEFAULT),
-    messagesPerInstance: 1,
-  };
-  const digest = portableSha256(encodeUtf8(`quorumcast/broadcaster/1 ${n} ${f} ${payloadBytes}`));
-  // `passOver` is the number of peers that must report messages as dropped before this member skips them. A full node
-  // needs all peers but f, and otherwise asks its operator. A broadcaster has no operator, and all its members retain
-  // the same amount, so f+1 reports, which include a correct one, are enough.
-  const passOver = Math.min(quorums.passOver, quorums.adopt);
+  const { keepBytes = Math.max(KEEP_BYTES_DEFAULT, KEPT_PAYLOADS_DEFAULT * payloadBytes) } = options;
+  const least = Math.max(KEEP_BYTES_MIN, KEPT_PAYLOADS_MIN * payloadBytes);
+  if (!Number.isSafeInteger(keepBytes) || keepBytes < least)
+    throw new RangeError(
+      `keepBytes must be an integer of at least ${least} with this payloadBytes, not ${keepBytes}`,
+    );
+  const shared = `quorumcast/broadcaster/3 ${n} ${f} ${payloadBytes} ${keepBytes} ${name}`;
+  const digest = portableSha256(encodeUtf8(shared));
+  // An instance that is ready for shards costs more, also for a short message.
+  const hasShards = n >= CODED_MEMBERS_MIN && payloadBytes > CODED_BYTES_MIN;
   return {
-    committee: Object.assign(new Committee(n, f), { quorums: { ...quorums, passOver } }),
+    committee,
     self: memberOf(committee, self, 'self'),
-    form: 'early',
-    limits,
-    hasher: new PayloadHasher(sha256, digest),
-    firstWindow: NARROW_WINDOW,
-    // An instance that is ready for shards costs more, also for a short message.
-    coding: payloadBytes > CODED_BYTES_MIN ? { product } : { membersMin: Number.POSITIVE_INFINITY },
+    rules: rulesOf(committee, 'early'),
+    payloadBytes,
+    keepBytes,
+    window: Math.max(WINDOW_MIN, Math.min(WINDOW_MAX, Math.floor(FALSE_VOTES / (n * (f + INSTANCE_VOTES))))),
+    flightBytes: Math.min(FLYING_PAYLOADS * Math.max(payloadBytes, PAYLOAD_BYTES_DEFAULT), keepBytes / 4),
+    pieceBytes: Math.min(PIECE_BYTES_MAX, payloadBytes + PIECE_EXTRA_BYTES),
+    code: hasShards ? new ErasureCode(quorums.dataShards, n, hashing.product) : undefined,
+    keptDigestBytes: hasShards ? DIGEST_BYTES : 0,
+    hashing,
+    hasher: new PayloadHasher(hashing.sha256, digest),
+    nameDigest: portableSha256(encodeUtf8(`quorumcast/broadcaster-name/3 ${name}`)),
     digest,
-    bytesAhead: Math.max(RETENTION.bytes / 2, 2 * limits.bytesPerSender),
   };
 }
 
 /** @throws RangeError if `number`, which is called `name` in the message, is not the number of a member */
-export function memberOf(committee: Committee, number: number, name: string): MemberOptions['self'] {
+export function memberOf(committee: Committee, number: number, name: string): NodeId {
   const id = Number.isInteger(number) ? committee.node(number) : undefined;
   if (id !== undefined) return id;
   const given = typeof number === 'number' ? String(number) : `a value of type ${typeof number}`;
@@ -81,6 +106,10 @@ function checkTypes(options: BroadcasterOptions): void {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown !== undefined)
     throw new UsageError(`unknown option "${unknown}"; the options are ${OPTIONS.join(', ')}`);
+  if (typeof options.name !== 'string' || options.name === '')
+    throw new UsageError(
+      "name is required, so that runs on the same links cannot mix. Give all members the same text, and another for each run, such as `name: 'ceremony 7'`",
+    );
   if (!(options.committee instanceof Committee))
     throw new UsageError('committee must be a Committee, such as new Committee(4, 1)');
   if (options.onGap === undefined)
@@ -88,7 +117,7 @@ function checkTypes(options: BroadcasterOptions): void {
       'onGap is required, since a member that lags too far misses messages. To log them, pass `onGap: console.warn`',
     );
   for (const name of CALLBACKS) {
-    const isOmitted = options[name] === undefined && name === 'onFault';
+    const isOmitted = options[name] === undefined && (name === 'onFault' || name === 'onLinkError');
     if (!isOmitted && typeof options[name] !== 'function') throw new UsageError(`${name} must be a function`);
   }
 }

@@ -57,8 +57,6 @@ export class Batcher {
    */
   #roomUntil = Number.POSITIVE_INFINITY;
   #roomBytes = Number.POSITIVE_INFINITY;
-  /** Once `bytes` are in flight, the window has only so many `places`. */
-  #narrow = { places: 0, bytes: Number.POSITIVE_INFINITY };
   /** Whether new messages are refused, because the epoch is ending. */
   #isClosed: boolean;
   /** The mark that is waiting to be sent. */
@@ -140,11 +138,6 @@ export class Batcher {
   allow(until: number, bytes: number): void {
     this.#roomUntil = until;
     this.#roomBytes = bytes;
-  }
-
-  /** Until the next call, the window has only so many `places` while at least `bytes` are in flight. */
-  narrow(places: number, bytes: number): void {
-    this.#narrow = { places, bytes };
   }
 
   /** Whether new messages are refused, because the epoch is ending. */
@@ -268,8 +261,6 @@ export class Batcher {
     // be ordered.
     const places = this.#limits.ordered === true ? this.#limits.window - 1 : this.#limits.window;
     if (this.#nextInstance >= Math.min(lowBase + places, this.#closedFrom)) return undefined;
-    if (this.#inFlightBytes >= this.#narrow.bytes && this.#nextInstance >= lowBase + this.#narrow.places)
-      return undefined;
     const head = this.#pending[this.#taken];
     if (head === undefined) return this.#draftEnd();
     if (this.#nextInstance >= this.#roomUntil || this.#roomBytes <= 0) return undefined;

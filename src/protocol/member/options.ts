@@ -21,8 +21,6 @@ export interface MemberOptions {
   readonly self: NodeId;
   readonly form: BroadcastForm;
   readonly limits: Limits;
-  /** The window of each peer until `Member.setWindow` names another. Default: `limits.window`. @internal */
-  readonly firstWindow?: number;
   readonly hasher: PayloadHasher;
   /**
    * When and how large payloads are erasure-coded. Default: with at least seven members and 64 KiB, in plain

@@ -29,8 +29,6 @@ export class PeerState {
    * link.
    */
   readonly horizon: number[];
-  /** How many instances from its base on the peer accepts in each stream. */
-  window: number;
   /** The tick of the last full retransmission to this peer. */
   resyncedTick = Number.NEGATIVE_INFINITY;
   /**
@@ -39,9 +37,8 @@ export class PeerState {
    */
   repeatFrom: readonly number[] | undefined;
 
-  constructor(id: NodeId, committee: Committee, window: number) {
+  constructor(id: NodeId, committee: Committee) {
     this.id = id;
-    this.window = window;
     this.bases = new Array<number>(committee.n).fill(1);
     this.horizon = new Array<number>(committee.n).fill(1);
   }

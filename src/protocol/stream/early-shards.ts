@@ -10,12 +10,13 @@ import { proofHashes } from '../../base/crypto/merkle.ts';
 const SHARD_OVERHEAD_BYTES = 600;
 
 /** The budget for one member's early shards in a stream: one maximum-size shard with its proof. */
-export function earlyBytesMax({ n, quorums }: Committee, limits: Limits): number {
-  return (
-    Math.ceil(batchBytesMax(limits) / quorums.dataShards) +
-    DIGEST_BYTES * proofHashes(n) +
-    SHARD_OVERHEAD_BYTES
-  );
+export function earlyBytesMax(committee: Committee, limits: Limits): number {
+  return shardBytesMax(committee, batchBytesMax(limits));
+}
+
+/** The memory that a stored shard of a payload of this length takes, with its proof. */
+export function shardBytesMax({ n, quorums }: Committee, length: number): number {
+  return Math.ceil(length / quorums.dataShards) + DIGEST_BYTES * proofHashes(n) + SHARD_OVERHEAD_BYTES;
 }
 
 /**

@@ -4,7 +4,6 @@ import { Network, numbered } from './network.ts';
 
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => ({ n: 3 * f + more, f })));
 const lastF = (n, f) => Array.from({ length: f }, (_, at) => n - 1 - at);
-const SMALL_RETENTION = { bytes: 16_384, instances: 200, window: 64 };
 
 test.each(SIZES)(
   'all deliver the same despite liars, loss, duplicates and reordering (n = $n, f = $f)',
@@ -78,33 +77,12 @@ test('a member that was cut off catches up on all that the others retain', () =>
   expect(network.gaps[3]).toEqual([]);
 });
 
-test.each([
-  { n: 4, f: 1, limit: 'bytes', retention: { ...SMALL_RETENTION, bytes: 1 }, retained: 64 },
-  { n: 4, f: 1, limit: 'instances', retention: { ...SMALL_RETENTION, instances: 70 }, retained: 70 },
-  { n: 7, f: 2, limit: 'instances', retention: { ...SMALL_RETENTION, instances: 70 }, retained: 70 },
-])(
-  'f members that lag beyond the retained $limit report a gap and continue (n = $n)',
-  ({ n, f, retention, retained }) => {
-    const network = new Network({ n, f, retention });
-    const late = lastF(n, f);
-    network.cutOff = new Set(late);
-    for (let seq = 1; seq <= 150; seq += 1) network.member(0).broadcast(`m${seq}`);
-    network.until(() => network.correct.slice(0, -f).every((id) => network.delivered[id][0].length === 150));
-    // As many others fall silent, so only f+1 peers report what they have dropped.
-    network.cutOff = new Set(network.correct.slice(1, 1 + f));
-    network.member(0).broadcast('m151');
-    network.until(() => late.every((id) => network.delivered[id][0].at(-1) === '151 m151'));
-    // They vote for the last message at once, so that displaces one more.
-    for (const id of late) {
-      expect(network.gaps[id]).toEqual([{ sender: 0, fromSeq: 1, nextSeq: 152 - retained }]);
-      expect(network.delivered[id][0]).toEqual(numbered(152 - retained, 151, (seq) => `m${seq}`));
-    }
-  },
-);
-
-test('links with long delays and no loss carry each payload less than twice', () => {
-  const network = new Network({ delayTicks: 60 });
-  for (let seq = 1; seq <= 10; seq += 1) network.member(0).broadcast(new Uint8Array(20_000));
-  network.until(() => network.correct.every((id) => network.delivered[id][0].length === 10));
-  expect(network.bytesSent).toBeLessThan(2 * 3 * 10 * 20_000);
+test('links with long, random delays and no loss carry each payload less than twice on average', () => {
+  const copies = [1, 2, 3, 4, 5].map((seed) => {
+    const network = new Network({ seed, delayTicks: 60 });
+    for (let seq = 1; seq <= 10; seq += 1) network.member(0).broadcast(new Uint8Array(20_000));
+    network.until(() => network.correct.every((id) => network.delivered[id][0].length === 10));
+    return network.bytesSent / (3 * 10 * 20_000);
+  });
+  expect(copies.reduce((sum, each) => sum + each) / copies.length).toBeLessThan(2);
 });

@@ -1,14 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
-import { PacketCodec, RESTARTED } from '../../../src/protocol/broadcaster/packet.ts';
-import { RetainedStream } from '../../../src/protocol/broadcaster/retained-stream.ts';
-import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
 import { Committee, createBroadcaster, Prng, portableSha256, UsageError } from '../../../src/protocols.ts';
 import { runs } from '../../kit/runs.ts';
+import { BASE, statusOf, wireOf } from './wire.ts';
 
-const committee = new Committee(4, 1);
-const nothing = () => undefined;
-const BASE = { committee, self: 0, send: nothing, onDeliver: nothing, onGap: nothing };
+const { committee } = BASE;
 
 function lonely(options = {}) {
   const [sent, faults] = [[], []];
@@ -33,20 +29,16 @@ function four(optionsOf) {
   return members;
 }
 
-/** What member 1 sends to member 0 when it broadcasts, before or after it has heard from that member. */
-function packetOf(version, options = {}) {
-  const [sender, peer] = [lonely({ ...options, self: 1 }), lonely(options)];
-  for (let tick = 0; tick < 20; tick += 1) peer.member.tick();
-  if (version === 2) sender.member.receive(0, peer.sent[0].bytes);
-  sender.member.broadcast('hello');
-  const [{ bytes }] = sender.sent;
-  expect(bytes[0]).toBe(version);
-  return bytes;
+/** What member 1 sends when it broadcasts. */
+function packetOf(options = {}) {
+  const { member, sent } = lonely({ ...options, self: 1 });
+  member.broadcast('hello');
+  return sent[0].bytes;
 }
 
-test.each([1, 2])('anything but a valid packet of version %i is a fault of the peer', (version) => {
-  const bytes = packetOf(version);
-  const flipped = Array.from(bytes, (byte, at) => bytes.with(at, byte ^ 1));
+test('anything but a valid packet is a fault of the peer', () => {
+  const bytes = packetOf();
+  const flipped = Array.from(bytes, (byte, at) => bytes.with(at, byte ^ 4));
   const truncated = Array.from(bytes, (_, at) => bytes.subarray(0, at));
   const invalid = [...flipped, ...truncated, 'text', 1e9, null, undefined, {}, new Uint8Array(10_000_000)];
   const { member, sent, faults } = lonely();
@@ -57,66 +49,74 @@ test.each([1, 2])('anything but a valid packet of version %i is a fault of the p
   expect(sent).toHaveLength(3);
 });
 
-test.each([1, 2])('the packets of version %i of a member with other settings are refused', (version) => {
+test.each([{ payloadBytes: 100 }, { keepBytes: 2 ** 25 }])(
+  'the packets of a member with %o are refused',
+  (options) => {
+    const { member, faults } = lonely();
+    member.receive(1, packetOf(options));
+    expect(faults).toEqual([{ accused: 1, code: 'malformed-message' }]);
+  },
+);
+
+test.each([
+  ['a sender that does not exist', { sender: 4, instance: 1, body: { kind: 'gone', count: 1 } }],
+  ['instance 0', { sender: 0, instance: 0, body: { kind: 'gone', count: 1 } }],
+  ['an empty span', { sender: 0, instance: 1, body: { kind: 'fetch', count: 0, wantsBytes: true } }],
+  [
+    'too long a payload',
+    { sender: 1, instance: 1, body: { kind: 'initial', payload: new Uint8Array(65_537) } },
+  ],
+  [
+    'too long a piece',
+    { sender: 0, instance: 1, body: { kind: 'piece', count: 1, bytes: new Uint8Array(67_000) } },
+  ],
+])('a packet with a right checksum and %s is refused', (_, message) => {
   const { member, faults } = lonely();
-  member.receive(1, packetOf(version, { payloadBytes: 100 }));
+  member.receive(1, wireOf().encode({ messages: [message] })[0]);
   expect(faults).toEqual([{ accused: 1, code: 'malformed-message' }]);
 });
 
-test('well-formed packets with arbitrary messages cause no exception, no delivery and no accusation of others', () => {
-  const { limits, digest } = settingsOf(BASE);
-  const codec = new PacketCodec({ committee, limits, epoch: 1 }, digest);
-  const prng = new Prng(1);
-  const number = () => 1 + prng.pick([prng.below(3), prng.below(200), 2 ** 52]);
-  const arbitrary = () => {
-    const about = { sender: prng.below(4), instance: number() };
-    const [digest, payload] = [portableSha256(prng.bytes(1)), prng.bytes(prng.below(200))];
-    return prng.pick([
-      { ...about, kind: 'instance', body: { kind: prng.pick(['echo', 'ready', 'done', 'pull']), digest } },
-      { ...about, kind: 'instance', body: { kind: prng.pick(['initial', 'payload']), payload } },
-      {
-        ...about,
-        kind: 'history',
-        body: { kind: prng.pick(['horizon', 'ask', 'count']), messages: number() },
-      },
-      { ...about, kind: 'closing', body: { kind: prng.pick(['closed', 'all-closed', 'ending']) } },
-      { ...about, kind: 'catch-up', body: { kind: prng.pick(['fetch', 'fetch-hash']), count: 5, bytes: 99 } },
-      { kind: 'status', bases: Array.from({ length: 3 + prng.below(2) }, number), resync: true },
-    ]);
-  };
-  const { member, faults } = lonely({
-    onDeliver: () => expect.unreachable(),
-    onGap: () => expect.unreachable(),
-  });
-  member.broadcast('hello');
-  for (let run = 0; run < runs(50_000); run += 1) {
-    const header = { tick: number(), echoedTick: number(), isCurrent: prng.chance(1, 2) };
-    for (const packet of codec.encode({ ...header, messages: [arbitrary()] })) member.receive(3, packet);
-    if (run % 5 === 0) member.tick();
-  }
-  expect(new Set(faults.map(({ accused }) => accused))).toEqual(new Set([3]));
-});
-
-test('a stream that no peer acknowledges retains a bounded number of payloads and digests', () => {
-  const stream = new RetainedStream({ bytes: 1_000, instances: 20, window: 4 }, 4);
-  const digest = portableSha256();
-  const retained = () => {
-    const instances = Array.from({ length: stream.base }, (_, at) => at);
-    const payloads = instances.filter((instance) => stream.payload(instance, digest) !== undefined);
-    return [payloads.length, instances.flatMap((instance) => stream.votes(instance, false)).length];
-  };
-  const deliver = (bytes) => {
-    for (let count = 0; count < 100; count += 1) stream.delivered(digest, new Uint8Array(bytes), bytes);
-    return retained();
-  };
-  expect([deliver(1), deliver(100), deliver(900)]).toEqual([
-    [20, 24],
-    [10, 24],
-    [4, 24],
-  ]);
-  stream.dropBelow(stream.base);
-  expect(retained()).toEqual([0, 0]);
-});
+test.each([
+  { committee, payloadBytes: 200 },
+  { committee: new Committee(7, 2), payloadBytes: 70_000 },
+])(
+  'well-formed packets of a liar among $committee.n cause no exception, no delivery and no accusation of others',
+  (options) => {
+    const wire = wireOf(options);
+    const prng = new Prng(1);
+    const number = () => 1 + prng.pick([prng.below(3), prng.below(200), 2 ** 39]);
+    const arbitrary = () => {
+      const about = { sender: prng.below(4), instance: number() };
+      const [digest, payload] = [portableSha256(prng.bytes(1)), prng.bytes(1 + prng.below(200))];
+      const body = prng.pick([
+        { kind: prng.pick(['echo', 'ready', 'done', 'pull']), digest },
+        { kind: prng.pick(['initial', 'payload']), payload },
+        { kind: 'status', horizon: number(), yours: number(), asks: true },
+        {
+          kind: prng.pick(['fetch', 'piece', 'hash', 'gone']),
+          count: 5,
+          wantsBytes: true,
+          bytes: payload,
+          hash: digest,
+        },
+        wire.wordOf(about.sender, about.instance, payload).shardOf(prng.pick([0, 3])),
+      ]);
+      return { ...about, body };
+    };
+    const { member, faults } = lonely({
+      ...options,
+      onDeliver: () => expect.unreachable(),
+      onGap: () => expect.unreachable(),
+    });
+    member.broadcast('hello');
+    for (let run = 0; run < runs(20_000); run += 1) {
+      const header = { tick: number(), echoedTick: number() };
+      for (const packet of wire.encode({ ...header, messages: [arbitrary()] })) member.receive(3, packet);
+      if (run % 5 === 0) member.tick();
+    }
+    expect(new Set(faults.map(({ accused }) => accused))).toEqual(new Set([3]));
+  },
+);
 
 test('callbacks may broadcast, and changing a payload afterwards changes nothing', () => {
   const delivered = committee.ids.map(() => []);
@@ -146,22 +146,6 @@ test('the timer repeats what was lost', async () => {
   expect(await delivery).toEqual({ sender: 2, seq: 1, payload: new TextEncoder().encode('again') });
 });
 
-test('an exception of send loses no other packet, and does not make broadcast fail', () => {
-  const receivers = [];
-  const { member } = lonely({
-    send: (to) => {
-      if (to === 1) throw new Error('not connected');
-      receivers.push(to);
-    },
-  });
-  expect(member.broadcast('hello')).toBe(1);
-  expect(receivers).toEqual([2, 3]);
-  expect(() => {
-    for (let tick = 0; tick < 20; tick += 1) member.tick();
-  }).toThrow('not connected');
-  expect(receivers).toEqual([2, 3, 2, 3]);
-});
-
 test('own messages that cannot leave are refused past the limit, and nothing happens after close', () => {
   const { member, sent } = lonely();
   const fill = () => {
@@ -181,7 +165,12 @@ test.each([
   [{ committee: { n: 4, f: 1 } }, 'committee must be a Committee'],
   [{ onDeliver: undefined }, 'onDeliver must be a function'],
   [{ onGap: undefined }, 'onGap is required'],
-  [{ onDelivery: nothing }, 'unknown option "onDelivery"'],
+  [{ name: undefined }, 'name is required'],
+  [{ name: '' }, 'name is required'],
+  [{ onLinkError: 'log' }, 'onLinkError must be a function'],
+  [{ keepBytes: 524_287 }, 'keepBytes must be an integer of at least 524288'],
+  [{ keepBytes: Number.POSITIVE_INFINITY }, 'keepBytes must be an integer'],
+  [{ onDelivery() {} }, 'unknown option "onDelivery"'],
   [{ payloadBytes: 0 }, 'payloadBytes must be an integer from 1 to 1048576'],
 ])('the option %o is refused', (options, message) => {
   expect(() => createBroadcaster({ ...BASE, ...options })).toThrow(message);
@@ -216,10 +205,9 @@ test.each([
 
 test.each([1, 2, 3])('without onFault, %i liars cannot make `receive` throw by reporting a restart', (f) => {
   const options = { ...BASE, committee: new Committee(3 * f + 1, f) };
-  const { limits, digest } = settingsOf(options);
-  const codec = new PacketCodec({ committee: options.committee, limits, epoch: 1 }, digest);
-  const messages = [{ kind: 'status', bases: options.committee.ids.map(() => 99), resync: false }];
-  const [packet] = codec.encode({ tick: RESTARTED, echoedTick: RESTARTED, messages });
+  const [packet] = wireOf(options).encode({
+    messages: [statusOf(0, 99), statusOf(1, 1, 1, 99)],
+  });
   const member = new MemberDriver(options);
   for (let count = 0; count < 3 * f; count += 1) member.receive(1 + (count % f), packet);
   expect(member.broadcast('still here')).toBe(1);

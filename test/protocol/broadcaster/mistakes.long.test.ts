@@ -1,11 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
-import { RESTARTED } from '../../../src/protocol/broadcaster/packet.ts';
 import { Committee, createBroadcaster, UsageError } from '../../../src/protocols.ts';
 import { Network } from './network.ts';
-
-const nothing = () => undefined;
-const BASE = { committee: new Committee(4, 1), self: 0, send: nothing, onDeliver: nothing, onGap: nothing };
+import { BASE, statusOf } from './wire.ts';
 
 function lonely(options = {}) {
   const faults = [];
@@ -32,7 +29,7 @@ test.each([
   ({ n, f, before, after, awayTicks }) => {
     const network = new Network({ n, f });
     // More than two windows, so that the peers' next votes look like a flood to the new run.
-    const heard = n === 4 ? 150 : 1;
+    const heard = n === 4 ? 2_100 : 1;
     for (let count = 0; count < heard; count += 1) network.member(0).broadcast('heard');
     for (let count = 0; count < before; count += 1) network.member(1).broadcast('before');
     network.pass(60);
@@ -51,6 +48,19 @@ test.each([
   },
 );
 
+test('a restarted member that has never reported anything does not take the message of its earlier run for its own', () => {
+  const network = new Network();
+  network.alter = (from, _, messages) =>
+    from === 1 ? messages.filter(({ body }) => body.kind !== 'status') : undefined;
+  network.member(1).broadcast('before');
+  network.pass(60);
+  network.alter = undefined;
+  network.restart(1);
+  network.member(1).broadcast('after');
+  network.pass(100);
+  expect([network.faults, network.delivered[1].flat()]).toEqual([[{ accused: 1, code: 'restarted' }], []]);
+});
+
 test('a member that restarts before it has said or delivered anything goes on', () => {
   const network = new Network();
   network.pass(100);
@@ -64,10 +74,11 @@ test('a member that restarts before it has said or delivered anything goes on', 
 test.each([1, 2, 3])('%i liars cannot make a member believe that it has restarted', (f) => {
   const network = new Network({ n: 3 * f + 1, f });
   const messages = [
-    { kind: 'status', bases: network.correct.map(() => 99), resync: false },
-    { kind: 'instance', sender: 0, instance: 9, body: { kind: 'done', digest: new Uint8Array(32) } },
+    statusOf(0, 99),
+    statusOf(1, 1, 1, 99),
+    { sender: 0, instance: 9, body: { kind: 'done', digest: new Uint8Array(32) } },
   ];
-  const [packet] = network.codec.encode({ tick: RESTARTED, echoedTick: RESTARTED, messages });
+  const [packet] = network.wire.encode({ messages });
   for (let liar = 1; liar <= f; liar += 1) network.member(0).receive(liar, packet);
   network.member(0).broadcast('still here');
   network.pass(50);
@@ -79,12 +90,11 @@ test.each([1, 2, 3])('%i liars cannot make a member believe that it has restarte
 test('a vote far beyond the window is still reported', () => {
   const network = new Network();
   const vote = {
-    kind: 'instance',
     sender: 2,
     instance: 9_999,
     body: { kind: 'echo', digest: new Uint8Array(32) },
   };
-  network.member(0).receive(3, network.codec.encode({ tick: 0, echoedTick: 0, messages: [vote] })[0]);
+  network.member(0).receive(3, network.wire.encode({ tick: 0, echoedTick: 0, messages: [vote] })[0]);
   network.until(() => network.faults.length > 0, 100);
   expect(network.faults).toEqual([{ accused: 3, code: 'future-flood' }]);
 });

@@ -1,8 +1,7 @@
 import { HASHING } from '../../../src/host/platform/node-crypto.ts';
 import { MemberDriver } from '../../../src/protocol/broadcaster/member-driver.ts';
-import { PacketCodec } from '../../../src/protocol/broadcaster/packet.ts';
-import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
 import { Committee, Prng } from '../../../src/protocols.ts';
+import { wireOf } from './wire.ts';
 
 const text = new TextDecoder();
 
@@ -22,6 +21,7 @@ export class Network {
   bytesSent = 0;
   /** Sees each packet, also one that is lost. */
   onSend = (_from, _to, _bytes) => undefined;
+  onDeliver = (_delivery) => undefined;
   /** Returns the messages to send in place of those of a packet, or undefined to leave it as it is. */
   alter = undefined;
   #actors;
@@ -34,7 +34,7 @@ export class Network {
     seed = 1,
     lostPercent = 0,
     delayTicks = 0,
-    retention = undefined,
+    keepBytes = undefined,
     payloadBytes = undefined,
     hashing = HASHING,
     packetBytesMax = Number.POSITIVE_INFINITY,
@@ -46,9 +46,11 @@ export class Network {
     this.#actors = committee.ids.flatMap((self) =>
       (liars.includes(self) ? [0, 1] : [undefined]).map((face) => {
         const options = {
+          name: 'test',
           committee,
           self,
           payloadBytes,
+          keepBytes,
           send: (to, bytes) => {
             for (const packet of this.#altered(self, to, bytes)) this.#send(self, face, to, packet);
           },
@@ -56,20 +58,18 @@ export class Network {
         const start = () => {
           const callbacks =
             face === undefined ? this.#recording(self, n) : { onDeliver() {}, onGap() {}, onFault() {} };
-          return new MemberDriver({ ...options, ...callbacks }, retention, hashing);
+          return new MemberDriver({ ...options, ...callbacks }, hashing);
         };
         return { self, face, start, driver: start() };
       }),
     );
-    const { limits, digest } = settingsOf({
-      committee,
-      self: 0,
-      payloadBytes,
-      send() {},
-      onDeliver() {},
-      onGap() {},
-    });
-    this.codec = new PacketCodec({ committee, limits, epoch: 1 }, digest, HASHING);
+    this.wire = wireOf({ committee, payloadBytes, keepBytes });
+  }
+
+  /** Hands a member these messages, in packets that echo its present tick. */
+  tell(from, to, messages, fields = {}) {
+    for (const bytes of this.wire.encode({ echoedTick: this.tick, messages, ...fields }))
+      this.member(to).receive(from, bytes);
   }
 
   /** Replaces a correct member by one that knows nothing. */
@@ -100,17 +100,19 @@ export class Network {
     this.delivered[self] = Array.from({ length: n }, () => []);
     this.gaps[self] = [];
     return {
-      onDeliver: ({ sender, seq, payload }) =>
-        this.delivered[self][sender].push(`${seq} ${text.decode(payload).trimEnd()}`),
+      onDeliver: ({ sender, seq, payload }) => {
+        this.delivered[self][sender].push(`${seq} ${text.decode(payload).trimEnd()}`);
+        this.onDeliver({ self, sender, seq, payload });
+      },
       onGap: (gap) => this.gaps[self].push(gap),
       onFault: (fault) => this.faults.push(fault),
     };
   }
 
   #altered(from, to, bytes) {
-    const packet = this.alter && this.codec.decode(bytes);
+    const packet = this.alter && this.wire.decode(bytes);
     const messages = this.alter?.(from, to, packet.messages);
-    return messages === undefined ? [bytes] : this.codec.encode({ ...packet, messages });
+    return messages === undefined ? [bytes] : this.wire.encode({ ...packet, messages });
   }
 
   #send(from, face, to, bytes) {

@@ -1,12 +1,9 @@
-// Long messages in shards: beside loss, liars, members that lag, and members that know no shards.
+// Long messages in shards: beside loss, liars, and members that lag.
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../../src/base/codec/batch.ts';
-import { ErasureCode } from '../../../src/base/crypto/erasure/code.ts';
-import { codingOf } from '../../../src/protocol/broadcast/code-word.ts';
-import { settingsOf } from '../../../src/protocol/broadcaster/settings.ts';
-import { Committee } from '../../../src/protocols.ts';
+import { HASHING } from '../../../src/host/platform/node-crypto.ts';
 import { runs } from '../../kit/runs.ts';
 import { Network, numbered } from './network.ts';
+import { statusOf } from './wire.ts';
 
 const BYTES = 70_000;
 const long = (text) => text.padEnd(BYTES);
@@ -35,21 +32,28 @@ test('from seven members on, a sender uploads its first long message about twice
   expect(sizes.map(([n, f]) => copiesOf(networkOf({ n, f })))).toEqual([5, 2, 3]);
 });
 
-test('messages go whole until every member has been heard, and in shards although one then falls silent', () => {
-  const network = networkOf();
-  network.cutOff.add(6);
-  expect(copiesOf(network)).toBe(6);
-  network.cutOff.clear();
-  network.pass(100);
-  network.cutOff.add(6);
-  expect(copiesOf(network)).toBe(2);
+test('shards need no word from the f members that never start', () => {
+  const network = networkOf({ n: 16, f: 5 });
+  network.cutOff = new Set([11, 12, 13, 14, 15]);
+  expect(copiesOf(network)).toBe(3);
 });
 
-test('liars that greet only the sender cannot make it send shards that others ignore', () => {
+test.each([7, 16, 22])('each of %i members hashes under 3.2 copies of a long message', (n) => {
+  let hashed = 0;
+  const sha256 = (...parts) => {
+    for (const { length } of parts) hashed += length;
+    return HASHING.sha256(...parts);
+  };
+  copiesOf(networkOf({ n, f: (n - 1) / 3, hashing: { ...HASHING, sha256 } }));
+  expect(hashed / n / BYTES).toBeLessThan(3.2);
+});
+
+test('a decoded message has a buffer of its own length', () => {
   const network = networkOf();
-  network.alter = (from, to) => (from >= 5 && to !== 0 ? [] : undefined);
-  network.member(0).broadcast(long('m'));
-  network.until(() => [0, 1, 2, 3, 4].every((id) => network.delivered[id][0].length === 1), 40);
+  const payloads = [];
+  network.onDeliver = ({ payload }) => payloads.push(payload);
+  copiesOf(network);
+  expect(new Set(payloads.map(({ buffer }) => buffer.byteLength))).toEqual(new Set([BYTES]));
 });
 
 test.each([2, 3].flatMap((f) => [1, 2, 3].map((more) => ({ n: 3 * f + more, f }))))(
@@ -98,26 +102,10 @@ test('a member that was cut off catches up on messages that went in shards', () 
 });
 
 /** Member 6 sends the shards of these messages to the `holders`, and member 5 echoes. With `isBad` they do not decode. */
-function disperse(network, instances, isBad, holders = [0, 1, 2, 3, 4]) {
-  const committee = new Committee(7, 2);
-  const { hasher } = settingsOf({
-    committee,
-    self: 6,
-    payloadBytes: BYTES,
-    send() {},
-    onDeliver() {},
-    onGap() {},
-  });
-  const code = new ErasureCode(committee.quorums.dataShards, 7);
-  const encode = code.encode.bind(code);
-  if (isBad) code.encode = (payload) => encode(payload).map((shard, at) => shard.with(20, at * at * at));
+function disperse(network, instances, isBad, holders = [0, 1, 2, 3, 4], text = long) {
   for (const instance of instances) {
-    const word = codingOf(hasher, code, 6, instance).encode(encodeBatch([Buffer.from(long(`m${instance}`))]));
-    const send = (from, to, body) => {
-      const messages = [{ kind: 'instance', sender: 6, instance, body }];
-      const [packet] = network.codec.encode({ tick: 1, echoedTick: 1, isCurrent: true, messages });
-      network.member(to).receive(from, packet);
-    };
+    const word = network.wire.wordOf(6, instance, Buffer.from(text(`m${instance}`)), isBad);
+    const send = (from, to, body) => network.tell(from, to, [{ sender: 6, instance, body }]);
     for (const to of holders) send(6, to, word.shardOf(to));
     for (const to of [0, 1, 2, 3, 4]) send(5, to, { kind: 'echo', digest: word.digest });
   }
@@ -138,36 +126,66 @@ test('shards that do not decode are an empty message for all, also for a member 
   );
 });
 
-test('a member that alone has decoded a liar’s messages keeps them until the others have', () => {
-  const network = networkOf({ liars: [6], retention: { bytes: 1, instances: 16_384, window: 2 } });
-  network.pass(45);
+test('members that reach only one of them while a liar sends bad shards catch up, although liars call those gone', () => {
+  const network = networkOf();
   network.cutOff = new Set([5, 6]);
-  // Only member 0 gets the others' shards, or any payload.
-  network.alter = (_, to, messages) =>
-    to === 0 ? undefined : messages.filter(({ body }) => !body?.shard && !body?.payload);
-  for (let instance = 1; instance <= 6; instance += 1) {
-    disperse(network, [instance], false, [0, 1, 2]);
-    network.pass(10);
+  network.alter = (from, to) => (from === 0 || to === 0 ? undefined : []);
+  for (let instance = 1; instance <= 260; instance += 1) {
+    disperse(network, [instance], true, [0, 1, 2], String);
+    const body = {
+      kind: 'ready',
+      digest: network.wire.wordOf(6, instance, Buffer.from(`m${instance}`), true).digest,
+    };
+    for (const liar of [5, 6])
+      for (const to of [0, 1, 2, 3, 4]) network.tell(liar, to, [{ sender: 6, instance, body }]);
+    network.pass(1);
   }
-  expect(network.correct.map((id) => network.delivered[id][6].length)).toEqual([6, 0, 0, 0, 0, 0]);
+  for (const liar of [5, 6]) network.tell(liar, 2, [statusOf(6, 1, 20)]);
+  network.pass(120);
+  const counts = () => [0, 1, 2, 3, 4].map((id) => network.delivered[id][6].length);
+  expect(counts()).toEqual([260, 0, 0, 0, 0]);
   network.alter = undefined;
-  network.until(() => [0, 1, 2, 3, 4].every((id) => network.delivered[id][6].length === 6));
+  network.until(() => counts().every((count) => count === 260), 400);
   expect(network.gaps.flat()).toEqual([]);
 });
 
-test('a liar whose messages too few acknowledge gets only two budgets of them delivered', () => {
-  const network = networkOf({ liars: [6], retention: { bytes: 1, instances: 16_384, window: 2 } });
-  network.pass(45);
+test('a liar whose bad shards too few acknowledge is no longer echoed, until they have', () => {
+  const network = networkOf({ keepBytes: 8 * BYTES });
   network.cutOff = new Set([5, 6]);
-  network.alter = (from, to, messages) =>
-    from === 4 && to === 0 ? messages.filter(({ kind }) => kind !== 'status') : undefined;
-  for (let instance = 1; instance <= 40; instance += 1) {
-    disperse(network, [instance], false);
+  network.alter = (from, _, messages) =>
+    from === 4 ? messages.filter(({ body }) => body.kind !== 'status') : undefined;
+  const lie = (instance) => {
+    disperse(network, [instance], true);
     network.pass(4);
-  }
-  // Two are always retained.
-  expect(network.delivered[0][6]).toHaveLength(2 + 32);
+  };
+  for (let instance = 1; instance <= 10; instance += 1) lie(instance);
+  // A flight is two messages, or six shards.
+  expect(network.delivered[0][6]).toHaveLength(6);
   network.alter = undefined;
-  network.cutOff.delete(5);
-  network.until(() => network.delivered[0][6].length === network.delivered[1][6].length);
+  network.pass(30);
+  lie(7);
+  expect(network.delivered[0][6]).toHaveLength(7);
+});
+
+test('a member that catches up on bad shards beyond two windows accuses nobody but their sender', () => {
+  const network = networkOf({ n: 40, f: 13 });
+  const others = network.correct.slice(0, 26);
+  const count = 2 * network.wire.settings.window + 8;
+  network.cutOff = new Set(network.correct.slice(26));
+  for (let instance = 1; instance <= count; instance += 1) {
+    const [about, payload] = [{ sender: 39, instance }, Uint8Array.of(1)];
+    const word = (instance === 1 || instance > count - 4) && network.wire.wordOf(39, instance, payload, true);
+    const digest = word ? word.digest : network.wire.digestOf(39, instance, payload);
+    for (const to of others) {
+      network.tell(39, to, [{ ...about, body: word ? word.shardOf(to) : { kind: 'initial', payload } }]);
+      network.tell(38, to, [{ ...about, body: { kind: 'ready', digest } }]);
+    }
+    if (instance % 50 === 0) network.pass(6);
+  }
+  network.until(() => others.every((id) => network.delivered[id][39].length === count), 100);
+  network.cutOff.delete(26);
+  network.until(() => network.delivered[26][39].length === count, 200);
+  network.cutOff = new Set(others);
+  network.pass(85);
+  expect(network.faults.filter(({ accused }) => accused !== 39)).toEqual([]);
 });

@@ -15,6 +15,7 @@ export function transcriptOf(committee, makeMember, seed) {
   let deliveries = 0;
   const members = committee.ids.map((self) =>
     makeMember({
+      name: 'test',
       committee,
       self,
       payloadBytes: 3_000,
@@ -35,7 +36,6 @@ export function transcriptOf(committee, makeMember, seed) {
   );
   for (let step = 0; step < 200; step += 1) {
     const sender = members[below(members.length)];
-    // One burst is longer than the narrow window.
     for (let count = step === 5 ? 70 : Number(step < 20); count > 0; count -= 1)
       sender.broadcast(new Uint8Array(SIZES[below(SIZES.length)]).fill(step));
     for (let left = queue.length; left > 0; left -= 1) {

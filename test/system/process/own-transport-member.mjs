@@ -7,6 +7,7 @@ const { self, members, key, url } = JSON.parse(process.argv[2]);
 process.on('disconnect', () => process.exit());
 
 const broadcaster = createBroadcaster({
+  name: 'greetings',
   committee: new Committee(4, 1),
   self,
   send: (to, bytes) => process.send({ to, bytes }),

@@ -53,13 +53,12 @@ export const LIMITS = {
     at: 'lower >= LOWER_MAX',
     when: 'lower >= LOWER_MAX',
   },
-  'instances ahead': {
-    in: 'protocol/broadcaster/',
-    constant: 'INSTANCES_AHEAD',
-    small: 32,
-    at: 'count === 0',
-    atIn: 'protocol/broadcaster/lookahead.js',
-    when: 'count === 0',
+  'spans ahead': {
+    in: 'protocol/broadcaster/lookahead.js',
+    constant: 'SPANS_MAX',
+    small: 1,
+    at: 'following === undefined || !hasRoom()',
+    when: '!hasRoom()',
   },
   'waiting instances': {
     in: 'node/engine/ordering/',
@@ -147,7 +146,7 @@ export const CAMPAIGNS = {
     })),
   },
   broadcasters: {
-    crosses: ['instances ahead'],
+    crosses: ['spans ahead'],
     runs: 10,
     run: runOf('limits/lookahead-run.js', 'runLookahead'),
   },

@@ -24,6 +24,7 @@ export async function runLookahead({ seed }: { readonly seed: number }): Promise
   const members: MemberDriver[] = committee.ids.map(
     (self) =>
       new MemberDriver({
+        name: 'lookahead',
         committee,
         self,
         send: (to, bytes) => {

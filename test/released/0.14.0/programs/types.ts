@@ -78,6 +78,6 @@ export async function door(table: Table<unknown>): Promise<unknown[]> {
   return [refusedBy, isApproved, isRefused === true, seats[0].hasDeclined === true];
 }
 
-export const broadcaster = createBroadcaster({ committee: new Committee(4, 1), self: 0, send() {}, onDeliver() {}, onGap: console.warn });
+export const broadcaster = createBroadcaster({ name: 'types', committee: new Committee(4, 1), self: 0, send() {}, onDeliver() {}, onGap: console.warn });
 export const tokenOf = (server: HttpServer): string => server.token;
 export const readmit = async () => (await createNode({ cluster: 'cluster.json', identity: 'anna.key' })).propose({ cards: [], restartNumbers: true });
