@@ -1,21 +1,23 @@
-// npm run bench -- broadcaster [--beside hbbft] [--copies] [--portable] [--rounds N] [--json]
+// npm run bench -- broadcaster [--beside hbbft,0.14.0] [--copies] [--portable] [--rounds N] [--json]
 //
 // The processor time of one broadcast of `createBroadcaster`, for all members together.
 //
-//   --beside hbbft  measures the `Broadcast` of hbbft 0.1.1 in turn with ours. That needs Linux and Cargo, and builds for some minutes
+//   --beside NAMES  measures these in turn with ours: `hbbft` is the `Broadcast` of hbbft 0.1.1, which needs Linux and Cargo, and builds
+//                   for some minutes; `0.14.0` is that release, which is built from git
 //   --copies        the transport copies each packet, as a socket would
 //   --portable      computes as a browser does, without Node's SHA-256 and CRC-32
 //   --rounds N      the runs of which the median is shown. Default 3
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ROOT } from '../kit/checkout.mjs';
+import { ROOT, withCheckout } from '../kit/checkout.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { show, spread } from '../kit/numbers.mjs';
 
 const MEMBERS = [4, 16];
 const PAYLOADS = { '32 B': 32, '1 KiB': 1_024, '60 kB': 60_000 };
 const SECONDS = 1.5;
+const RELEASE = { name: '0.14.0', commit: 'ec20d7fb' };
 const FOLDER = join(ROOT, 'bench/broadcaster');
 
 /** @param {number} code @param {string} message @returns {never} */
@@ -44,10 +46,16 @@ function run(program, args) {
   return JSON.parse(execFileSync(program, args.map(String), { env, encoding: 'utf8' }));
 }
 
-/** @param {number[]} args */
-function ours(...args) {
+/** @param {number[]} args @param {string} [checkout] */
+function ours(args, checkout = '') {
   const first = flags.portable ? ['--import', new URL('portable.mjs', import.meta.url).href] : [];
-  return run(process.execPath, [...first, join(FOLDER, 'trial.mjs'), ...args, flags.copies ? 'copies' : '']);
+  return run(process.execPath, [
+    ...first,
+    join(FOLDER, 'trial.mjs'),
+    ...args,
+    flags.copies ? 'copies' : '',
+    checkout,
+  ]);
 }
 
 const { values: flags } = parseArgs({
@@ -59,34 +67,47 @@ const { values: flags } = parseArgs({
     json: { type: 'boolean' },
   },
 });
-if (![undefined, 'hbbft'].includes(flags.beside)) stop(64, `--beside takes hbbft, not "${flags.beside}"`);
+const names = flags.beside?.split(',') ?? [];
+if (names.some((name) => !['hbbft', RELEASE.name].includes(name)))
+  stop(64, `--beside takes hbbft, ${RELEASE.name} or both, not "${flags.beside}"`);
 if (!/^[1-9]\d?$/.test(flags.rounds)) stop(64, `--rounds takes a number from 1 to 99, not "${flags.rounds}"`);
-const hbbft = flags.beside === undefined ? undefined : buildHbbft();
+const hbbft = names.includes('hbbft') ? buildHbbft() : '';
 const about = machine();
 console.error(machineLine(about));
 
-const rows = MEMBERS.flatMap((members) =>
-  Object.entries(PAYLOADS).map(([payload, bytes]) => {
-    console.error(`${members} members, ${payload}`);
-    const rounds = Array.from({ length: Number(flags.rounds) }, () => ({
-      own: ours(members, bytes, SECONDS),
-      other: hbbft && run(hbbft, [members, bytes, SECONDS]),
-    }));
-    const beside = hbbft && {
-      hbbftMicros: spread(rounds.map(({ other }) => other)),
-      ratio: spread(rounds.map(({ own, other }) => own / other)),
-    };
-    return { members, payload, micros: spread(rounds.map(({ own }) => own)), ...beside };
-  }),
-);
+/** @param {string} [checkout] */
+async function measure(checkout) {
+  return MEMBERS.flatMap((members) =>
+    Object.entries(PAYLOADS).map(([payload, bytes]) => {
+      console.error(`${members} members, ${payload}`);
+      const args = [members, bytes, SECONDS];
+      const rounds = Array.from({ length: Number(flags.rounds) }, () => ({
+        own: ours(args),
+        others: names.map((name) => (name === 'hbbft' ? run(hbbft, args) : ours(args, checkout))),
+      }));
+      const beside = names.map((name, at) => ({
+        name,
+        micros: spread(rounds.map(({ others }) => others[at])),
+        ratio: spread(rounds.map(({ own, others }) => own / others[at])),
+      }));
+      return { members, payload, micros: spread(rounds.map(({ own }) => own)), beside };
+    }),
+  );
+}
+const rows = await (names.includes(RELEASE.name) ? withCheckout(RELEASE.commit, measure) : measure());
 
 if (flags.json) console.log(JSON.stringify({ machine: about, rows }));
 else
   console.table(
-    rows.map(({ members, payload, micros, hbbftMicros, ratio }) => ({
+    rows.map(({ members, payload, micros, beside }) => ({
       members,
       payload,
       'µs of processor time': show(micros),
-      ...(ratio && { hbbft: show(hbbftMicros), ratio: show(ratio) }),
+      ...Object.fromEntries(
+        beside.flatMap((other) => [
+          [other.name, show(other.micros)],
+          [`÷ ${other.name}`, show(other.ratio)],
+        ]),
+      ),
     })),
   );

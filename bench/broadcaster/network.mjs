@@ -1,5 +1,5 @@
 // Members of `createBroadcaster` in one process. The clock is virtual, so that a busy machine causes no retransmission.
-import { Committee, createBroadcaster, faultyMax, Prng } from '../../dist/protocols.js';
+import * as current from '../../dist/protocols.js';
 
 const TICK_MS = 25;
 
@@ -16,8 +16,15 @@ export class Network {
   #sent = 0;
   #deliveries = 0;
 
-  /** A packet takes `hopMs`, and `lostPercent` of them never arrive. With `copies`, each is copied, as a socket would. */
-  constructor(n, { hopMs = 0.5, lostPercent = 0, seed = 1, payloadBytes = 65_536, copies = false } = {}) {
+  /**
+   * A packet takes `hopMs`, and `lostPercent` of them never arrive. With `copies`, each is copied, as a socket would. `earlier` is the
+   * module `protocols` of a release whose broadcasters have no name.
+   */
+  constructor(
+    n,
+    { hopMs = 0.5, lostPercent = 0, seed = 1, payloadBytes = 65_536, copies = false, earlier } = {},
+  ) {
+    const { Committee, createBroadcaster, faultyMax, Prng } = earlier ?? current;
     globalThis.setInterval = (run) => this.#timers.push(run);
     Object.defineProperty(globalThis, 'performance', {
       value: { now: () => this.nowMs },
@@ -33,6 +40,7 @@ export class Network {
       // Real members start at different times, so their ticks differ.
       for (const run of this.#timers) run();
       return createBroadcaster({
+        ...(earlier ? {} : { name: 'bench' }),
         committee,
         self,
         payloadBytes,
