@@ -6,7 +6,7 @@
  *
  * Invariant: age is never counted too high. A crash loses what was not saved, and a missing or damaged file makes everything young.
  *
- * Limits: a run loses at most a tenth of its time, or about a second. There are at most `STAMPS` + 2 stamps.
+ * Limits: a run loses at most a tenth of its time, or a few ticks; one that rests, a second. There are at most `STAMPS` + 2 stamps.
  */
 
 import { toHex } from '../base/bytes.ts';
@@ -18,7 +18,7 @@ import type { Files } from './ports.ts';
 const FILE = 'ages';
 /** How many stamps there are within `keepMs`. */
 const STAMPS = 32;
-const SAVE_MS_MIN = 500;
+const SAVE_MS_MIN = 100;
 
 /** `position` is the log's last record, or 0 if the stamp is from the log of an earlier epoch. */
 type Stamp = readonly [ageMs: number, deliveredCount: number, position: number];

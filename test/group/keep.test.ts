@@ -83,15 +83,21 @@ test('messages age in a crash loop, and are young again if the file of ages is d
   }
 });
 
-test('a member whose runs last only seconds still trims its log', async () => {
-  const member = await alone({ keeping: { ...SMALL, quotaBytes: 2 ** 20 } });
-  for (let sent = 0; sent < 30; sent += 1) await member.send(LONG);
-  for (let run = 0; run < 8; run += 1) {
-    await member.world.pass(2_200);
-    await member.crash();
-  }
-  expect(member.hasDropped()).toBe(true);
-});
+test.each([300, 1_200, 2_200])(
+  'a member whose runs last %i ms trims its log, but not early',
+  async (runMs) => {
+    const keepMs = 4_000;
+    const member = await alone({ keeping: { keepMs, quotaBytes: 2 ** 20 } });
+    const startMs = member.world.nowMs;
+    for (let sent = 0; sent < 30; sent += 1) await member.send(LONG);
+    for (let ranMs = 0; ranMs < 4 * keepMs && !member.hasDropped(); ranMs += runMs) {
+      await member.crash();
+      await member.world.pass(runMs);
+    }
+    expect(member.hasDropped()).toBe(true);
+    expect(member.world.nowMs - startMs).toBeGreaterThan(keepMs);
+  },
+);
 
 test('a slow consumer is warned, and has its grace on top of the young messages', async () => {
   const member = await alone({ ...KEEPING, retentionBytes: 200_000 });
