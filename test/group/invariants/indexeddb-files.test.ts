@@ -7,6 +7,7 @@ import { Database } from '../../../src/group/platforms/indexeddb.ts';
 import { diskOf } from '../../../src/group/platforms/indexeddb-disk.ts';
 import { startGroup } from '../../../src/group/start.ts';
 import { createMemoryRelay, generateKey } from '../../../src/group.ts';
+import { DroppedKeys } from '../../../src/host/storage/dropped-keys.ts';
 import { FileStore } from '../../../src/host/storage/file-store.ts';
 import { filesIn } from '../../../src/host/storage/files.ts';
 import { openOrderLog } from '../../../src/host/storage/order-file.ts';
@@ -210,5 +211,28 @@ test('a reload finds the files of decisions that the log counts', async () => {
   expect([second.archive.pageCount, second.archive.formsOf('topic 0')]).toEqual([1, ['bit']]);
   await second.close();
   await (await reload()).remove('/member/decisions-00000000.qcd');
+  await expect(open()).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
+});
+
+test('a reload finds the keys of dropped messages, also after a merge, and notices a lost file', async () => {
+  const options = { dir: '/member', digest: CLUSTER, onError: expect.unreachable };
+  const open = async () => DroppedKeys.open({ ...options, disk: await reload() });
+  const used = Array.from({ length: 300 }, (_, at) => [
+    `key ${at}`,
+    { seq: at + 1, digest: randomBytes(32) },
+  ]);
+  for (const from of [0, 100, 200]) {
+    const keys = await open();
+    await keys.add(used.slice(from, from + 100));
+    await keys.idle();
+    await keys.close();
+  }
+  const keys = await open();
+  expect(used.map(([key]) => keys.find(key)?.seq)).toEqual(used.map(([, { seq }]) => seq));
+  expect(keys.find('key 300')).toBeUndefined();
+  await keys.close();
+  const disk = await reload();
+  expect((await disk.list('/member')).sort()).toEqual(['keys', 'keys-5.qck']);
+  await disk.remove('/member/keys-5.qck');
   await expect(open()).rejects.toMatchObject({ code: 'ERR_STORAGE_CORRUPT' });
 });
