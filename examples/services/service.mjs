@@ -40,10 +40,12 @@ async function send(report) {
 
 async function read() {
   const from = db.cursors.get(group.digest);
+  // Only a newcomer may begin after the first report of a sender.
+  const isFirstGroup = [...db.sent.keys()].every((digest) => digest === group.digest);
   const reportedGaps = new Set();
   for await (const { senderName: sender, text, cursor } of group.deliveries(from ? { from } : {})) {
     const report = reportIn(text());
-    const last = db.processed.get(sender)?.at(-1).number;
+    const last = db.processed.get(sender)?.at(-1).number ?? (isFirstGroup ? undefined : 0);
     const isNext = report !== undefined && (last === undefined || report.number === last + 1);
     db.commit({ group: group.digest, cursor, ...(isNext && { sender, report }) });
     if (isNext || !(report?.number > last) || reportedGaps.has(sender)) continue;
