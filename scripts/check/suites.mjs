@@ -94,7 +94,7 @@ export const SUITES = [
       'test/(?:cli/hints|base/codec/lab-fuzz|node/order-recovery)\\.',
       '(?:node24|newest)$',
       'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
-      'test/system/(?:deploy/relay|process/full-pipe|signed-statements)',
+      'test/system/(?:deploy/relay|process/(?:full-pipe|services)|signed-statements)',
       'test/system/examples/(?:cards|ceremony|dice|game|relay|screens|secrets|sidecar|signing|sore|untimed)',
       'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|screens|secrets|signing|table|websocket)',
       'test/released/(?:0\\.(?![1-5]\\.)|.*:data$)',
