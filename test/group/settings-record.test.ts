@@ -164,7 +164,7 @@ test('a damaged record keeps no stored group from opening, and lets none begin o
   await deleteGroup(identity);
 });
 
-test('a lobby refuses another `payloadBytes`, and `leave` still deletes everything', async () => {
+test('a lobby refuses another `payloadBytes`, and `leave` then deletes only with `force`', async () => {
   const storage = temporaryFolder();
   const invitation = await createInvitation({ storage });
   const options = {
@@ -181,6 +181,9 @@ test('a lobby refuses another `payloadBytes`, and `leave` still deletes everythi
   await lobby.close();
   const updated = await joinLobby({ ...options, group: { payloadBytes: 3_000 } });
   await expect(updated.group).rejects.toMatchObject({ code: 'ERR_CONFIG' });
-  await updated.leave();
+  // A group that cannot start may hold a message that nobody else has.
+  await expect(updated.leave()).rejects.toMatchObject({ code: 'ERR_TIMEOUT', cause: { code: 'ERR_CONFIG' } });
+  expect(readdirSync(storage)).not.toEqual([]);
+  await updated.leave({ force: true });
   expect(readdirSync(storage)).toEqual([]);
 });
