@@ -213,6 +213,8 @@ export const ja: Language = languageOf({
   carryOfTable: 'テーブル全体',
   carryDropped:
     '前のテーブルでは、チップなどの値が持ち越されていました。ここでは全員が最初からになります。値を残したい場合は「いいえ」をタップしてください。',
+  carrySuperseded:
+    'この端末はその後、チップなどの値が異なる別のテーブルでプレイしました。次の値に戻りたい場合にだけ、ここで続けてください：',
   yesAnew: '両方とも「はい」：最初から始める',
   yesCarry: 'はい：この値で続ける',
   acceptCarry: 'この値が正しいと確認しました',

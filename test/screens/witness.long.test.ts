@@ -5,6 +5,9 @@ import { PLATFORM } from '../../src/group/platforms/node.ts';
 import { dataOf, handoverOf, readStandings } from '../../src/screens/table/standings.ts';
 import { Pages, TERMS, textOf } from './pages.ts';
 
+const ITEM = 'quorumcast/carry/1 race 1 Anna';
+const ELSEWHERE = /has since played at another table/;
+
 /** All begin with 100 chips, and in each game the last player pays 40 to the first. The view is what the game has got. */
 function eveningWithChips() {
   const evening = new Pages();
@@ -125,31 +128,13 @@ test('an opener who omits the chips is noticed, and the next table says nothing 
   await anna.reads(/Yes to both: play/);
 });
 
-test('a look at an abandoned table does not make its chips match again', async () => {
-  const { evening, anna, ben, handover } = await afterDuel();
-  const abandoned = evening.invitation;
-  await moveTo(evening, [anna, ben], handover);
-  await anna.tap(/^Start/);
-  for (const page of [anna, ben]) await page.tap(/^Yes to both: play/);
-  await chipsAt(evening, anna);
-  await evening.finishGame([anna, ben]);
-  anna.close();
-  evening.invitation = abandoned;
-  await anna.open();
-  expect(anna.status.result.rows[0].carry).toBe(140);
-  await moveTo(evening, [ben, anna], handover);
-  await ben.tap(/^Start/);
-  await anna.tap(/^Yes to both/);
-  await anna.reads(/They differ from the last ones/);
-});
-
 test('the item has this text, and a table that was stored without it writes it', async () => {
   const { evening, anna } = await afterDuel();
   anna.close();
   localStorage.clear();
   await anna.open();
   const hashOf = (text) => createHash('sha256').update(text).digest('hex');
-  expect(localStorage.getItem('quorumcast/carry/1 race 1 Anna')).toBe(
+  expect(localStorage.getItem(ITEM)).toBe(
     `${hashOf('[{"hasMembers":true},[["Anna",140],["Ben",60]]]')} ${hashOf(evening.invitation)}`,
   );
 });
@@ -173,4 +158,117 @@ test('a first list with such a name can be neither started nor accepted', async 
   await evening.wait(anna.seat.start());
   await anna.reads(/only resembles that of Ben.* Refuse this list/);
   expect(anna.text).not.toContain('Yes');
+});
+
+/** The two have moved on from their first table, and Ben has lost two more games at the second. */
+async function afterSecondTable() {
+  const duel = await afterDuel();
+  const { evening, anna, ben, handover } = duel;
+  const abandoned = evening.invitation;
+  await moveTo(evening, [anna, ben], handover);
+  await anna.tap(/^Start/);
+  for (const page of [anna, ben]) await page.tap(/^Yes to both: play/);
+  await evening.until(() => [anna, ben].every(({ status }) => status.state === 'playing'));
+  await evening.finishGame([anna, ben]);
+  await evening.finishGame([anna, ben]);
+  expect(anna.text).not.toMatch(ELSEWHERE);
+  for (const page of [anna, ben]) page.close();
+  evening.invitation = abandoned;
+  for (const page of [anna, ben]) await page.open();
+  return duel;
+}
+
+test('a look at an abandoned table does not make its chips match again', async () => {
+  const { evening, anna, ben, handover } = await afterSecondTable();
+  expect(anna.status.result.rows[0].carry).toBe(140);
+  await moveTo(evening, [ben, anna], handover);
+  await ben.tap(/^Start/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones/);
+});
+
+test('a loser who sends the link of an abandoned table is noticed, also after a game there', async () => {
+  const { evening, anna, ben } = await afterSecondTable();
+  const last = localStorage.getItem(ITEM);
+  const before = anna.text;
+  await evening.finishGame([anna, ben]);
+  expect(localStorage.getItem(ITEM)).toBe(last);
+  for (const text of [before, anna.text]) expect(text).toMatch(ELSEWHERE);
+});
+
+test('whoever means to go on at the earlier table says so once', async () => {
+  const { evening, anna, ben } = await afterSecondTable();
+  await anna.tap(/^Yes: go on with these values/);
+  await evening.finishGame([anna, ben]);
+  anna.close();
+  await anna.open();
+  expect(anna.text).not.toMatch(ELSEWHERE);
+});
+
+test('a table goes on without a notice if the other one has not changed the chips', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  const first = evening.invitation;
+  await moveTo(evening, [anna, ben], handover);
+  await anna.tap(/^Start/);
+  await anna.tap(/^Yes to both: play/);
+  await evening.until(() => anna.status.state === 'break');
+  for (const page of [anna, ben]) page.close();
+  evening.invitation = first;
+  for (const page of [anna, ben]) await page.open();
+  await evening.finishGame([anna, ben]);
+  expect(anna.text).not.toMatch(ELSEWHERE);
+});
+
+/** Adds names that have a win and no chips. */
+function padded(handover, names) {
+  const { rows, ...rest } = JSON.parse(handover);
+  return JSON.stringify({ ...rest, rows: [...names.map((name) => ({ name, wins: 1 })), ...rows] });
+}
+
+test('an opener who adds names, which would crowd out the chips of the absent, gets no match', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  ben.close();
+  const dan = evening.page('Dan');
+  await moveTo(evening, [dan, anna], padded(handover, [...'abcdefghjkmnopqrst']));
+  await dan.tap(/^Start/);
+  await anna.reads(/Yes to both/);
+  expect(anna.text).not.toMatch(/values from earlier games match/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones.* a ?has no seat begins anew/);
+});
+
+test('a win under a look-alike name gets that name no vote', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  ben.close();
+  const dan = evening.page('Dan');
+  await moveTo(evening, [dan, anna], padded(handover, ['B\u0435n']));
+  await dan.tap(/^Start/);
+  for (const page of [dan, anna]) await evening.until(() => page.seat.state.check);
+  for (const page of [dan, anna]) page.seat.state.check.answer(true);
+  await evening.until(() => [dan, anna].every(({ status }) => status.state === 'playing'));
+  await evening.finishGame([dan, anna]);
+  await askAs(evening, 'B\u0435n');
+  await anna.reads(/asks to join/);
+  expect(anna.text).toMatch(/only resembles that of Ben/);
+});
+
+test('a witness who comes late to a new table is warned of chips that another has taken for a match', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  const cleo = evening.page('Cleo');
+  // She has counted the first game, and missed the second.
+  localStorage.setItem('quorumcast/carry/1 race 1 Cleo', localStorage.getItem(ITEM));
+  await evening.finishGame([anna, ben]);
+  anna.close();
+  await moveTo(evening, [ben, cleo], handover);
+  // His Yes then starts no game.
+  ben.seat.state.hasSat = true;
+  await ben.tap(/^Start/);
+  await cleo.tap(/^Yes to both: play/);
+  ben.seat.state.check.answer(true);
+  await anna.open('Anna');
+  for (const page of [ben, cleo]) await page.tap(/^Same digits/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones/);
+  expect(anna.status.games).toBe(0);
+  expect(anna.text).toMatch(/One player alone could have made them up/);
 });

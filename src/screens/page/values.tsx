@@ -4,7 +4,7 @@ import { visible } from '../../base/visible.ts';
 import { standingsAt } from '../table/board.ts';
 import { checksOfList } from '../table/checks.ts';
 import { type Check, invite, type Seat } from '../table/seat.ts';
-import { resembledBy } from '../table/standings.ts';
+import { holdingsOf, resembledBy } from '../table/standings.ts';
 import { withoutDigits } from './numerals.ts';
 import { Action, Avatar, type SeatProps } from './parts.tsx';
 import { Settled } from './settled.tsx';
@@ -37,21 +37,23 @@ export function Values({ seat }: SeatProps): ComponentChild {
   const { rows = [], carry } = standingsAt(seat) ?? {};
   const names = seat.status().seats.map(({ name }) => name);
   const valueFor = (name: string): unknown => rows.find((row) => row.name === name)?.carry;
-  const absent = rows.filter((row) => row.carry !== undefined && !names.includes(row.name));
+  const absent = holdingsOf(rows).filter((row) => !names.includes(row.name));
   return (
     <>
       {seat.carryLabel !== undefined && <small className="unit">{seat.carryLabel}</small>}
       <ul id="values" aria-label={t.carryHeading}>
-        {(carry?.hasMembers ? [...names, ...absent.map(({ name }) => name)] : []).map((name) => (
-          <li key={name}>
-            <Avatar name={name} />
-            <div className="who">
-              <bdi translate={false}>{name}</bdi>
-              <small>{names.includes(name) ? '' : t.noteNoSeat}</small>
-            </div>
-            {valueFor(name) === undefined ? <small>{t.noteAnew}</small> : <Value value={valueFor(name)} />}
-          </li>
-        ))}
+        {(carry === undefined || carry.hasMembers ? [...names, ...absent.map(({ name }) => name)] : []).map(
+          (name) => (
+            <li key={name}>
+              <Avatar name={name} />
+              <div className="who">
+                <bdi translate={false}>{name}</bdi>
+                <small>{names.includes(name) ? '' : t.noteNoSeat}</small>
+              </div>
+              {valueFor(name) === undefined ? <small>{t.noteAnew}</small> : <Value value={valueFor(name)} />}
+            </li>
+          ),
+        )}
         {carry?.table !== undefined && (
           <li>
             <div className="who">{t.carryOfTable}</div>
@@ -63,13 +65,33 @@ export function Values({ seat }: SeatProps): ComponentChild {
   );
 }
 
+/** At a table from which this device has moved on. It holds up no game, since this person may mean to return. */
+export function Superseded({
+  seat,
+  onAccept,
+}: SeatProps & { readonly onAccept: () => void }): ComponentChild {
+  const t = seat.texts;
+  return (
+    <section id="superseded">
+      <p role="alert">{t.carrySuperseded}</p>
+      <Values seat={seat} />
+      <Settled key={carryTextAt(seat)} run={onAccept}>
+        {t.yesCarry}
+      </Settled>
+    </section>
+  );
+}
+
 /** A screen of its own, since values that a stranger has chosen could pass for the six digits. */
 export function Accepting({ seat, check }: SeatProps & { readonly check: Check }): ComponentChild {
   const t = seat.texts;
   const { enter } = useWays();
+  const isDifferent = verdictOnCarry(seat) === 'different';
   // In any other list, the person has just heard two people, of whom one has accepted the table before.
-  const isUnvouched = checksOfList(seat.status(), check.roster).isStart || check.roster.seats.length <= 2;
-  const verdict = verdictOnCarry(seat) === 'different' ? t.carryDiffers : t.carryUnknown;
+  const isFirstOrDuel = checksOfList(seat.status(), check.roster).isStart || check.roster.seats.length <= 2;
+  // No game explains this difference, and the others may have missed the one that this device has counted.
+  const isUnvouched = isFirstOrDuel || (isDifferent && seat.status().games === 0);
+  const verdict = isDifferent ? t.carryDiffers : t.carryUnknown;
   async function beginAnew(): Promise<void> {
     const invitation = await invite(seat);
     check.answer(false);

@@ -2,22 +2,27 @@
 // See `docs/design/guarantees.md#the-carry`.
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { standingsAt } from '../table/board.ts';
 import type { Seat } from '../table/seat.ts';
+import { holdingsOf } from '../table/standings.ts';
 
 const itemOf = ({ terms, place }: Seat): string => `quorumcast/carry/1 ${terms.version} ${place.profile}`;
 
 /** It is synchronous, so that no Yes is offered before the comparison. */
 const hashOf = (text: string): string => bytesToHex(sha256(utf8ToBytes(text)));
 
-/** The carry with the names of its owners, whatever their wins; empty if the table has none. */
+/** The carry with the names that the standings keep beside it; empty if the table has none. */
 export function carryTextAt(seat: Seat): string {
   const { rows = [], carry } = standingsAt(seat) ?? {};
   if (carry === undefined) return '';
-  const owners = rows.filter((row) => row.carry !== undefined);
-  owners.sort((one, other) => (one.name < other.name ? -1 : 1));
-  return JSON.stringify([carry, owners.map((row) => [row.name, row.carry])]);
+  // A name that has only wins counts too, since it can take the room of an absent owner.
+  const kept = carry.hasMembers ? holdingsOf(rows) : [];
+  kept.sort((one, other) => (one.name < other.name ? -1 : 1));
+  return JSON.stringify([
+    carry,
+    kept.map((row) => (row.carry === undefined ? [row.name] : [row.name, row.carry])),
+  ]);
 }
 
 /** The hashes of a carry and of its table's invitation; empty if there are none. */
@@ -30,29 +35,40 @@ function readItem(seat: Seat): readonly string[] {
   }
 }
 
-/** Notes the carry of a list that this person has accepted, and each later one. */
-export function useWitnessedCarry(seat: Seat): void {
+/**
+ * Notes the carry of a list that this person has accepted, and each later one. If the device's last carry is another table's and
+ * differs, it notes nothing, and returns the function by which the person accepts this one.
+ */
+export function useWitnessedCarry(seat: Seat): (() => void) | undefined {
   const { state } = seat.status();
   const isSeated = state === 'break' || state === 'playing';
   // A leaver still counts the game that it gives up. But it may hold a list that it has never accepted.
   const isCounted = isSeated || (state === 'leaving' && seat.state.hasSat && !seat.state.isDoubtful);
   const text = isCounted ? carryTextAt(seat) : undefined;
-  const isReopened = useRef(state !== 'unnamed' && state !== 'knocking');
-  if (seat.state.check !== undefined) isReopened.current = false;
+  const hash = text === undefined ? undefined : hashOf(text);
+  const table = hashOf(seat.invitation);
+  const [last, lastTable = table] = readItem(seat);
+  const before = useRef(hash);
+  const [, setTaps] = useState(0);
+  // A seat outlasts a move to a new table. So a loser could bring the others back to old values, without any check of a list.
+  const followsLast = before.current === last && hash !== last;
+  const isLatest = lastTable === table || followsLast || seat.state.isCarryAccepted === true;
   useLayoutEffect(() => {
-    if (text === undefined) return;
-    const table = hashOf(seat.invitation);
-    const [last, lastTable = table] = readItem(seat);
-    // A look at an abandoned table must not make its old values the last ones.
-    const isOld = isReopened.current && lastTable !== table;
-    isReopened.current = false;
-    if (isOld || (text === '' && last === undefined)) return;
+    if (hash === undefined) return;
+    before.current = hash;
+    if (!isLatest) return;
     try {
-      localStorage.setItem(itemOf(seat), `${hashOf(text)} ${table}`);
+      if (text !== '' || readItem(seat).length > 0) localStorage.setItem(itemOf(seat), `${hash} ${table}`);
+      seat.state.isCarryAccepted = false;
     } catch (error) {
       console.warn(error);
     }
-  }, [seat, text]);
+  }, [seat, text, hash, table, isLatest]);
+  if (hash === undefined || isLatest || hash === last) return undefined;
+  return () => {
+    seat.state.isCarryAccepted = true;
+    setTaps((taps) => taps + 1);
+  };
 }
 
 /** `none` says that neither this table nor the last has a carry, and `dropped` that only the last has. */
