@@ -7,8 +7,23 @@ const KEEP_BYTES = 2 ** 24;
 /** The work of a run grows with the square of its members. It has about so many votes. */
 const VOTES = 800_000;
 
-/** Some hardships need many draws to fall together. So half of the seeds fix those, and draw the rest. */
+/** Some hardships need many draws to fall together. So most seeds fix those, and draw the rest. */
 const STRESSES = {
+  absences: (prng) => ({
+    n: prng.pick([4, 5, 6, 7, 7, 8, 9, 10, 11, 12]),
+    payloadBytes: prng.pick([64, 64, 500]),
+    keepBytes: 4_096,
+    share: prng.pick([0.05, 0.2]),
+    senderCount: 1,
+    // They outlast the brake, and overlap.
+    stormMs: 30_000,
+    outages: (correct) =>
+      [0, 8_000, 15_000].map((fromMs) => ({
+        fromMs,
+        untilMs: fromMs + 6_000 + prng.below(9_000),
+        cut: [prng.pick(correct.slice(0, -1))],
+      })),
+  }),
   distance: (prng) => ({
     n: prng.pick([4, 5]),
     liarCount: 0,
@@ -60,7 +75,9 @@ const STRESSES = {
 
 export function planOf(prng) {
   const stress = prng.pick([
-    ...new Array(5).fill('none'),
+    ...new Array(3).fill('none'),
+    'absences',
+    'absences',
     'distance',
     'distance',
     'partition',
