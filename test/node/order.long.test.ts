@@ -60,12 +60,12 @@ async function expectingMarks({ store }: ClusterNode, { committee }: ClusterDefi
 
 test.each([
   { orderVersion: 1, expects: false },
-  { orderVersion: 8, expects: true },
+  { orderVersion: 9, expects: true },
 ])(
   'leaders expect messages only by the rules of the cluster: $orderVersion',
   async ({ orderVersion, expects }) => {
     const stage = new TestCluster({ ordered: true });
-    expect(stage.cluster.orderVersion).toBe(8);
+    expect(stage.cluster.orderVersion).toBe(9);
     if (orderVersion === 1)
       stage.cluster = stage.identities.reduce(signCluster, withOrderVersion(stage.cluster, 1));
     const nodes = await stage.startAll();

@@ -9,7 +9,7 @@ import type { Recording } from './checker.ts';
 import type { Code, UnanimousMembers } from './code.ts';
 
 /** The versions that the specification describes. */
-export const PROVED_VERSIONS: readonly OrderVersion[] = [1, 2, 5, 6, 7, 8];
+export const PROVED_VERSIONS: readonly OrderVersion[] = [1, 2, 5, 6, 7, 8, 9];
 
 /** A mark in the form of the specification. */
 interface PlacedMark {

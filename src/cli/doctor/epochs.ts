@@ -88,12 +88,17 @@ export function examineRunningEpoch(
 
 /** Fails for an order under which a retry can run twice. `version`: undefined if the cluster has no order. */
 function olderOrder(version: number | undefined): readonly DoctorFinding[] {
-  if (version === undefined || !quirksOf(version).forgetsKeys) return [];
+  if (version === undefined || !quirksOf(version).savesLossily) return [];
+  const hint = 'upgrade all members, and vote for `quorumcast cluster propose --ordered --key NAME.key`';
+  if (!quirksOf(version).forgetsKeys) {
+    const text = `the cluster has version ${version} of the order: a throw or a restart can change a plain object that holds instances of classes`;
+    return [warn('order', text, hint)];
+  }
   return [
     fail(
       'order',
       `the cluster has version ${version} of the order: a late retry of a command can run again, and a plain object keeps the changes of a command that throws`,
-      'upgrade all members, and vote for `quorumcast cluster propose --ordered --key NAME.key`',
+      hint,
     ),
   ];
 }

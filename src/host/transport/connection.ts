@@ -8,6 +8,7 @@ import {
   WIRE_VERSION,
   WIRE_VERSION_MAX,
   WIRE_VERSION_MIN,
+  WIRE_VERSION_ORDER_8,
 } from '../../base/codec/frame.ts';
 import {
   decodeHandshake,
@@ -345,7 +346,10 @@ export class Connection {
     const refusal = judgeHello(hello, cluster, self, this.peer, admit);
     this.#logId = hello.logId;
     // The versions between these two are those of groups.
-    this.wireVersion = hello.versionMax >= WIRE_VERSION_MAX ? WIRE_VERSION_MAX : WIRE_VERSION_MIN;
+    this.wireVersion =
+      hello.versionMax >= WIRE_VERSION_ORDER_8
+        ? Math.min(hello.versionMax, WIRE_VERSION_MAX)
+        : WIRE_VERSION_MIN;
     if (refusal !== undefined) {
       this.end(refusal.reason, refusal.detail);
     } else if (this.role === 'acceptor') {

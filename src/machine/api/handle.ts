@@ -18,6 +18,7 @@ import type { ProvenValue } from '../../proof/trie/proven-value.ts';
 import type { EventsOptions, TopicEvent } from '../../proof/trie/topic.ts';
 import type { Applier } from '../apply/applier.ts';
 import { type Answer, withEffect } from '../apply/calls.ts';
+import { misspeltError } from '../beginning/misspelt.ts';
 import { differingKeys } from '../divergence/divergence.ts';
 import { readText } from '../executor/json/flat-json.ts';
 import type { Machine } from '../executor/machine.ts';
@@ -104,7 +105,15 @@ export class MachineHandle
       if (key !== undefined) requireKey(key);
       const prepared = this.#served.machine.prepare(command, key);
       this.#requireWorking();
-      return this.#replica.calls.add(prepared, signal);
+      const { node, calls } = this.#replica;
+      const misspelt = misspeltError(node, this.name);
+      if (misspelt !== undefined) throw misspelt;
+      // A member that has just started learns what its peers run only before the command is ordered.
+      return calls.add(prepared, signal).then((answer) => {
+        const late = misspeltError(node, this.name);
+        if (late !== undefined) throw withEffect(late, 'unknown');
+        return answer;
+      });
     } catch (error) {
       return Promise.reject(error);
     }

@@ -93,6 +93,8 @@ export interface MachineOptions {
   readonly idsBytes?: number | undefined;
   /** Called after a query that has logged or thrown. Queries are not ordered, so they make no steps. */
   readonly onQuery?: Parts['onQuery'];
+  /** Whether the constructor throws for an initial plain object that does not load as it was. */
+  readonly refusesLossyInitial?: boolean;
 }
 
 /** A list of commands that is being applied, and the position of its next command. */
@@ -226,6 +228,8 @@ export class Machine {
         this.#head,
         saved === undefined ? (imported ?? 'initial') : 'store',
       );
+    if (saved === undefined && imported === undefined && options.refusesLossyInitial === true)
+      this.#plain?.requireFaithful();
     if (this.agreed === undefined) this.#transactor = this.#transactorOf(this.#head.version);
     if (this.#head.openedIn !== undefined) this.#clients = new ClientCommands(this.#parts, options.idsBytes);
     if (saved === undefined) this.#writeInitial();
@@ -485,8 +489,11 @@ export class Machine {
   /** Applies a message that cannot be interrupted, or sets `#partial` for a message that can. */
   #dispatch(message: OrderedMessage): void {
     const decoded = this.#decode(message);
-    if (decoded !== undefined && !quirksOf(message.epoch.orderVersion ?? 1).undoesNoThrow)
-      this.#plain?.beginUndoing();
+    if (decoded !== undefined && this.#plain !== undefined) {
+      const { undoesNoThrow, savesLossily } = quirksOf(message.epoch.orderVersion ?? 1);
+      if (!undoesNoThrow) this.#plain.beginUndoing();
+      if (!savesLossily) this.#plain.beginFaithful();
+    }
     if (decoded !== undefined && this.#revision === FIRST_REVISION)
       this.#revise(this.revisionIn(message.epoch));
     if (decoded === undefined) {
@@ -567,6 +574,7 @@ export class Machine {
       head.hasObject = false;
       delete head.undo;
       delete head.awaitsUndo;
+      delete head.isFaithful;
       this.#plain = undefined;
       this.#seal(index);
     }

@@ -1,5 +1,6 @@
 import type { Signal } from '../../base/signal.ts';
 import type { Node } from '../../node/node.ts';
+import { quirksOf } from '../../protocol/order/versions.ts';
 import { Applier, type Ending } from '../apply/applier.ts';
 import type { PendingCalls } from '../apply/calls.ts';
 import { editedError, editedWarning, isEdited, rulesDigests } from '../apply/edited-rules.ts';
@@ -152,6 +153,7 @@ export class ApplyingPhase {
         countSigned,
         loadRules,
         onQuery: (output) => rulesLog.queried(output),
+        refusesLossyInitial: !quirksOf(order.epoch.orderVersion ?? 1).savesLossily,
       }),
       reader: rules.hasClients ? signatures : order,
       saved,

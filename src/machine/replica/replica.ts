@@ -16,6 +16,7 @@ import type { Applier } from '../apply/applier.ts';
 import { PendingCalls } from '../apply/calls.ts';
 import { SignatureChecks } from '../apply/signature-checks.ts';
 import { begunAnewAt, continues, type UsedState } from '../beginning/lineage.ts';
+import { misspeltError } from '../beginning/misspelt.ts';
 import { ClockWatch } from '../control/clock-watch.ts';
 import { Timekeeper } from '../control/timekeeper.ts';
 import { divergedError, type Sources } from '../divergence/divergence.ts';
@@ -700,6 +701,7 @@ export class Replica implements HostedMachine {
     return {
       name: this.name,
       failed: this.#failed,
+      misspelt: misspeltError(this.node, this.name),
       diskFailure: this.#parts.disk.failure,
       damage: this.#sealStore?.damage ?? this.#log?.damage,
       fetcher: this.#fetcher,

@@ -26,6 +26,8 @@ const REORDERING =
 export interface Observed {
   readonly name: string;
   readonly failed: QuorumcastError | undefined;
+  /** Set while the name of the machine seems to be a slip. */
+  readonly misspelt: QuorumcastError | undefined;
   readonly diskFailure: QuorumcastError | undefined;
   /** Describes damage that was found in the state or the outcome log. */
   readonly damage: string | undefined;
@@ -52,6 +54,7 @@ export interface Observed {
 
 export function stateOf({
   failed,
+  misspelt,
   diskFailure,
   fetcher,
   applier,
@@ -62,7 +65,7 @@ export function stateOf({
 }: Observed): MachineState {
   if (failed !== undefined) return 'stopped';
   if (applier?.diverged !== undefined) return 'diverged';
-  if (diskFailure !== undefined || isReordering) return 'waiting';
+  if (diskFailure !== undefined || misspelt !== undefined || isReordering) return 'waiting';
   if (fetcher !== undefined) return 'fetching';
   if (applier?.recoveryWait !== undefined) return 'waiting';
   if (applier === undefined || !isCurrent) return 'starting';
@@ -77,6 +80,7 @@ export function stateOf({
 export function waitsOf(observed: Observed): MachineWait[] {
   const { failed, diskFailure, fetcher, applier } = observed;
   if (failed !== undefined) return [wait('operator', [], sentence(failed))];
+  if (observed.misspelt !== undefined) return [wait('operator', [], sentence(observed.misspelt))];
   if (observed.isReordering) return [wait('state', observed.peers.all, REORDERING)];
   return [
     ...divergenceWaits(observed),

@@ -25,9 +25,14 @@ function mayBeBuiltAs(name: string, built: string): boolean {
 }
 
 function formOfSource(source: string): FunctionForm | undefined {
-  // The text of a method is an expression only within an object.
-  const outermost = (functionsIn(`(${source})`) ?? functionsIn(`({${source}})`))?.at(-1);
+  const outermost = functionsOfSource(source).at(-1);
   return outermost && functionForm(outermost.node);
+}
+
+/** Lists the functions in the source text of a function or a class; none if it cannot be parsed. */
+export function functionsOfSource(source: string): readonly Nested[] {
+  // The text of a method is an expression only within an object.
+  return functionsIn(`(${source})`) ?? functionsIn(`({${source}})`) ?? [];
 }
 
 function isMadeByFunction(source: string, code: string): boolean {

@@ -1,8 +1,8 @@
 /** The version of the ordering protocol, as the cluster definition names it. */
-export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
+export type OrderVersion = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
 
 /** The version that new clusters get. */
-export const ORDER_VERSION = 8;
+export const ORDER_VERSION = 9;
 
 /**
  * How an older version differs from today's. Under `ORDER_VERSION` every flag is false, so a reader of today's order
@@ -45,6 +45,8 @@ export interface OrderQuirks {
   readonly forgetsKeys: boolean;
   /** A plain object keeps what a command has changed before it threw, and is saved as JSON would have it. */
   readonly undoesNoThrow: boolean;
+  /** A plain object is saved even if it does not load as it was, and an `apply` that returns a promise has succeeded. */
+  readonly savesLossily: boolean;
 }
 
 const TODAY = flagsOf(ORDER_VERSION);
@@ -74,5 +76,6 @@ function flagsOf(version: number): OrderQuirks {
     hasLessMemoryForIds: version < 7,
     forgetsKeys: version < 8,
     undoesNoThrow: version < 8,
+    savesLossily: version < 9,
   };
 }

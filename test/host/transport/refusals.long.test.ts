@@ -173,6 +173,7 @@ describe('refused by the hello', () => {
   test.each([
     [13, 13],
     [15, 13],
+    [16, 16],
     [WIRE_VERSION_MAX, WIRE_VERSION_MAX],
     [WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX],
   ])(

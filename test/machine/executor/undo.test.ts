@@ -79,21 +79,24 @@ const ODD = {
 };
 const ACTS = ['share', 'renew', 'count', 'count', 'freeze', 'blank', 'hole'];
 
-test('neither throws nor restarts change what the accepted commands do', async () => {
-  for (let seed = 1; seed <= Math.max(10, runs(300)); seed += 1) {
-    const prng = new Prng(seed);
-    const order = orderOf(ODD);
-    const model = ODD.initial();
-    for (let step = 0; step < 40; step += 1) {
-      const command = { does: prng.pick(ACTS), throws: prng.chance(1, 4) };
-      const { result } = order.submit(command);
-      if (!command.throws) expect(result, `seed ${seed}, step ${step}`).toBe(ODD.apply(model, command));
-      if (prng.chance(1, 5)) await order.members[0].restart(ODD);
-      if (prng.chance(1, 10)) await order.seal();
+test.each([8, 9])(
+  'neither throws nor restarts change what the accepted commands do (%i)',
+  async (version) => {
+    for (let seed = 1; seed <= Math.max(10, runs(300)); seed += 1) {
+      const prng = new Prng(seed);
+      const order = orderOf(ODD, version);
+      const model = ODD.initial();
+      for (let step = 0; step < 40; step += 1) {
+        const command = { does: prng.pick(ACTS), throws: prng.chance(1, 4) };
+        const { result } = order.submit(command);
+        if (!command.throws) expect(result, `seed ${seed}, step ${step}`).toBe(ODD.apply(model, command));
+        if (prng.chance(1, 5)) await order.members[0].restart(ODD);
+        if (prng.chance(1, 10)) await order.seal();
+      }
+      await expectEqualLogs(order);
     }
-    await expectEqualLogs(order);
-  }
-});
+  },
+);
 
 test('members that differ by a restart before the vote are equal after it', async () => {
   const order = orderOf(ODD, 7);
@@ -264,4 +267,83 @@ test('rules that throw where they have succeeded stop the machine', () => {
     code: 'ERR_USAGE',
     message: expect.stringContaining('cannot undo a command'),
   });
+});
+
+class Account {
+  balance = 0;
+}
+const ACCOUNTS = {
+  initial: () => ({}),
+  apply(accounts, amount) {
+    if (!(amount > 0)) throw new Error('that is no amount');
+    if (!(accounts.anna instanceof Account)) accounts.anna = new Account();
+    accounts.anna.balance += amount;
+    return accounts.anna.balance;
+  },
+};
+const loadAccounts = ({ anna }) => (anna ? { anna: Object.assign(new Account(), anna) } : {});
+
+test.each([
+  ['no `load`', {}, 'state.anna is an instance of Account'],
+  ['a `load` that forgets it', { load: (saved) => saved }, 'loaded as another state'],
+  ['a `save` that drops it', { save: () => ({}), load: loadAccounts }, 'loaded as another state'],
+  ['a `load` that restores it', { load: loadAccounts }, undefined],
+])('under version 9 a throw loses no instance of a class, with %s', async (_, more, complaint) => {
+  const order = orderOf({ ...ACCOUNTS, ...more }, 9);
+  for (const amount of [100, 10]) order.submit(amount);
+  await order.seal();
+  for (const amount of [-5, -5]) order.submit(amount);
+  expect(order.submit(1).result).toBe(111);
+  expect(order.machine.unsavable?.message).toEqual(complaint && expect.stringContaining(complaint));
+});
+
+test('under version 8 it is lost, as stored orders have it', async () => {
+  const order = orderOf(ACCOUNTS);
+  order.submit(100);
+  await order.seal();
+  order.submit(-5);
+  expect(order.submit(1).result).toBe(1);
+});
+
+test.each([
+  ['hidden', () => Object.defineProperty({}, 'n', { value: 1, writable: true, configurable: true })],
+  ['read-only', () => Object.defineProperty({}, 'n', { value: 1, enumerable: true, configurable: true })],
+  ['named by a symbol', () => ({ [Symbol.for('n')]: 1 })],
+  ['of a list', () => Object.assign([1], { n: 1 })],
+  ['of a Map', () => Object.assign(new Map(), { n: 1 })],
+])('under version 9 a state is not saved without a property that is %s', (_, make) => {
+  const order = orderOf(
+    { initial: () => ({}), apply: (state) => void Object.assign(state, { odd: make() }) },
+    9,
+  );
+  order.submit(null);
+  expect(order.machine.save().batch).toBeUndefined();
+  expect(order.machine.unsavable.message).toContain('state.odd has a special property');
+});
+
+test('members that differ by a restart under version 8 are equal under version 9', async () => {
+  const order = orderOf(ACCOUNTS);
+  order.submit(100);
+  await order.members[0].restart(ACCOUNTS);
+  order.epoch = { ...epochOf(4, 1, 2), orderVersion: 9 };
+  order.submit(1);
+  const [restarted, other] = order.members.map(({ machine }) => machine.state);
+  expect(restarted).toStrictEqual(other);
+});
+
+test('under version 9 a promise from `apply` is a failure, whose rest changes nothing either', async () => {
+  let rest: Promise<void>;
+  const debit = async (state) => {
+    state.balance -= 30;
+    await null;
+    state.balance -= 1;
+  };
+  const apply = (state) => {
+    rest = debit(state);
+    return rest;
+  };
+  const order = orderOf({ initial: () => ({ balance: 100 }), apply }, 9, 1);
+  expect(order.submit(null)).toMatchObject({ accepted: false, error: { code: 'ERR_USAGE' } });
+  await rest;
+  expect(order.machine.state).toEqual({ balance: 100 });
 });

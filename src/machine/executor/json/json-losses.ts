@@ -16,6 +16,7 @@ export type LossKind =
   | 'opaque'
   | 'function'
   | 'accessor'
+  | 'hidden'
   | 'cycle';
 
 /** One place in a value that JSON would change. */
@@ -54,6 +55,7 @@ const WAYS_OUT: Readonly<Record<LossKind, string>> = {
   opaque: 'JSON drops its content: use objects, lists, texts and numbers',
   function: 'JSON drops it: keep only data',
   accessor: 'JSON keeps only its present value: compute it in a function of the state',
+  hidden: 'JSON drops it, or makes it an ordinary field: use an ordinary field of an object',
   cycle: 'JSON cannot write it: refer to it by an id',
 };
 
@@ -83,11 +85,13 @@ class Inspector implements Inspection {
   readonly #root: string;
   readonly #depthMax: number;
   readonly #findsAccessors: boolean;
+  readonly #findsHidden: boolean;
   readonly #stack: Frame[] = [];
   readonly #seen = new Map<object, Frame>();
 
-  constructor(root: string, depthMax: number, findsAccessors: boolean) {
+  constructor(root: string, depthMax: number, findsAccessors: boolean, findsHidden: boolean) {
     this.#findsAccessors = findsAccessors;
+    this.#findsHidden = findsHidden;
     this.#root = root;
     this.#depthMax = depthMax;
   }
@@ -146,6 +150,9 @@ class Inspector implements Inspection {
       const accessor = this.#findsAccessors && names !== undefined ? accessorOf(value) : undefined;
       if (accessor !== undefined)
         this.#note('accessor', `has a getter or setter ${JSON.stringify(accessor)}`);
+      const hidden = this.#findsHidden ? hiddenOf(value) : undefined;
+      if (hidden !== undefined)
+        this.#note('hidden', `has a special property ${JSON.stringify(String(hidden))}`);
       const count = names?.length ?? Number(parts['length']);
       const frame = { parts, names, count, next: 0, length: this.length, height: 0, isOpen: true };
       this.length += 2 + (names === undefined ? count : 0);
@@ -203,8 +210,9 @@ export function inspect(
   depthMax: number,
   lengthMax: number,
   findsAccessors = false,
+  findsHidden = false,
 ): Inspection {
-  const inspector = new Inspector(root, depthMax, findsAccessors);
+  const inspector = new Inspector(root, depthMax, findsAccessors, findsHidden);
   inspector.run(value, lengthMax);
   return inspector;
 }
@@ -214,6 +222,18 @@ export function accessorOf(value: object): string | undefined {
   return Object.getOwnPropertyNames(value).find(
     (name) => Object.getOwnPropertyDescriptor(value, name)?.writable === undefined,
   );
+}
+
+/** Returns a property that no text keeps: a hidden or read-only one, a symbol, or a named one of a list, a Map, a Set or a Date. */
+function hiddenOf(value: object): string | symbol | undefined {
+  const names = Reflect.ownKeys(value);
+  if (Array.isArray(value)) return names.at(-1) === 'length' ? undefined : names.at(-1);
+  if (['Map', 'Set', 'Date'].includes(classOf(value) ?? '')) return names[0];
+  const [isFrozen, isSealed] = [Object.isFrozen(value), Object.isSealed(value)];
+  return names.find((name) => {
+    const { enumerable, writable, configurable } = Object.getOwnPropertyDescriptor(value, name) ?? {};
+    return typeof name === 'symbol' || !enumerable || !(writable || isFrozen) || !(configurable || isSealed);
+  });
 }
 
 /** Returns the loss for the first of these kinds that was found. */
@@ -239,14 +259,15 @@ export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Da
 
 /**
  * Returns whether two values are deeply equal. Ignores fields that are undefined, the sign of zero, whether an object
- * is referenced twice or copied, and whether a plain object has a null prototype.
+ * is referenced twice or copied, and whether a plain object has a null prototype. With `ignoresFunctions`, any two functions are equal.
  */
-export function isAlike(first: unknown, second: unknown): boolean {
+export function isAlike(first: unknown, second: unknown, ignoresFunctions = false): boolean {
   const compared = new Map<object, object>();
   const open: [unknown, unknown][] = [[first, second]];
   for (let pair = open.pop(); pair !== undefined; pair = open.pop()) {
     const [a, b] = pair;
     if (a === b || Object.is(a, b)) continue;
+    if (ignoresFunctions && typeof a === 'function' && typeof b === 'function') continue;
     if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
     if (compared.get(a) === b) continue;
     compared.set(a, b);

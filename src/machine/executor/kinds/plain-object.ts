@@ -9,6 +9,7 @@ import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from '../rules/check-rules.ts';
+import { unfaithfulError } from '../rules/faithful.ts';
 import { detached, resultText, type SavedText, stateText, type Warn } from '../rules/plain-values.ts';
 import type { CommandContext } from '../rules/rules.ts';
 import type { Head, UndoCost } from '../state/head.ts';
@@ -137,6 +138,42 @@ export class PlainObject {
     }
   }
 
+  /**
+   * From now on the object is saved only if it loads as it was, so that neither a throw nor a restart changes it. If it cannot be
+   * saved at present, each seal tries again.
+   */
+  beginFaithful(): void {
+    if (this.#head.isFaithful !== undefined) return;
+    this.#head.isFaithful = false;
+    this.#takeFaithfulBase();
+  }
+
+  /** Members that have restarted have already lost what the text loses, so all load the object from it. */
+  #takeFaithfulBase(): void {
+    if (this.#head.undo === undefined || !this.save()) return;
+    const text = readPieces(this.#parts.state, PIECES);
+    try {
+      this.state = inPlaceOf(this.state, this.#load(readText(text)), this.#rules);
+      this.#rebase(text);
+      this.#head.isFaithful = true;
+      this.#isChanged = true;
+    } catch (error) {
+      this.#warnOfLoad(error);
+    }
+  }
+
+  /** @throws QuorumcastError ERR_USAGE if the object does not load as it is */
+  requireFaithful(): void {
+    const saved = this.#faithful(this.state, this.#textOf(this.state, true));
+    if (saved.text === undefined) throw saved.error;
+  }
+
+  #faithful(state: unknown, saved: SavedText): SavedText {
+    if (saved.text === undefined) return saved;
+    const error = unfaithfulError(this.#parts.name, this.#rules, state, saved.text);
+    return error === undefined ? saved : { length: saved.length, error };
+  }
+
   apply(
     { command, key }: PlainCommand,
     { from, index, payload, epoch }: OrderedMessage,
@@ -155,14 +192,14 @@ export class PlainObject {
     }
     this.#isChanged = true;
     const { undo } = this.#head;
-    const called = this.#call(command, { from, index });
+    const called = this.#call(command, { from, index }, !quirksOf(epoch.orderVersion ?? 1).savesLossily);
     const { accepted } = called;
     const text = accepted
       ? resultText(name, called.value, called.isPromise ? () => undefined : warn)
       : REFUSED.exception;
     // The message stays in memory until the next seal, with whatever else its sender has put into it.
     let work = COMMAND_WORK + CHANGE_WORK + (undo === undefined ? input.length : payload.length);
-    if (undo !== undefined && !accepted) work += this.#undo(undo);
+    if (undo !== undefined && !accepted) work += this.#undo(undo, called.isPromise !== true);
     else if (undo !== undefined) {
       this.#redo.push({ from, index, message: platform.textOf(payload) ?? '' });
       undo.redo += COMMAND_WORK + payload.length;
@@ -197,7 +234,8 @@ export class PlainObject {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, state, warn } = this.#parts;
     const isExact = this.#head.undo !== undefined;
-    const saved = stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial);
+    const written = stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial);
+    const saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;
@@ -218,16 +256,22 @@ export class PlainObject {
   /** Saves the object for a seal, as `save` does, and makes that text the base. */
   seal(): boolean {
     if (this.#head.awaitsUndo === true) this.#takeFirstBase();
+    if (this.#head.isFaithful === false) this.#takeFaithfulBase();
     if (!this.save()) return false;
     const { undo } = this.#head;
     if (undo !== undefined && undo.redo > 0) this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES));
     return true;
   }
 
-  /** Restores the object as it was before the command that has just thrown. Returns the work. @throws QuorumcastError ERR_USAGE */
-  #undo({ base, redo }: UndoCost): number {
+  /**
+   * Restores the object as it was before the command that has just failed, and returns the work. A command that has not ended
+   * (`hasEnded`) keeps the old object, which it may still change.
+   * @throws QuorumcastError ERR_USAGE
+   */
+  #undo({ base, redo }: UndoCost, hasEnded: boolean): number {
     try {
-      this.state = inPlaceOf(this.state, this.#load(readText(this.#base)), this.#rules);
+      const loaded = this.#load(readText(this.#base));
+      this.state = hasEnded ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
       for (const { message, from, index } of this.#redo)
         silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
     } catch (cause) {
@@ -242,7 +286,8 @@ export class PlainObject {
     }
     if (redo < base) return base + redo;
     // A new base now costs less than applying these commands at every further throw.
-    const saved = this.#textOf(this.state, true);
+    const written = this.#textOf(this.state, true);
+    const saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
     if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text);
     return base + redo + saved.length;
   }
@@ -282,17 +327,18 @@ export class PlainObject {
   #call(
     command: unknown,
     context: CommandContext,
+    refusesPromise: boolean,
   ): { readonly accepted: boolean; readonly value: unknown; readonly isPromise?: boolean } {
     const { name, warn } = this.#parts;
     try {
       const value = this.#rules.apply(this.state, command, context);
       const isPromise = silence(value);
-      if (isPromise)
-        warn('async', {
-          code: 'QUORUMCAST_ASYNC',
-          message: `\`apply\` of the state machine "${name}" returns a promise`,
-          hint: SYNCHRONOUS_HINT,
-        });
+      if (!isPromise) return { accepted: true, value };
+      const message = `\`apply\` of the state machine "${name}" returns a promise`;
+      const hint = SYNCHRONOUS_HINT;
+      if (refusesPromise)
+        return { accepted: false, value: new QuorumcastError('ERR_USAGE', message, { hint }), isPromise };
+      warn('async', { code: 'QUORUMCAST_ASYNC', message, hint });
       return { accepted: true, value, isPromise };
     } catch (value) {
       if (
@@ -351,7 +397,7 @@ function warnOfAccident(name: string, error: Error, warn: Warn): void {
   warn('accident', {
     code: 'QUORUMCAST_RULES',
     message: `\`apply\` of the state machine "${name}" threw a ${error.name}, and what it had changed by then stays changed`,
-    hint: 'adopt version 8 of the order, under which an exception leaves no trace: `quorumcast cluster propose --ordered`',
+    hint: 'adopt the newest version of the order, under which an exception leaves no trace: `quorumcast cluster propose --ordered`',
   });
 }
 

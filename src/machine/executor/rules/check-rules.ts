@@ -127,6 +127,7 @@ function versionOf(fields: Fields, number: number): Version {
         `a state machine needs a function \`${part}\`, or \`transact\``,
         'for example { transact: (tx, command) => … }, or { initial: () => ({}), apply: (state, command) => … }',
       );
+  checkFunction('`apply`', fields['apply']);
   if (number > 1)
     throw usage(`version ${number} is a plain object`, 'versions after the first need `transact`');
   return { form: 'plain', rules: fields as unknown as PlainRules };

@@ -24,7 +24,7 @@ const MIB = 1_048_576;
 export const PLAIN_LENGTH_MAX = 256 * MIB;
 export const PLAIN_LENGTH_WARNING = 8 * MIB;
 /** The nesting limit of a plain-object state. It leaves room to store the deepest allowed command a few levels down. */
-const STATE_DEPTH_MAX = PLAIN_DEPTH_MAX + 100;
+export const STATE_DEPTH_MAX = PLAIN_DEPTH_MAX + 100;
 
 /** The kinds of values that neither JSON nor `writeFlat` can represent. */
 const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'function', 'accessor'];

@@ -1,6 +1,7 @@
 // Finds fields of an application's rules object that have no effect, such as misspelt ones. A clear mistake is refused. Others
 // cause only a warning, because rules may carry their own helpers and data.
 import { nearName } from '../../../node/calls/events.ts';
+import { usesField } from '../../syntax/field-use.ts';
 import { publicAccessProblem } from './public-access.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -16,6 +17,9 @@ export interface StrayField {
 const isFunction = (value: unknown): boolean => typeof value === 'function';
 const isBoolean = (value: unknown): boolean => typeof value === 'boolean';
 const isSchema = (value: unknown): boolean => '~standard' in Object(value);
+/** A schema, or a table of schemas. */
+const hasSchema = (value: unknown): boolean =>
+  isSchema(value) || (typeof value === 'object' && Object.values(value ?? {}).some(isSchema));
 const isAccess = (value: unknown): boolean =>
   publicAccessProblem(value) === undefined && Object.keys(Object(value)).length > 0;
 /** The test for a field whose values are too common to show that an unknown field is a misspelling of it. */
@@ -73,12 +77,13 @@ const SYNONYMS = new Map([
 /** Finds fields without effect at the top level of versioned rules, that is, beside `versions`. */
 export function straysBesideVersions(fields: Fields): StrayField[] {
   return unknownIn(fields, VERSIONED).map((name) => {
-    const meant = meantBy(name, TRANSACT);
+    const isUnchecked = Object.values(Object(fields['versions'])).some((one) => !Object(one).command);
+    const meant = isUnchecked && hasSchema(fields[name]) ? 'command' : meantBy(name, TRANSACT);
     if (meant === undefined) return misspelt(fields, name, VERSIONED, 'beside `versions`');
     return {
       message: `\`${name}\` beside \`versions\` has no effect`,
       hint: `write \`${meant}\` in each version that needs it, or remove it`,
-      isSlip: TRANSACT[meant]?.(fields[name]) === true,
+      isSlip: TRANSACT[meant]?.(fields[name]) === true || (isUnchecked && hasSchema(fields[name])),
     };
   });
 }
@@ -90,6 +95,12 @@ export function straysInVersion(fields: Fields, number: number, previous: Fields
   const where = number === 1 ? 'of the rules' : `of version ${number}`;
   const strays = unknownIn(fields, form).map((name) => {
     if (name === 'force') return doubtful(`\`force\` ${where} has no effect`, 'write it beside `versions`');
+    if (hasSchema(fields[name]) && (isPlain || fields['command'] === undefined))
+      return {
+        message: `the field \`${name}\` ${where} is unknown, and has no effect: its schema checks nothing`,
+        hint: 'did you mean `command`? It needs `transact`. If these rules have applied commands, remove the field, and add `command` in a new version',
+        isSlip: true,
+      };
     if (isPlain && Object.hasOwn(TRANSACT, name))
       return doubtful(`\`${name}\` has no effect in rules with \`apply\``, 'it needs rules with `transact`');
     return misspelt(fields, name, form, where);
@@ -155,8 +166,13 @@ function unmentioned(fields: Fields, names: readonly string[]): string[] {
     .flatMap((holder) => Object.entries(Object(holder)))
     .concat([['constructor', fields.constructor]])
     .filter(([, value]) => isFunction(value))
-    .map(([owner, value]) => ({ owner, words: new Set(String(value).match(/[\p{L}\d_$]+/gu)) }));
-  return names.filter((name) => !sources.some(({ owner, words }) => owner !== name && words.has(name)));
+    .map(([owner, value]) => ({ owner, source: String(value) }));
+  // Names such as `command` and `input` stand in most rules, so a schema needs more than a mention.
+  const mentions = (source: string, name: string): boolean =>
+    hasSchema(fields[name]) ? usesField(source, name) : source.split(/[^\p{L}\d_$]+/u).includes(name);
+  return names.filter(
+    (name) => !sources.some(({ owner, source }) => owner !== name && mentions(source, name)),
+  );
 }
 
 function meantBy(name: string, form: Form): string | undefined {
