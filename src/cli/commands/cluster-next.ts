@@ -1,3 +1,4 @@
+import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
@@ -53,6 +54,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
   };
   const next = nextCluster(current, wanted);
+  requireEnoughStaying(current, next);
   await refuseUnnumberedIn(next);
   const keyless = next.ordered && options.record !== false ? missingRecordKeys(current, wanted) : [];
   const changes = describeChanges(current, next);

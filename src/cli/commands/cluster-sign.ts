@@ -1,7 +1,7 @@
 import { dirname, join, relative } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { approveCluster, verifyApprovals } from '../../host/membership/definition/approvals.ts';
+import { approveCluster, verifyApprovals, requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { noteApproval } from '../../host/membership/definition/approved.ts';
 import {
   type ClusterDefinition,
@@ -65,6 +65,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
     terminal.talk(
       `You also sign for its rules: \`quorumcast rules show ${shellWord(args[0] ?? 'cluster.json')}\` prints them.\n`,
     );
+  if (approves) requireEnoughStaying(before, definition);
   await refuseUnnumberedIn(definition);
   if (approves) await requireTrueNumbers(cli, before, definition, options.restartNumbers === true);
   tellReaders(terminal, name, definition, before);

@@ -1,10 +1,11 @@
+import { supersedes } from '../../host/membership/definition/next.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { EvidenceStore } from '../../host/evidence/evidence.ts';
 import { openCoinAtStart } from '../../host/membership/coin-share.ts';
-import { requireSuccessor } from '../../host/membership/definition/approvals.ts';
+import { requireSuccessor, requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
 import type { Logger, NodeOptions } from '../../host/options/api.ts';
@@ -83,6 +84,8 @@ export interface EpochListener {
 export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
+  /** Why the next definition that the node was started with has not taken effect. */
+  refusedFile: string | undefined;
   readonly quorum: QuorumChange;
   readonly #all: AllChange;
   /**
@@ -201,7 +204,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   explain(given: readonly string[]): readonly string[] {
-    return this.#change.explain([...given, ...this.#options.recordSync.reasons]);
+    return this.#change.explain([...given, ...this.#options.recordSync.reasons, ...(this.refusedFile === undefined ? [] : [this.refusedFile])]);
   }
 
   blockingChange(): BlockingChange | undefined {
@@ -325,11 +328,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);
       await rulesStoreOf(this.#node).keep(file.rulesFiles);
     }
-    // A node that is starting has no reports of its peers yet, and a change that has begun goes on.
-    const isNew = this.#listener !== undefined && this.accepted === undefined;
-    if (handed && isNew && !isSameDefinition(next, this.#cluster)) {
+    // A change that has begun goes on, unless this one replaces it.
+    const { accepted } = this;
+    if (handed && !isSameDefinition(next, this.#cluster) && (!accepted || supersedes(next, accepted))) {
       requireSuccessor(this.#cluster, next);
-      this.#listener?.checkFile(next);
+      requireEnoughStaying(this.#cluster, next);
+      if (accepted === undefined) this.#listener?.checkFile(next);
     }
     await this.#change.accept(next, handed);
   }

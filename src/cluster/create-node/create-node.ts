@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
+import { isRemovedBy, requireEnoughStaying, requireSuccessor } from '../../host/membership/definition/approvals.ts';
 import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireSignatures } from '../../host/membership/definition/signatures.ts';
 import { verifyInPool } from '../../host/membership/identity/verifier-pool.ts';
@@ -22,6 +22,7 @@ import { FolderArchive } from '../backup/folder-archive.ts';
 import { startFromBackup } from '../backup/from-backup.ts';
 import { EpochManager } from '../change/epoch-manager.ts';
 import { beginRecovered, EpochIsOver, join } from '../change/join.ts';
+import { acceptOnceChecked, needsReports } from '../change/start-file.ts';
 import type { ChangingNode } from '../epochs/changing-node.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { EpochEvidence } from '../epochs/epoch-evidence.ts';
@@ -182,7 +183,12 @@ export async function startNode(
     await rulesStoreOf(node).keep(file.rulesFiles);
     // Accept the operator's file if it is the next definition. But with `changes: 'quorum'`, an epoch that already has
     // a successor accepts no other definition, even if the file names a different one.
-    if (follows(now, given) && (now.changes === 'all' || manager.accepted === undefined))
+    const waits = follows(now, given) && manager.accepted === undefined && needsReports(now, given);
+    if (waits) {
+      requireSuccessor(now, given);
+      requireEnoughStaying(now, given);
+      if (!isRemovedBy(given, name) && (await keys.of(given)) === undefined) throw keys.missing(given);
+    } else if (follows(now, given) && (now.changes === 'all' || manager.accepted === undefined))
       await manager.accept(given);
     else if (!isSameDefinition(given, now) && given.epoch <= now.epoch) {
       logger?.info('epoch.older-file', { file: given.epoch, epoch: now.epoch });
@@ -191,6 +197,7 @@ export async function startNode(
     if (manager.closing && node.state !== 'closed') throw closedWhileJoining();
     hostAgreedMachines(node);
     await manager.ready(votes);
+    if (waits) acceptOnceChecked(node, manager, given, logger);
     if (signal !== undefined) node.closeOn(signal);
     return node;
   } catch (error) {

@@ -27,7 +27,8 @@ export function refuseLastHolders(node: Node, cluster: ClusterDefinition, next: 
     const holds = (name: string): boolean => statesIn(reportOf(name)).includes(machine);
     const fetches = (name: string): boolean =>
       agreedRulesOf(cluster, machine) !== undefined || reportOf(name)?.fetching?.includes(machine) === true;
-    const leaving = removed.filter(holds);
+    // Reports are not stored, so a member that has been away since this one started may have the state.
+    const leaving = removed.filter((name) => holds(name) || reportOf(name) === undefined);
     // A change with a quorum waits by itself for a copy that has begun.
     if (
       leaving.length === 0 ||

@@ -1,3 +1,4 @@
+import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { assert } from '../../base/assert.ts';
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
@@ -401,6 +402,7 @@ export class Voting {
       });
     }
     const { proposal, winner } = this.#saved;
+    if (digest !== winner) requireEnoughStaying(this.cluster, definition);
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
     if (digest !== winner) refuseLastHolders(this.#options.node, this.cluster, definition);
     requireTrueLastSeqs(this.#options.node, definition);

@@ -84,6 +84,26 @@ export function requireFollows(before: ClusterDefinition, next: ClusterDefinitio
   });
 }
 
+/**
+ * Refuses a change that new members could never join. With `changes: 'all'` they learn where the streams begin from f+1 members
+ * of the next epoch that were in the present one. Earlier releases have stored such definitions, so `requireFollows` allows them.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ */
+export function requireEnoughStaying(before: ClusterDefinition, next: ClusterDefinition): void {
+  const staying = before.members.filter(({ name }) => !isRemovedBy(next, name)).length;
+  const need = next.committee.quorums.adopt;
+  if (before.changes === 'quorum' || staying >= need) return;
+  const first =
+    staying === 0
+      ? 'first add the new members, or as many as is allowed, and remove the present ones'
+      : `keep more of the present members, or first change to at most ${3 * staying} members with an f of at most ${staying - 1}, and do the rest`;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${next.shortDigest} keeps ${staying} of the present members, and its new members need ${need} to join: the cluster would stop`,
+    { hint: `${first} in a later change` },
+  );
+}
+
 /** Whether the present member of this name is not part of the next epoch: it leaves, or is evicted (`givenUp`). */
 export function isRemovedBy(next: ClusterDefinition, name: string): boolean {
   return next.memberNamed(name) === undefined || next.givenUp.includes(name);
