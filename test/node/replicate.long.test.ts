@@ -164,26 +164,20 @@ test('a signal ends what waits for a quorum', async () => {
   expect(await errorOf(() => replicate(first, counter, options))).toMatchObject({ code: 'ERR_ABORTED' });
 });
 
-test('an asynchronous `apply` is warned of once, and its exceptions end no process', async () => {
+test('a promise from `apply` fails its command, and ends no process', async () => {
   const seen = watchProcess();
   const nodes = await new TestCluster({ ordered: true }).startAll();
   const rules: StateMachine<object, string, Promise<string>> = {
     initial: () => ({}),
-    apply: async (_, command) => {
-      if (command === 'bad') throw new Error('no');
-      return command;
-    },
+    apply: (_, command) => (command === 'bad' ? Promise.reject(new Error('no')) : Promise.resolve(command)),
   };
   const replicas = await Promise.all(nodes.map((node) => replicate(node, rules)));
   const [first] = replicas;
-  expect(await first?.submit('good')).toBe('good');
-  await expect(first?.submit('bad')).rejects.toThrow('no');
+  for (const command of ['good', 'bad'])
+    await expect(first?.submit(command)).rejects.toThrow('returns a promise');
   await Promise.all(replicas.map((replica) => replica.sync()));
   await turns();
   expect(seen.unhandled).toEqual([]);
-  expect(seen.warnings.map(({ message }) => message)).toEqual(
-    nodes.map(() => '`apply` of the state machine "state" returns a promise'),
-  );
 });
 
 const COUNTER: StateMachine<{ total: number }, unknown, { total: number }> = {

@@ -1,3 +1,4 @@
+import { toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { visible } from '../../base/visible.ts';
 import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
@@ -5,6 +6,7 @@ import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
 import { makeBackup } from '../../cluster/export/make-backup.ts';
 import { Unanswered } from '../../cluster/export/unanswered.ts';
 import type { KnownMachines } from '../../cluster/votes/machine-list.ts';
+import { splitHashes } from '../../proof/tree.ts';
 import { absentText, backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import { interrupted, NodeClient } from '../http/http-client.ts';
 import { pathFrom } from '../input/files.ts';
@@ -127,6 +129,12 @@ export async function runningMember(
     record: nodeSource(client, signal, unanswered),
     machines: machines.map(machineOf),
     knownMachines: names.filter((name) => !unconfirmed.includes(name) && !dropped.includes(name)),
+    // A member of an earlier release lacks this route.
+    topicsAfter: async (after) =>
+      splitHashes(
+        (await client.bytesIfFound(`/v1/used-topics${after ? `?after=${toHex(after)}` : ''}`, ask)) ??
+          new Uint8Array(0),
+      ),
     isStopped: false,
     close: async () => undefined,
   };

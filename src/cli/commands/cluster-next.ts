@@ -1,10 +1,10 @@
-import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
 import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
 import { HOST } from '../../cluster/epochs/internals.ts';
 import { readRecordKeys } from '../../cluster/sync/record-keys.ts';
 import { formerMembersOnDisk, lastSeqsOf } from '../../cluster/votes/former-members.ts';
+import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { describeChanges } from '../../host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,

@@ -1,7 +1,11 @@
 import { dirname, join, relative } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { approveCluster, verifyApprovals, requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
+import {
+  approveCluster,
+  requireEnoughStaying,
+  verifyApprovals,
+} from '../../host/membership/definition/approvals.ts';
 import { noteApproval } from '../../host/membership/definition/approved.ts';
 import {
   type ClusterDefinition,

@@ -94,6 +94,8 @@ export interface Backup {
   readonly states: readonly BackupState[];
   /** The machines that the member ran or that a definition names, but whose states are missing from the backup. */
   readonly lacking: readonly string[];
+  /** The names of the files with the topics of `agree`, which nobody has signed. */
+  readonly topics: readonly string[];
 }
 
 /** @throws ProofError; QuorumcastError if the folder cannot be read */
@@ -153,7 +155,17 @@ export async function backupOf(files: FetchPath, manifest: Manifest, trust: Back
     .sort();
   return {
     ...{ fetch, origin, epochs, links: chain, definition },
-    ...{ firstIndex, checkpoint, signers, isRetired, end, reader, states, lacking },
+    ...{
+      firstIndex,
+      checkpoint,
+      signers,
+      isRetired,
+      end,
+      reader,
+      states,
+      lacking,
+      topics: manifest.topics ?? [],
+    },
   };
 }
 

@@ -18,6 +18,7 @@ import { checkPiece, type Piece } from '../../proof/trie/piece.ts';
 import type { Located } from '../../proof/trie/trie.ts';
 import type { Backup, BackupState } from './backup.ts';
 import { absent, blockPath, damaged, type ListedState, MANIFEST_PATH, piecePath } from './layout.ts';
+import { readTopics } from './topics.ts';
 
 /** The number of pieces that are read concurrently. */
 const PIECES_AHEAD = 8;
@@ -232,6 +233,7 @@ export async function verifyBackup(
   work: BackupWork = {},
 ): Promise<{ readonly payloads: number }> {
   const payloads = await checkRecord(backup, 0, work);
+  await readTopics(backup.fetch, backup.topics);
   for (const state of backup.states) {
     await walkState(state, async (subtree) => (await readPiece(backup, state, subtree)).piece, work);
     await outcomeEdges(backup, state, work);

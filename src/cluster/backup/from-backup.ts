@@ -9,8 +9,11 @@ import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import type { Host } from '../epochs/internals.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { readPiece, walkState } from './contents.ts';
+import { folderSource } from './folder-source.ts';
+import { MANIFEST_PATH, parseManifest } from './layout.ts';
 import { restoreFromSource } from './recovered-source.ts';
 import { type RestoreOptions, seedStates } from './restore.ts';
+import { readTopics } from './topics.ts';
 
 const REPORT_MS = 5_000;
 
@@ -84,6 +87,19 @@ export async function checkBackupToJoin(
       await walkState(state, async (subtree) => (await readPiece(backup, state, subtree)).piece, {});
   } catch (cause) {
     throw cause instanceof ProofError ? unusable(dir, definition, cause) : cause;
+  }
+}
+
+/** The topics of a backup, unverified; none if it cannot be read, since peers may have them. */
+export async function topicsOfBackup(dir: NodeOptions['fromBackup'], { disk }: Host): Promise<Uint8Array[]> {
+  if (dir === undefined) return [];
+  try {
+    const files = folderSource(pathOf(dir), disk);
+    const manifest = await files(MANIFEST_PATH);
+    return manifest === undefined ? [] : await readTopics(files, parseManifest(manifest).topics);
+  } catch (error) {
+    if (error instanceof ProofError || error instanceof QuorumcastError) return [];
+    throw error;
   }
 }
 

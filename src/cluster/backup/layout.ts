@@ -41,6 +41,8 @@ export interface Manifest {
   readonly states: readonly ListedState[];
   /** The machines of the member whose states could not be copied. */
   readonly lacking: readonly string[];
+  /** The names of the files with the topics of `agree`. */
+  readonly topics?: readonly string[] | undefined;
 }
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -68,6 +70,7 @@ const manifest = v.object({
     v.check((states) => new Set(states.map((state) => state.machine)).size === states.length),
   ),
   lacking: v.array(machine),
+  topics: v.optional(v.array(hash)),
 });
 
 export function formatManifest(contents: Manifest): string {

@@ -21,9 +21,11 @@ import { asRead, asWritten } from '../../proof/machine-list.ts';
 import type { RecoveredState } from '../../proof/recovery.ts';
 import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
 import { edgeSubtrees } from '../../proof/tree.ts';
+import { topicsDigest } from '../epochs/used-names.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';
 import { MachineUse } from './machine-use.ts';
+import { readTopics } from './topics.ts';
 
 /** A recovery leaves the weaknesses of older versions of the order behind. Only a vote adopts a later one. */
 const RECOVERED_ORDER_VERSION_MIN = 7;
@@ -88,6 +90,7 @@ export interface RecoveredCluster {
 interface Source {
   readonly backup: Backup;
   readonly report: RecoverySource;
+  readonly topicCount: number;
 }
 
 /**
@@ -153,12 +156,14 @@ export async function recoverCluster(
     trusted.epoch > before.epoch && trusted.record !== undefined ? trusted : before,
     options,
   );
+  const topics = await readTopics(backup.fetch, backup.topics);
   const recovered = {
     size,
     ordered: index,
     edge: toBase64(await edgeAt(backup, size)),
     streams: next.members.map(({ name }) => ({ name, last: lastOf(name) })),
     machines,
+    ...(topics.length > 0 && { topics: { count: topics.length, digest: topicsDigest(topics) } }),
   };
   const file = {
     ...asRead(next.toJSON()),
@@ -221,7 +226,8 @@ async function openAll(trusted: ClusterDefinition, options: RecoverOptions): Pro
       states: backup.states.map(({ machine, index, isCertified }) => ({ machine, index, isCertified })),
     };
     options.onSource?.(report);
-    sources.push({ backup, report });
+    const topics = await about(dir, () => readTopics(backup.fetch, backup.topics));
+    sources.push({ backup, report, topicCount: topics.length });
   }
   if (failures.length > 0) throw failures[0];
   return sources;
@@ -249,12 +255,13 @@ async function about<Value>(dir: string, work: () => Promise<Value>): Promise<Va
 async function newestOf(sources: readonly Source[]): Promise<Source> {
   const recoveryOf = ({ epochs }: Backup) =>
     epochs.epochs.findLast(({ recovered }) => recovered !== undefined);
-  const rankOf = ({ backup }: Source): number[] => [
+  const rankOf = ({ backup, topicCount }: Source): number[] => [
     recoveryOf(backup)?.number ?? 0,
     backup.checkpoint.size,
     backup.states.filter(({ isCertified }) => isCertified).length,
     backup.states.length,
     backup.end.size,
+    topicCount,
   ];
   const isNewer = (a: Source, b: Source): boolean => {
     const theirs = rankOf(b);

@@ -12,6 +12,8 @@ export interface BackupSource {
    * one that the member served while it ran.
    */
   readonly isStopped: boolean;
+  /** Up to `FILE_TOPICS` hashes: see `Store.topicsAfter`. */
+  topicsAfter?(after: Uint8Array | undefined): Promise<readonly Uint8Array[]>;
   close(): Promise<void>;
 }
 

@@ -49,6 +49,7 @@ import { isLack } from '../sync/record-download.ts';
 import { chainIn, linksIn } from '../sync/record-sync.ts';
 import { MachineUse } from './machine-use.ts';
 import type { BackupSource, MachineSource } from './source.ts';
+import { FILE_TOPICS } from './topics.ts';
 
 const PAGE_MESSAGES = 4_096;
 const PAGE_BYTES = 4_194_304;
@@ -72,14 +73,21 @@ export async function openStoppedMember(dir: string, host: Host = HOST): Promise
   };
   try {
     const directory = await EpochDirectory.open(dir, host);
-    const { cluster, order } = await openOrder(directory, closers);
+    const { cluster, order, all } = await openOrder(directory, closers);
     const first = await firstKept(order);
     const record = await openRecordFiles(directory, cluster, order, first);
     const machines = (await storedMachines(dir, host.disk)).map((name) =>
       machineIn(directory, name, { cluster, first }, closers),
     );
     const usedMachines = (): Promise<readonly string[]> => machinesUsedIn(directory, cluster, order, first);
-    return { record, machines, usedMachines, isStopped: true, close };
+    return {
+      record,
+      machines,
+      usedMachines,
+      topicsAfter: (after) => all.topicsAfter(after, FILE_TOPICS),
+      isStopped: true,
+      close,
+    };
   } catch (error) {
     await close();
     throw error;
@@ -102,7 +110,11 @@ export async function reachOfLog(
 async function openOrder(
   directory: EpochDirectory,
   closers: Closer[],
-): Promise<{ readonly cluster: ClusterDefinition; readonly order: OrderedStore }> {
+): Promise<{
+  readonly cluster: ClusterDefinition;
+  readonly order: OrderedStore;
+  readonly all: MultiEpochStore;
+}> {
   const { dir, host, records } = directory;
   const { disk } = host;
   const last = records.at(-1);
@@ -132,7 +144,7 @@ async function openOrder(
   const inEpoch = (epoch: number) => directory.inEpoch(epoch).map((record) => record.cluster);
   const log = await readOrderLog(dir, owner, { inEpoch, disk });
   const all = new MultiEpochStore(pastLogs, { store, cluster }, () => undefined);
-  return { cluster, order: new OrderedStore(log, all, () => true) };
+  return { cluster, all, order: new OrderedStore(log, all, () => true) };
 }
 
 async function openRecordFiles(

@@ -1,12 +1,12 @@
-import { supersedes } from '../../host/membership/definition/next.ts';
 import { toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { EvidenceStore } from '../../host/evidence/evidence.ts';
 import { openCoinAtStart } from '../../host/membership/coin-share.ts';
-import { requireSuccessor, requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
+import { requireEnoughStaying, requireSuccessor } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { supersedes } from '../../host/membership/definition/next.ts';
 import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
 import type { Logger, NodeOptions } from '../../host/options/api.ts';
 import { loggerOf, pathOf } from '../../host/options/options.ts';
@@ -32,6 +32,7 @@ import type { ClusterNode, NodeInternals } from '../epochs/internals.ts';
 import { MultiEpochStore } from '../epochs/multi-epoch-store.ts';
 import type { PastLogStore } from '../epochs/past-log-store.ts';
 import { isSameDefinition } from '../epochs/start-point.ts';
+import type { EarlierTopics } from '../sync/earlier-topics.ts';
 import type { HistoryServer } from '../sync/history-server.ts';
 import type { RecordKeyExchange } from '../sync/record-keys.ts';
 import type { RecordSync } from '../sync/record-sync.ts';
@@ -54,6 +55,8 @@ export interface EpochManagerOptions {
   readonly directory: EpochDirectory | undefined;
   /** The logs of past epochs; undefined without a data directory. */
   readonly pastLogs: PastLogStore | undefined;
+  /** Undefined without a data directory. */
+  readonly topics: EarlierTopics | undefined;
   readonly evidence: EpochEvidence;
   readonly history: HistoryServer;
   readonly recordKeys: RecordKeyExchange;
@@ -150,8 +153,11 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       nowMs: this.#node.ports.clock.wallMs,
       onNotice: (notice: StoreNotice) => passNotice(notice, notices, this.#logger),
     };
-    this.#epochStore = new MultiEpochStore(pastLogs, { store, cluster }, () =>
-      this.dropsPast ? dropping : undefined,
+    this.#epochStore = new MultiEpochStore(
+      pastLogs,
+      { store, cluster },
+      () => (this.dropsPast ? dropping : undefined),
+      (topic) => this.#options.topics?.learn(topic),
     );
     return this.#epochStore;
   }
@@ -204,7 +210,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   explain(given: readonly string[]): readonly string[] {
-    return this.#change.explain([...given, ...this.#options.recordSync.reasons, ...(this.refusedFile === undefined ? [] : [this.refusedFile])]);
+    return this.#change.explain([
+      ...given,
+      ...this.#options.recordSync.reasons,
+      ...(this.#options.topics?.reasons ?? []),
+      ...(this.refusedFile === undefined ? [] : [this.refusedFile]),
+    ]);
   }
 
   blockingChange(): BlockingChange | undefined {
@@ -346,6 +357,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   /** Enables changes by peers and by votes. Call it once the present epoch is stored. */
   async ready(listener: EpochListener): Promise<void> {
     this.#all.listen();
+    this.#options.topics?.beginEpoch();
     await listener.beginEpoch();
     this.#listener = listener;
     // A peer may have sent a definition in the meantime.
@@ -355,6 +367,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
 
   stop(): Promise<void> | undefined {
     this.#closing = true;
+    this.#options.topics?.stop();
     const steps = [this.#all.stop(), this.quorum.stop()].filter((step) => step !== undefined);
     this.#options.recordSync.stop();
     return steps.length > 1 ? Promise.all(steps).then(() => undefined) : steps[0];
@@ -399,6 +412,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   ): Promise<void> {
     const before = this.#node.current;
     await this.begin(cluster, start);
+    this.#options.topics?.beginEpoch();
     this.#options.evidence.keep(before.evidence());
     const change = this.#changeOf(cluster);
     const isOther = change !== this.#change;

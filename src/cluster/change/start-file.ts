@@ -14,7 +14,9 @@ const PATIENCE_MS = 10_000;
 /** Whether a check of this change needs what peers report: their states, or their releases. */
 export function needsReports(now: ClusterDefinition, next: ClusterDefinition): boolean {
   const leaves = (name: string): boolean => isRemovedBy(next, name) && !next.givenUp.includes(name);
-  return now.ordered && (next.orderVersion > now.orderVersion || now.members.some(({ name }) => leaves(name)));
+  return (
+    now.ordered && (next.orderVersion > now.orderVersion || now.members.some(({ name }) => leaves(name)))
+  );
 }
 
 /** Repeats the attempt while it is refused, until a change begins or the node closes. Call it after `manager.ready`. */

@@ -1,5 +1,9 @@
 import { resolve } from 'node:path';
-import { isRemovedBy, requireEnoughStaying, requireSuccessor } from '../../host/membership/definition/approvals.ts';
+import {
+  isRemovedBy,
+  requireEnoughStaying,
+  requireSuccessor,
+} from '../../host/membership/definition/approvals.ts';
 import { ClusterDefinition, loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireSignatures } from '../../host/membership/definition/signatures.ts';
 import { verifyInPool } from '../../host/membership/identity/verifier-pool.ts';
@@ -19,7 +23,7 @@ import type { NodePlatform, Ports } from '../../node/ports.ts';
 import { RECORD_SUPPORT } from '../../node/record/support.ts';
 import { follows } from '../../proof/definition.ts';
 import { FolderArchive } from '../backup/folder-archive.ts';
-import { startFromBackup } from '../backup/from-backup.ts';
+import { startFromBackup, topicsOfBackup } from '../backup/from-backup.ts';
 import { EpochManager } from '../change/epoch-manager.ts';
 import { beginRecovered, EpochIsOver, join } from '../change/join.ts';
 import { acceptOnceChecked, needsReports } from '../change/start-file.ts';
@@ -40,6 +44,7 @@ import { givenUpError, overBeforeDownload, refuseJoiningInMemory } from '../epoc
 import { isSameDefinition, startPointOf } from '../epochs/start-point.ts';
 import { hostAgreedMachines } from '../replicate.ts';
 import type { ChainStore } from '../sync/chain-store.ts';
+import { EarlierTopics } from '../sync/earlier-topics.ts';
 import { hasHistory } from '../sync/history-download.ts';
 import { HistoryServer, type HistoryServerOptions } from '../sync/history-server.ts';
 import { RecordKeyExchange } from '../sync/record-keys.ts';
@@ -297,6 +302,9 @@ function buildNode(
     logger,
   });
 
+  const backedUp = (): Promise<Uint8Array[]> => topicsOfBackup(fromBackup ?? folder, host);
+  const topics = pastLogs && new EarlierTopics({ node, pastLogs, backedUp, logger });
+
   const manager = new EpochManager({
     node,
     cluster,
@@ -305,6 +313,7 @@ function buildNode(
     keys,
     directory,
     pastLogs,
+    topics,
     evidence,
     history,
     recordKeys,
@@ -319,7 +328,7 @@ function buildNode(
     },
     onEpoch,
   });
-  const votes: Governance = new Governance({ node, keys, epochs: manager, logger });
+  const votes: Governance = new Governance({ node, keys, epochs: manager, topics, logger });
   node.attach(manager, votes);
   return { node, manager, votes, evidence, recordSync, chain };
 }

@@ -1,4 +1,4 @@
-import { toHex } from '../../base/bytes.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
@@ -7,6 +7,7 @@ import type { Retention } from '../../host/storage/retention.ts';
 import type { Gap, StoredDelivery } from '../../node/calls/log.ts';
 import { retentionError } from '../../node/log/indexed-store.ts';
 import type { Store, StoreRecord } from '../../node/log/store.ts';
+import { namesLeftBy } from './left-names.ts';
 import type { ClosedEpoch } from './past-epochs.ts';
 import { lastSeqIn, type PastRow, planPastDrop } from './past-index.ts';
 import type { PastLogStore } from './past-log-store.ts';
@@ -27,6 +28,7 @@ export interface PastRetention {
  * continue across epochs. So do the message numbers of a sender, which is identified by name because its id may change.
  */
 export class MultiEpochStore implements Store {
+  readonly learnTopic: NonNullable<Store['learnTopic']>;
   #store: Store;
   #cluster: ClusterDefinition;
   /** The logs of past epochs; undefined if the node has no data directory. */
@@ -41,7 +43,9 @@ export class MultiEpochStore implements Store {
     pastLogs: PastLogStore | undefined,
     { store, cluster }: ClosedEpoch,
     dropping: () => PastRetention | undefined,
+    learnTopic: NonNullable<Store['learnTopic']> = () => undefined,
   ) {
+    this.learnTopic = learnTopic;
     this.#pastLogs = pastLogs;
     this.#store = store;
     this.#cluster = cluster;
@@ -291,6 +295,22 @@ export class MultiEpochStore implements Store {
 
   epochOfTopic(topic: string): number | undefined {
     return this.#pastLogs?.epochOfTopic(topic);
+  }
+
+  async topicsAfter(after: Uint8Array | undefined, limit: number): Promise<Uint8Array[]> {
+    const found = new Set<string>();
+    const start = after === undefined ? '' : toHex(after);
+    // The present epoch comes first, since it may end meanwhile.
+    const present = namesLeftBy({ store: this.#store, cluster: this.#cluster }, '');
+    for await (const hashes of present?.topics ?? [])
+      for (const hex of Array.from(hashes, toHex)) if (hex > start) found.add(hex);
+    await this.#pastLogs?.keepNames();
+    await this.#pastLogs?.used.open();
+    for (const hash of this.#pastLogs?.used.topicsAfter(after, limit) ?? []) found.add(toHex(hash));
+    return [...found]
+      .sort()
+      .slice(0, limit)
+      .map((hex) => fromHex(hex) as Uint8Array);
   }
 
   peers(): ReturnType<Store['peers']> {

@@ -251,6 +251,11 @@ export class PastLogStore {
     this.gaps = this.gaps.filter(({ before }) => before >= (rows[0]?.first ?? Number.POSITIVE_INFINITY));
   }
 
+  /** Resolves once `used` has the names of all past logs. @throws QuorumcastError */
+  keepNames(): Promise<void> {
+    return this.#enqueue(() => this.#keepNames());
+  }
+
   /** Adds the names of all logs to `used`, also of one whose epoch ends meanwhile. */
   async #keepNames(): Promise<void> {
     for (const closed of this.#unkept) {

@@ -10,7 +10,7 @@
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { fromBase64, toBase64 } from '../../base/base64.ts';
-import { toHex } from '../../base/bytes.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
 import { asDigest } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { codeOf } from '../../base/realm.ts';
@@ -26,7 +26,7 @@ import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import { topicKey } from '../../node/log/decision-rows.ts';
 import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
 import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { encodeKey } from '../../proof/trie/key.ts';
+import { decodeKey, encodeKey } from '../../proof/trie/key.ts';
 import type { StateStore } from '../../proof/trie/store.ts';
 
 const FOLDER = 'used';
@@ -93,10 +93,34 @@ export class UsedNames {
     return digest && { seq, digest };
   }
 
-  /** The past epoch that has used this topic. @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  /** The past epoch that has used this topic; 0 if only others know which. @throws QuorumcastError ERR_STORAGE_CORRUPT */
   epochOf(topic: string): number | undefined {
     const stored = this.#store && this.#get(nameOfTopic(topicKey(nativeSha256, topic)));
     return stored === undefined ? undefined : Number(stored);
+  }
+
+  /** @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  hasTopic(hash: Uint8Array): boolean {
+    return this.#store !== undefined && this.#get(nameOfTopic(hash)) !== undefined;
+  }
+
+  /** The hashes of topics that follow `after`, in ascending order. @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  topicsAfter(after: Uint8Array | undefined, limit: number): Uint8Array[] {
+    const found = this.#store?.range({
+      prefix: encodeKey(['topic']),
+      after: after && nameOfTopic(after),
+      limit,
+    });
+    return (found ?? []).map(([name]) => fromHex(String(decodeKey(name)[1])) as Uint8Array);
+  }
+
+  /** Keeps topics that peers or a backup have named. Resolves once they are durable. @throws QuorumcastError */
+  addTopics(hashes: readonly Uint8Array[]): Promise<void> {
+    return this.#enqueue(() =>
+      this.#write(
+        hashes.map((hash) => (this.hasTopic(hash) ? undefined : ([nameOfTopic(hash), '0'] as const))),
+      ),
+    );
   }
 
   /** Resolves once the keys are durable. @throws QuorumcastError */
@@ -222,6 +246,11 @@ export class UsedNames {
       },
     );
   }
+}
+
+/** The SHA-256 of these hashes of topics, in hexadecimal. */
+export function topicsDigest(hashes: readonly Uint8Array[]): string {
+  return toHex(nativeSha256(Buffer.concat(hashes)));
 }
 
 function nameOfKey(key: string): ByteString {

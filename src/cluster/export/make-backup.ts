@@ -28,6 +28,7 @@ import {
   receiptPath,
 } from '../backup/layout.ts';
 import type { BackupSource, MachineSource } from '../backup/source.ts';
+import { FILE_TOPICS, readTopics, topicFiles, topicsPath } from '../backup/topics.ts';
 import { copyTree, exportOnce, type Pass } from './export.ts';
 import { ExportFolder } from './folder.ts';
 import { closeToOthers } from './private-folder.ts';
@@ -125,6 +126,7 @@ async function copyAll(
     [...states, ...applied.map((index) => ({ index }))],
     exported.record,
   );
+  const topics = await copyTopics(folder, source, earlier, isRepair);
   const manifest: Manifest = {
     checkpoint: record.report.seen.checkpoint,
     lastEpoch: newestEpoch(record.report.epochs).number,
@@ -133,6 +135,7 @@ async function copyAll(
     lacking: [
       ...new Set([...failures.map(({ machine }) => machine), ...(source.knownMachines ?? [])]),
     ].filter((name) => !has(states, name)),
+    topics: topics.length > 0 ? topics : undefined,
   };
   // Parse and verify the new manifest first: one that readers would reject must not replace the earlier one.
   const text = formatManifest(manifest);
@@ -145,9 +148,31 @@ async function copyAll(
   }
   await folder.commit(MANIFEST_PATH, text);
   for (const copy of copies) await removeUnused(dir, copy, beforeOf(copy.state.machine));
+  for (const name of earlier?.topics ?? []) if (!topics.includes(name)) await folder.remove(topicsPath(name));
   const stateBytes = copies.reduce((sum, { bytes }) => sum + bytes, 0);
   const copied = { entries: exported.entries + entries, payloads: exported.payloads + payloads, stateBytes };
   return { backup, copied, failures };
+}
+
+/** Writes the topics of the member and those of the earlier backup, and returns the names of their files. */
+async function copyTopics(
+  folder: ExportFolder,
+  source: BackupSource,
+  earlier: Manifest | undefined,
+  isRepair: boolean,
+): Promise<string[]> {
+  const pages: (readonly Uint8Array[])[] = [];
+  do pages.push((await source.topicsAfter?.(pages.at(-1)?.at(-1))) ?? []);
+  while (pages.at(-1)?.length === FILE_TOPICS);
+  for (const name of earlier?.topics ?? [])
+    try {
+      pages.push(await readTopics(folder.read, [name]));
+    } catch (error) {
+      if (!isRepair || !(error instanceof ProofError)) throw error;
+    }
+  const files = topicFiles(pages.flat());
+  for (const [name, bytes] of files) await folder.write(topicsPath(name), bytes);
+  return [...files.keys()];
 }
 
 /**

@@ -16,6 +16,7 @@ import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import type { ProposeOptions } from '../epochs/changing-node.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
+import type { EarlierTopics } from '../sync/earlier-topics.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
 import { formerMembers, lastSeqsOf } from './former-members.ts';
 import { JoinRequests } from './join-requests.ts';
@@ -36,6 +37,7 @@ export interface GovernanceOptions {
   readonly node: ClusterNode;
   readonly keys: EpochKeys;
   readonly epochs: EpochManager;
+  readonly topics?: EarlierTopics | undefined;
   readonly logger: Logger | undefined;
 }
 
@@ -151,6 +153,7 @@ export class Governance implements Votes, EpochListener {
   async cast(ballot: Ballot): Promise<void> {
     const isInForce = (): boolean => ballot.action === 'vote' && ballot.digest === this.view().digest;
     const voting = await this.#present();
+    if (ballot.action !== 'withdraw' && !isInForce()) await this.#options.topics?.beforeBallot();
     await voting.cast(ballot).catch((error: unknown) => {
       if (!isInForce()) throw error;
     });

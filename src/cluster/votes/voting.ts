@@ -1,7 +1,7 @@
-import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { assert } from '../../base/assert.ts';
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { type Ballot, ballotBytes } from '../../host/membership/definition/ballot.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { parseClusterDefinition } from '../../host/membership/definition/definition.ts';

@@ -202,8 +202,14 @@ export interface Store extends NodeLog {
   /** Lists the SHA-256 of the archive's topics, as far as its files still exist. Only a log on a disk has this method. */
   endedTopics?(): AsyncIterable<readonly Uint8Array[]>;
 
-  /** The earlier epoch in which this topic was decided, or may have been. Only a store that spans epochs has this method. */
+  /** The earlier epoch in which this topic was decided, or may have been; 0 if it is not known which. Only a store that spans epochs has this method. */
   epochOfTopic?(topic: string): number | undefined;
+
+  /** Undefined if `epochOfTopic` can be relied on for this topic. Otherwise resolves once it can, and rejects if the epoch ends first. */
+  learnTopic?(topic: string): Promise<void> | undefined;
+
+  /** The hashes that follow `after`, ascending, of the topics that may have been decided in any epoch, also the present one. */
+  topicsAfter?(after: Uint8Array | undefined, limit: number): Promise<Uint8Array[]>;
 
   /** Deletes the archive of a closed log, once a later epoch has begun. Only a log on a disk has this method. */
   removeArchive?(): Promise<void>;

@@ -12,31 +12,29 @@ const BANK = { name: 'bank', transact: (tx, amount) => tx.put(['balance'], amoun
 const cardsOf = (stage, count: number, first = 0) =>
   Array.from({ length: count }, (_, at) => stage.card(`q${first + at}`));
 
-function pass(stage, ms: number) {
-  const untilMs = stage.clock.nowMs() + ms;
-  return stage.until(() => stage.clock.nowMs() >= untilMs);
-}
-
 test.each([
   { n: 1, joining: 3, without: [] },
   { n: 1, joining: 1, without: ['p0'] },
   { n: 2, joining: 5, without: [] },
   { n: 4, joining: 3, without: ['p1', 'p2', 'p3'] },
-])('$joining newcomers to $n, without $without, are refused by vote, file and restart', async ({ n, joining, without }) => {
-  const stage = new VirtualEpochs(n);
-  await stage.run();
-  const changes = { cards: cardsOf(stage, joining), without };
-  await expect(stage.settle(stage.node('p0').propose(changes))).rejects.toMatchObject(TOO_FEW);
-  const next = stage.signed(changes);
-  await expect(stage.settle(stage.node('p0').changeEpoch(next))).rejects.toMatchObject(TOO_FEW);
-  stage.kill('p0');
-  stage.start('p0', { cluster: next });
-  await stage.until(() => stage.events('process.ended').length > 0);
-  expect(stage.events('process.ended')).toMatchObject([TOO_FEW]);
-  await stage.run(['p0'], {});
-  await stage.order('p0', ['after']);
-  expect(stage.node('p0').cluster.epoch).toBe(1);
-});
+])(
+  '$joining newcomers to $n, without $without, are refused by vote, file and restart',
+  async ({ n, joining, without }) => {
+    const stage = new VirtualEpochs(n);
+    await stage.run();
+    const changes = { cards: cardsOf(stage, joining), without };
+    await expect(stage.settle(stage.node('p0').propose(changes))).rejects.toMatchObject(TOO_FEW);
+    const next = stage.signed(changes);
+    await expect(stage.settle(stage.node('p0').changeEpoch(next))).rejects.toMatchObject(TOO_FEW);
+    stage.kill('p0');
+    stage.start('p0', { cluster: next });
+    await stage.until(() => stage.events('process.ended').length > 0);
+    expect(stage.events('process.ended')).toMatchObject([TOO_FEW]);
+    await stage.run(['p0'], {});
+    await stage.order('p0', ['after']);
+    expect(stage.node('p0').cluster.epoch).toBe(1);
+  },
+);
 
 test('the steps of the hint lead from one member to four', async () => {
   const stage = new VirtualEpochs(1);
@@ -54,27 +52,30 @@ test.each([
   { restarted: 'q0', isHolderAway: false },
   { restarted: 'q0', isHolderAway: true },
   { restarted: 'p0', isHolderAway: false },
-])('a restart of $restarted with a file that removes the last holder waits for a copy (away: $isHolderAway)', async ({ restarted, isHolderAway }) => {
-  const stage = new VirtualEpochs(1);
-  await stage.run();
-  const bank = (name: string) => stage.settle(replicate(stage.node(name), BANK));
-  await stage.settle((await bank('p0')).submitWithReceipt(100));
-  await elect(stage, { cards: cardsOf(stage, 1) });
-  const next = stage.signed({ without: ['p0'] });
-  if (isHolderAway) stage.kill('p0');
-  stage.kill(restarted);
-  stage.start(restarted, { cluster: next });
-  await stage.until(() => stage.events('epoch.file-waits').length > 0);
-  expect(stage.node(restarted).status().reasons.join()).toContain('the state of "bank"');
-  if (isHolderAway) stage.start('p0');
-  await stage.ready();
-  await pass(stage, 15_000);
-  expect(stage.node('q0').cluster.epoch).toBe(2);
-  if (isHolderAway || restarted === 'p0') await bank('p0');
-  const copy = await bank('q0');
-  await stage.until(() => stage.node('q0').cluster.epoch === 3);
-  expect(copy.get(['balance'])).toBe(100);
-});
+])(
+  'a restart of $restarted with a file that removes the last holder waits for a copy (away: $isHolderAway)',
+  async ({ restarted, isHolderAway }) => {
+    const stage = new VirtualEpochs(1);
+    await stage.run();
+    const bank = (name: string) => stage.settle(replicate(stage.node(name), BANK));
+    await stage.settle((await bank('p0')).submitWithReceipt(100));
+    await elect(stage, { cards: cardsOf(stage, 1) });
+    const next = stage.signed({ without: ['p0'] });
+    if (isHolderAway) stage.kill('p0');
+    stage.kill(restarted);
+    stage.start(restarted, { cluster: next });
+    await stage.until(() => stage.events('epoch.file-waits').length > 0);
+    expect(stage.node(restarted).status().reasons.join()).toContain('the state of "bank"');
+    if (isHolderAway) stage.start('p0');
+    await stage.ready();
+    await stage.pass(15_000);
+    expect(stage.node('q0').cluster.epoch).toBe(2);
+    if (isHolderAway || restarted === 'p0') await bank('p0');
+    const copy = await bank('q0');
+    await stage.until(() => stage.node('q0').cluster.epoch === 3);
+    expect(copy.get(['balance'])).toBe(100);
+  },
+);
 
 test('a restart with a file that a peer cannot read waits for its upgrade', async () => {
   const stage = new VirtualEpochs(4);

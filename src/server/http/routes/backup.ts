@@ -1,4 +1,5 @@
 import { fromHex } from '../../../base/bytes.ts';
+import { FILE_TOPICS } from '../../../cluster/backup/topics.ts';
 import { isLack } from '../../../cluster/sync/record-download.ts';
 import { takeSnapshot } from '../../../machine/api/take-snapshot.ts';
 import type { Replica } from '../../../machine/replica/replica.ts';
@@ -76,8 +77,27 @@ const outcomes = route({
   },
 });
 
+const topics = route({
+  method: 'GET',
+  path: '/v1/used-topics',
+  operationId: 'getUsedTopics',
+  summary: 'The hashes of up to 16,384 topics that `agree` may have decided, in any epoch',
+  parameters: {
+    query: { after: optional('the last hash of the page before', /^[0-9a-f]{64}$/, '0'.repeat(64)) },
+  },
+  answers: { 200: bytesAnswer('The SHA-256 of each topic, in ascending order') },
+  problems: [404],
+  handle: async (call) => {
+    const { after } = call.query;
+    const { store } = recordOf(call.api).node.readers;
+    await call.share.reserve(32 * FILE_TOPICS);
+    const hashes = await store.topicsAfter?.(after === undefined ? undefined : fromHex(after), FILE_TOPICS);
+    return bytesResponse(call, Buffer.concat(hashes ?? []));
+  },
+});
+
 /** What a backup reads besides the record. */
-export const BACKUP_READS = [snapshot, piece, outcomes];
+export const BACKUP_READS = [snapshot, piece, outcomes, topics];
 
 /**
  * Returns the replica of a machine, even while it is still starting, which can last for ever without a quorum.
