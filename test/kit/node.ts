@@ -45,7 +45,7 @@ const LINK_TIMES = { backoffMinMs: 10, backoffMaxMs: 50, lingerMs: 200 };
 /** This cluster, unsigned, with earlier rules for the one order of all messages. */
 export function withOrderVersion(
   cluster: ClusterDefinition,
-  version: 1 | 2 | 3 | 4 | 5 | 6 | 7,
+  version: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8,
 ): ClusterDefinition {
   const { orderVersion: _, signatures: __, ...file } = asRead(cluster.toJSON());
   if (version > 1) file.orderVersion = version;

@@ -27,8 +27,8 @@ export function refuseLastHolders(node: Node, cluster: ClusterDefinition, next: 
     const holds = (name: string): boolean => statesIn(reportOf(name)).includes(machine);
     const fetches = (name: string): boolean =>
       agreedRulesOf(cluster, machine) !== undefined || reportOf(name)?.fetching?.includes(machine) === true;
-    // Reports are not stored, so a member that has been away since this one started may have the state.
-    const leaving = removed.filter((name) => holds(name) || reportOf(name) === undefined);
+    // If no holder is known, any may be one: reports are not stored, and a member that was killed may have its state only in its log.
+    const leaving = removed.some(holds) ? removed.filter(holds) : removed;
     // A change with a quorum waits by itself for a copy that has begun.
     if (
       leaving.length === 0 ||

@@ -9,15 +9,14 @@ import type { Node } from '../../node/node.ts';
  * takes the definition or f+1 peers to say that the cluster has a machine, so a faulty member neither causes nor lifts the error.
  */
 export function misspeltError(node: Node, name: string): QuorumcastError | undefined {
-  const { committee, machines: listed = [], members = [] } = node.current.definition;
-  if (listed.includes(name) || node.machines.get(name)?.isSigned === true) return undefined;
-  const held = members.map((_, id) => {
-    const peer = node.current.definition.member(committee.member(id)).name;
-    const { running = [], kept = [] } = node.inventory.lastOf(peer) ?? {};
-    return [...running, ...kept];
-  });
+  const { definition } = node.current;
+  const { committee, machines: listed = [] } = definition;
+  if (listed.includes(name)) return undefined;
+  const reports = committee.ids.map((id) => node.inventory.lastOf(definition.member(id).name));
+  const holders = reports.filter((report) => report?.running.includes(name) || report?.kept.includes(name));
+  if (holders.length >= committee.quorums.adopt) return undefined;
+  const held = reports.map((report) => (report === undefined ? [] : [...report.running, ...report.kept]));
   const known = [...listed, ...agreedItems(committee, held)];
-  if (known.includes(name)) return undefined;
   const absent = known.filter((other) => node.machines.get(other) === undefined);
   const meant = nearName(name, absent, Math.min(2, Math.floor(name.length / 2)));
   if (meant === undefined) return undefined;

@@ -69,6 +69,7 @@ test.each([
     const [bank] = await Promise.all(nodes.map((node) => replicate(node, accounts)));
     await bank.submitWithReceipt({ from: 0, count: 1, value: 100 });
     await Promise.all(nodes.map((node) => node.agree('refund', true)));
+    await nodes[0].broadcast('last', { waitFor: 'certified' });
     await Promise.all(nodes.map((node) => node.close()));
     // An earlier release has accepted this change.
     const ports = await freePorts(3);
@@ -76,7 +77,7 @@ test.each([
       cards: ports.map((port, at) => stage.card(`q${at}`, `127.0.0.1:${port}`)),
       without,
     });
-    for (const name of names) await (await EpochDirectory.open(join(stage.folder, name), HOST)).add(next);
+    for (const name of names) await (await EpochDirectory.open(join(stage.folder, name), HOST, name)).add(next);
     const stuck = await startAll();
     await until(() => stuck[0].cluster.epoch === 2);
     await Promise.all(stuck.map((node) => node.close()));

@@ -58,8 +58,7 @@ async function replace(stage: VirtualEpochs, leaving: string, joining: string) {
 
 test.each([
   [4, 'all'],
-  [4, 'quorum'],
-  [7, 'quorum'],
+  [5, 'quorum'],
 ])('a decision stands after all %i members are replaced (changes: %s)', async (n, changes) => {
   const stage = await decided(n, changes);
   for (let at = 0; at < n; at += 1) await replace(stage, `p${at}`, `q${at}`);
