@@ -116,11 +116,15 @@ export class BootstrapSession {
 
   /**
    * By sender: the number of its first message, once f+1 members, and hence a correct one, report the same; otherwise
-   * undefined.
+   * undefined. The same report of all `witnesses` counts too.
    */
-  starts(): readonly number[] | undefined {
-    const { committee } = this.#options.cluster;
-    const starts = this.#counts.map((counts) => agreedAnswers(committee, counts.values())[0]);
+  starts(witnesses: readonly string[] = []): readonly number[] | undefined {
+    const { committee, members } = this.#options.cluster;
+    const ids = members.filter(({ name }) => witnesses.includes(name)).map(({ id }) => id);
+    const starts = this.#counts.map((counts) => {
+      const witnessed = new Set(ids.map((id) => counts.get(id)));
+      return agreedAnswers(committee, counts.values())[0] ?? (witnessed.size === 1 ? [...witnessed][0] : undefined);
+    });
     return starts.every((messages) => messages !== undefined)
       ? starts.map((messages) => messages + 1)
       : undefined;

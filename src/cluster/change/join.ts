@@ -1,3 +1,4 @@
+import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireMember } from '../../host/membership/definition/signatures.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
@@ -115,7 +116,7 @@ export async function join(parts: Joining): Promise<void> {
     const afterCut =
       cluster.newKeys && new JoinAfterCut(cluster, identity, manager.quorum.visitor, parts.chain);
     const startsNow = (): readonly number[] | undefined => {
-      if (afterCut === undefined) return bootstrap.starts();
+      if (afterCut === undefined) return bootstrap.starts(soleWitnesses(cluster, (digest) => parts.chain.definition(digest)));
       const handed = afterCut.starts();
       lacking = [LACKING[handed === undefined ? 'cut' : 'links'](cluster)];
       // Peers refuse a member that has already joined this epoch with another log, because it could contradict its

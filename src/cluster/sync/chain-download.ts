@@ -1,3 +1,4 @@
+import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { verifyApprovals, withValidApprovals } from '../../host/membership/definition/approvals.ts';
@@ -229,7 +230,8 @@ export class ChainDownload {
     this.#offers.set(digest, offers);
     const alike = [...offers.values()].filter((other) => sameEnd(other, handover));
     const signatures = new Map(alike.flatMap((other) => [...other.signatures]));
-    if (signatures.size < next.committee.quorums.adopt) return;
+    const isWitnessed = soleWitnesses(next, (one) => store.definition(one))?.every((name) => signatures.has(name));
+    if (signatures.size < next.committee.quorums.adopt && isWitnessed !== true) return;
     store.addSignatures(next, handover, signatures);
     this.#offers.delete(digest);
     for (const [other, offered] of offers)

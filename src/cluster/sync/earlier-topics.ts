@@ -183,6 +183,11 @@ export class EarlierTopics {
     return this.#node.chain().findLast(({ definition }) => definition.epoch === epoch - 1)?.definition;
   }
 
+  /** Without a record nobody fetches the previous definition, and f+1 members have stayed. */
+  #knowsWitnesses(cluster: ClusterDefinition): boolean {
+    return cluster.record === undefined || this.#previousOf(cluster) !== undefined;
+  }
+
   #isNewcomer(cluster: ClusterDefinition): boolean {
     if (cluster.previous === undefined || cluster.recovered !== undefined) return false;
     return !this.#witnessesOf(cluster).names.includes(this.#node.name);
@@ -196,7 +201,7 @@ export class EarlierTopics {
       before?.members.map(({ name }) => name).filter((name) => !isRemovedBy(cluster, name)) ??
       this.#peersOf(cluster);
     // A cluster that has grown may have fewer than f+1 members that took part in a decision.
-    const took = before && Math.max(before.committee.quorums.adopt, names.length - before.committee.f);
+    const took = before && Math.max(Math.min(before.committee.quorums.adopt, names.length), names.length - before.committee.f, 1);
     return {
       names,
       proof: Math.min(quorums.adopt, took ?? quorums.adopt),
@@ -245,7 +250,7 @@ export class EarlierTopics {
       const { denials, isSure, due } = judge();
       if (denials === Infinity) return true;
       return (
-        this.#previousOf(cluster) !== undefined && (isSure || (insists && denials >= Math.max(due, f + 1)))
+        this.#knowsWitnesses(cluster) && (isSure || (insists && denials >= Math.max(due, f + 1)))
       );
     };
     await this.#until(progress, isSettled, PATIENCE_MS);
@@ -253,7 +258,7 @@ export class EarlierTopics {
     for (const cancel of cancels) cancel();
     const { used, isSure } = judge();
     if (used.length > 0 && !this.#isOver(progress)) await this.#options.pastLogs.used.addTopics(used);
-    return { left: hashes.length - used.length, isSure: isSure && this.#previousOf(cluster) !== undefined };
+    return { left: hashes.length - used.length, isSure: isSure && this.#knowsWitnesses(cluster) };
   }
 
   /** Returns false if a topic has stayed in doubt. */

@@ -145,7 +145,7 @@ export class ControlScheduler {
       isPlain: machine.isPlain,
       hasFeed: applier.hasFeed,
       isSealing: applier.isSealing,
-      hasAsked: machine.asked.includes(node.name),
+      hasAsked: machine.askedIn === node.cluster.epoch && machine.asked.includes(node.name),
     };
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) sender.send('ask', machine.askMessage());
   }

@@ -449,6 +449,11 @@ export class Machine {
     return [...this.#statements.asked];
   }
 
+  /** The epoch in which `asked` counts. The first control message of a later one clears that list. */
+  get askedIn(): number {
+    return this.#statements.epoch;
+  }
+
   /** Whether this member's commands are skipped until it sends `resumeMessage`. */
   get isPaused(): boolean {
     return this.#debts.isPaused(this.#options.self);

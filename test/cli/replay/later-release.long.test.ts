@@ -40,7 +40,7 @@ const refusal = (complaint: string) => ({
 });
 
 test('a replay refuses an order that it does not know', async () => {
-  expect(await replayed(bankRules(), 9)).toMatchObject(refusal('version 9 of the order'));
+  expect(await replayed(bankRules(), 10)).toMatchObject(refusal('version 10 of the order'));
 });
 
 test('a replay refuses rules that need a revision that it does not know', async () => {

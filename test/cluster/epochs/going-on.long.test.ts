@@ -39,13 +39,15 @@ test.each([
 test('the steps of the hint lead from one member to four', async () => {
   const stage = new VirtualEpochs(1);
   await stage.run();
+  await stage.settle((await stage.settle(replicate(stage.node('p0'), BANK))).submit(100));
   await expect(stage.settle(stage.node('p0').propose({ cards: cardsOf(stage, 3) }))).rejects.toMatchObject({
     hint: expect.stringContaining('at most 3 members'),
   });
   await elect(stage, { cards: cardsOf(stage, 2) });
   await elect(stage, { cards: cardsOf(stage, 1, 2) });
   await stage.order('q2', ['after']);
-  expect(stage.names).toHaveLength(4);
+  const copy = await stage.settle(replicate(stage.node('q2'), BANK));
+  expect([stage.names.length, copy.get(['balance'])]).toEqual([4, 100]);
 });
 
 test.each([

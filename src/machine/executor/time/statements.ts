@@ -63,6 +63,11 @@ export class Statements {
     this.#readies.clear();
   }
 
+  /** The epoch of the recorded statements. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
   /** Whether no seal request, clock reading or other tallied control message has ever been recorded. */
   get isEmpty(): boolean {
     return this.#epoch === 0;
