@@ -360,7 +360,7 @@ declare class ClusterDefinition {
     readonly form: BroadcastForm;
     readonly limits: Limits;
     readonly ordered: boolean;
-    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
+    readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
     readonly changes: 'quorum' | 'all';
     readonly newKeys: readonly string[] | undefined;
     readonly lastSeqs: ReadonlyMap<string, number>;
@@ -406,7 +406,7 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
     }, undefined>, {}>;
     readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7, 8], "must be 2 to 8, or be left out: a newer quorumcast is needed for later ones">, undefined>;
+    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4, 5, 6, 7, 8, 9], "must be 2 to 9, or be left out: a newer quorumcast is needed for later ones">, undefined>;
     readonly changes: v.OptionalSchema<v.LiteralSchema<"quorum", "must be \"quorum\", or be left out">, undefined>;
     readonly newKeys: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
     readonly lastSeqs: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
@@ -445,6 +445,10 @@ declare const clusterSchema: v.ObjectSchema<{
                 readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
                 readonly now: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
             }, undefined>, undefined>;
+        }, undefined>, undefined>;
+        readonly topics: v.OptionalSchema<v.ObjectSchema<{
+            readonly count: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            readonly digest: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be a hash in hexadecimal">]>;
         }, undefined>, undefined>;
     }, undefined>, undefined>;
     readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
@@ -1611,6 +1615,10 @@ interface RecoveredState {
 interface Recovery extends RecoveredRecord {
     readonly streams: ReadonlyMap<string, number>;
     readonly machines: readonly RecoveredState[];
+    readonly topics?: {
+        readonly count: number;
+        readonly digest: string;
+    } | undefined;
 }
 
 // proof/signed-command

@@ -123,7 +123,9 @@ export class BootstrapSession {
     const ids = members.filter(({ name }) => witnesses.includes(name)).map(({ id }) => id);
     const starts = this.#counts.map((counts) => {
       const witnessed = new Set(ids.map((id) => counts.get(id)));
-      return agreedAnswers(committee, counts.values())[0] ?? (witnessed.size === 1 ? [...witnessed][0] : undefined);
+      return (
+        agreedAnswers(committee, counts.values())[0] ?? (witnessed.size === 1 ? [...witnessed][0] : undefined)
+      );
     });
     return starts.every((messages) => messages !== undefined)
       ? starts.map((messages) => messages + 1)

@@ -1,4 +1,3 @@
-import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireMember } from '../../host/membership/definition/signatures.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
@@ -11,6 +10,7 @@ import type { ClosedEpoch } from '../epochs/past-epochs.ts';
 import type { PastLogStore } from '../epochs/past-log-store.ts';
 import { alreadyJoined, overBeforeDownload } from '../epochs/refusals.ts';
 import { firstLogStart } from '../epochs/start-point.ts';
+import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import type { ChainStore } from '../sync/chain-store.ts';
 import {
   HistoryDownload,
@@ -116,7 +116,8 @@ export async function join(parts: Joining): Promise<void> {
     const afterCut =
       cluster.newKeys && new JoinAfterCut(cluster, identity, manager.quorum.visitor, parts.chain);
     const startsNow = (): readonly number[] | undefined => {
-      if (afterCut === undefined) return bootstrap.starts(soleWitnesses(cluster, (digest) => parts.chain.definition(digest)));
+      if (afterCut === undefined)
+        return bootstrap.starts(soleWitnesses(cluster, (digest) => parts.chain.definition(digest)));
       const handed = afterCut.starts();
       lacking = [LACKING[handed === undefined ? 'cut' : 'links'](cluster)];
       // Peers refuse a member that has already joined this epoch with another log, because it could contradict its

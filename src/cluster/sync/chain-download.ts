@@ -1,4 +1,3 @@
-import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { verifyApprovals, withValidApprovals } from '../../host/membership/definition/approvals.ts';
@@ -14,6 +13,7 @@ import {
   parseHandover,
   sameEnd,
 } from '../../proof/handover.ts';
+import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import { Backoff } from './backoff.ts';
 import type { ChainStore } from './chain-store.ts';
 import { definitionIn } from './history-messages.ts';
@@ -230,7 +230,9 @@ export class ChainDownload {
     this.#offers.set(digest, offers);
     const alike = [...offers.values()].filter((other) => sameEnd(other, handover));
     const signatures = new Map(alike.flatMap((other) => [...other.signatures]));
-    const isWitnessed = soleWitnesses(next, (one) => store.definition(one))?.every((name) => signatures.has(name));
+    const isWitnessed = soleWitnesses(next, (one) => store.definition(one))?.every((name) =>
+      signatures.has(name),
+    );
     if (signatures.size < next.committee.quorums.adopt && isWitnessed !== true) return;
     store.addSignatures(next, handover, signatures);
     this.#offers.delete(digest);

@@ -201,7 +201,9 @@ export class EarlierTopics {
       before?.members.map(({ name }) => name).filter((name) => !isRemovedBy(cluster, name)) ??
       this.#peersOf(cluster);
     // A cluster that has grown may have fewer than f+1 members that took part in a decision.
-    const took = before && Math.max(Math.min(before.committee.quorums.adopt, names.length), names.length - before.committee.f, 1);
+    const took =
+      before &&
+      Math.max(Math.min(before.committee.quorums.adopt, names.length), names.length - before.committee.f, 1);
     return {
       names,
       proof: Math.min(quorums.adopt, took ?? quorums.adopt),
@@ -249,9 +251,7 @@ export class EarlierTopics {
     const isSettled = (): boolean => {
       const { denials, isSure, due } = judge();
       if (denials === Infinity) return true;
-      return (
-        this.#knowsWitnesses(cluster) && (isSure || (insists && denials >= Math.max(due, f + 1)))
-      );
+      return this.#knowsWitnesses(cluster) && (isSure || (insists && denials >= Math.max(due, f + 1)));
     };
     await this.#until(progress, isSettled, PATIENCE_MS);
     if (insists) await this.#until(progress, () => isSettled() || judge().denials >= judge().due);

@@ -15,7 +15,9 @@ test.each([
   onTestFinished(() => started.mockRestore());
   const stage = new VirtualEpochs(n);
   await stage.run();
-  const [bank] = await stage.settle(Promise.all(stage.names.map((name) => replicate(stage.node(name), BANK))));
+  const [bank] = await stage.settle(
+    Promise.all(stage.names.map((name) => replicate(stage.node(name), BANK))),
+  );
   await stage.settle(bank.submitWithReceipt(100));
   await stage.settle(Promise.all(stage.names.map((name) => stage.node(name).agree('refund', true))));
   const heirs = ['q0', 'q1', 'q2'];
@@ -28,7 +30,9 @@ test.each([
 
   await stage.run(heirs);
   await stage.order('q0', ['after']);
-  await expect(stage.settle(stage.node('q1').agree('refund', false))).rejects.toMatchObject({ code: 'ERR_RETENTION' });
+  await expect(stage.settle(stage.node('q1').agree('refund', false))).rejects.toMatchObject({
+    code: 'ERR_RETENTION',
+  });
   await elect(stage, { without: ['q2'] });
   const copy = await stage.settle(replicate(stage.node('q0'), BANK));
   expect(copy.get(['balance'])).toBe(100);
