@@ -87,7 +87,7 @@ test('the next epoch can have newer rules, and continues the order', async () =>
   await until(() => nodes.every(({ state }) => state === 'ready'));
   for (const node of nodes) await node.broadcast(node.name, { waitFor: 'ordered' });
   const next = stage.next({ ordered: true });
-  expect([stage.before.orderVersion, next.orderVersion]).toEqual([1, 8]);
+  expect([stage.before.orderVersion, next.orderVersion]).toEqual([1, 9]);
   await nodes[0]?.changeEpoch(next);
   await until(() => nodes.every(({ cluster, state }) => cluster.epoch === 2 && state === 'ready'));
   for (const node of nodes) await node.broadcast(node.name, { waitFor: 'ordered' });

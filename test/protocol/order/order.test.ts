@@ -54,6 +54,7 @@ test("released versions keep their differences, and today's has none", () => {
     hasLessMemoryForIds: '123456',
     forgetsKeys: '1234567',
     undoesNoThrow: '1234567',
+    savesLossily: '12345678',
   });
 });
 

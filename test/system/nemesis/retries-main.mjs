@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Four members pay under idempotency keys, and retry all of them after each of: the vote for version 8 of the order, kill -9, a
+// Four members pay under idempotency keys, and retry all of them after each of: the vote for the newest version of the order, kill -9, a
 // fetched state, and a recovery from a backup. Every balance has to be right, and no broadcast may go out twice.
 // npm run lab -- retries [BUILT_FOLDER] [--json] [--keep]    With a built earlier release, the members begin with that one.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -193,7 +193,7 @@ async function run() {
   await vote();
   await Promise.all(payAnew());
   await flushWindows();
-  await retryAndCheck('after the vote for version 8');
+  await retryAndCheck('after the vote for the newest order');
 
   await dropMessage(seq);
   const paying = payAnew();

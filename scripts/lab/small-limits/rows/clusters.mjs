@@ -68,6 +68,7 @@ export const CAMPAIGNS = {
 /** @type {import('../table.mjs').Reasons} */
 export const REASONS = {
   'a cache: what is dropped is computed or read again': [
+    ['cluster/sync/earlier-topics.js', 'FRESH_MAX'],
     ['cluster/epochs/', 'SHORT_LOGS_MAX'],
     ['machine/api/', 'VERIFIED_MAX'],
     ['machine/api/watch-cache.js', 'IDLE_MAX'],
