@@ -151,7 +151,10 @@ export class Machines {
       const holding = this.get(name)?.holding;
       return isMachineName(name) && holding !== 'none' && holding !== 'unused';
     });
-    const fetching = this.all.flatMap(({ name, isFetching }) => (isFetching ? [name] : []));
+    // A machine that is still opening, and has never saved a state here, must not pass for a holder.
+    const fetching = this.all.flatMap(({ name, isFetching, holding }) =>
+      isFetching || (holding === 'unknown' && !stored.includes(name)) ? [name] : [],
+    );
     return { running: this.running, kept, ...(fetching.length > 0 && { fetching }) };
   }
 

@@ -79,6 +79,17 @@ test.each([
   },
 );
 
+test('a member does not pass for a holder while its machine opens', async () => {
+  const stage = new VirtualEpochs(1);
+  await stage.run();
+  await stage.settle((await stage.settle(replicate(stage.node('p0'), BANK))).submitWithReceipt(100));
+  await elect(stage, { cards: cardsOf(stage, 1) });
+  const opening = replicate(stage.node('q0'), BANK);
+  const removal = stage.node('q0').changeEpoch(stage.signed({ without: ['p0'] }));
+  await expect(stage.settle(removal)).rejects.toThrow('the state of "bank"');
+  expect((await stage.settle(opening)).get(['balance'])).toBe(100);
+});
+
 test('a restart with a file that a peer cannot read waits for its upgrade', async () => {
   const stage = new VirtualEpochs(4);
   const keys = stage.names.map((name) => stage.key(name));
