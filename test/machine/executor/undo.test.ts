@@ -297,6 +297,51 @@ test.each([
   expect(order.machine.unsavable?.message).toEqual(complaint && expect.stringContaining(complaint));
 });
 
+class Purse {
+  #coins = 0;
+  add(amount) {
+    this.#coins += amount;
+    return this.#coins;
+  }
+  toJSON() {
+    return this.#coins;
+  }
+}
+function purseOf(coins) {
+  const purse = new Purse();
+  purse.add(coins);
+  return purse;
+}
+
+test.each([
+  ['`toJSON`', {}],
+  ['`save`', { save: ({ purse }) => ({ purse: purse.add(0) }) }],
+  [
+    '`save`, from a closure',
+    {
+      initial: () => ({ purse: { add: Purse.prototype.add.bind(new Purse()) } }),
+      save: ({ purse }) => ({ purse: purse.add(0) }),
+      load: () => ({ purse: { add: Purse.prototype.add.bind(new Purse()) } }),
+    },
+  ],
+])('under version 9 a throw loses nothing private that `load` forgets, and %s shows', async (_, more) => {
+  const apply = ({ purse }, amount) => {
+    if (!(amount > 0)) throw new Error('that is no amount');
+    return purse.add(amount);
+  };
+  const empty = () => ({ purse: new Purse() });
+  const forgetful = { initial: empty, apply, load: empty, ...more };
+  const careful = { ...forgetful, initial: empty, load: ({ purse }) => ({ purse: purseOf(purse) }) };
+  for (const rules of [forgetful, careful]) {
+    const order = orderOf(rules, 9);
+    order.submit(100);
+    await order.seal();
+    order.submit(-5);
+    expect(order.submit(1).result).toBe(101);
+    expect(order.machine.unsavable === undefined).toBe(rules === careful);
+  }
+});
+
 test('under version 8 it is lost, as stored orders have it', async () => {
   const order = orderOf(ACCOUNTS);
   order.submit(100);

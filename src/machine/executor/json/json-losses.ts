@@ -259,21 +259,23 @@ export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Da
 
 /**
  * Returns whether two values are deeply equal. Ignores fields that are undefined, the sign of zero, whether an object
- * is referenced twice or copied, and whether a plain object has a null prototype. With `ignoresFunctions`, any two functions are equal.
+ * is referenced twice or copied, and whether a plain object has a null prototype. With `isReloaded`, any two functions are equal,
+ * and two instances must also agree in their `toJSON`, which may show private fields.
  */
-export function isAlike(first: unknown, second: unknown, ignoresFunctions = false): boolean {
+export function isAlike(first: unknown, second: unknown, isReloaded = false): boolean {
   const compared = new Map<object, object>();
   const open: [unknown, unknown][] = [[first, second]];
   for (let pair = open.pop(); pair !== undefined; pair = open.pop()) {
     const [a, b] = pair;
     if (a === b || Object.is(a, b)) continue;
-    if (ignoresFunctions && typeof a === 'function' && typeof b === 'function') continue;
+    if (isReloaded && typeof a === 'function' && typeof b === 'function') continue;
     if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
     if (compared.get(a) === b) continue;
     compared.set(a, b);
     const kind = classOf(a) ?? 'Object';
     if (kind !== (classOf(b) ?? 'Object') || (kind === 'other' && a.constructor !== b.constructor))
       return false;
+    if (isReloaded && kind === 'other') open.push([jsonFormOf(a), jsonFormOf(b)]);
     const [ours, theirs] = [contentOf(a), contentOf(b)];
     if (ours.length !== theirs.length) return false;
     for (const [i, part] of ours.entries()) open.push([part, theirs[i]]);
@@ -306,6 +308,10 @@ export function partsOfHeir(value: object): [prototype: object, own: object] {
 function isOfDataClass(value: object): boolean {
   const prototype: object = Object.getPrototypeOf(value);
   return classOf(prototype) === 'Object' && Reflect.ownKeys(prototype).map(String).join() === 'constructor';
+}
+
+function jsonFormOf(value: { readonly toJSON?: unknown }): unknown {
+  return typeof value.toJSON === 'function' ? value.toJSON() : undefined;
 }
 
 function contentOf(value: object): unknown[] {

@@ -30,9 +30,11 @@ export function unfaithfulError(
     }
     const saved = readText(text);
     const loaded = rules.load === undefined ? saved : rules.load(saved);
-    return isAlike(state, loaded, true)
-      ? undefined
-      : errorOf('it would be loaded as another state', RESTORE_HINT);
+    // Private fields and closures show only in what `save` returns.
+    const isRestored =
+      isAlike(state, loaded, true) &&
+      (rules.save === undefined || isAlike(rules.save(state), rules.save(loaded), true));
+    return isRestored ? undefined : errorOf('it would be loaded as another state', RESTORE_HINT);
   } catch (cause) {
     return errorOf(`it cannot be loaded again: ${reasonOf(cause)}`, RESTORE_HINT, cause);
   }
