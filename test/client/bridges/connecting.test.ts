@@ -1,5 +1,5 @@
 import { EventEmitter, once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -199,9 +199,16 @@ describe('the URL of a database', () => {
     ['sslmode=require&sslaccept=strict', {}],
   ])('"%s" with %j verifies the server and its name', (query, env) => {
     const folder = temporaryFolder();
-    writeFileSync(join(folder, 'file'), 'a certificate');
+    writeFileSync(join(folder, 'file'), 'a certificate', { mode: 0o600 });
     const { ways } = parse(`postgres://h/db?${query}`, env, folder).servers[0];
     expect(ways.map((way) => [way.rejectUnauthorized, way.checkServerIdentity])).toEqual([[true, undefined]]);
+  });
+
+  test.each([0o644, 0o660, 0o604])('must not name a key with the permissions %i', (permissions) => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, 'file'), 'a key');
+    chmodSync(join(folder, 'file'), permissions);
+    expect(() => parse('postgres://h/db?sslcert=file&sslkey=file', {}, folder)).toThrow('is open to others');
   });
 
   test('may have values that a bridge cannot honour, which get a warning', () => {
