@@ -268,5 +268,12 @@ export async function acknowledge(
 ): Promise<void> {
   const query = new URLSearchParams({ cursor, ...(isCumulative && { cumulative: 'true' }) });
   const path = `/v1/consumers/${encodeURIComponent(consumer)}/ack?${query}`;
-  await client.json(path, { method: 'POST' });
+  try {
+    await client.json(path, { method: 'POST' });
+  } catch (error) {
+    // A member of an earlier release lacks the parameter, and takes every ack as cumulative.
+    const isRefused = error instanceof CommandError && error.code === 'ERR_USAGE';
+    if (!isCumulative || !isRefused) throw error;
+    await acknowledge(client, consumer, cursor, false);
+  }
 }
