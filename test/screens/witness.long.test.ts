@@ -219,6 +219,30 @@ test('a table goes on without a notice if the other one has not changed the chip
   expect(anna.text).not.toMatch(ELSEWHERE);
 });
 
+test('a result that is released at a stalled table, in a tab that has stayed open, does not supersede the new one', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  for (const page of [anna, ben]) await page.tap(/^Play again/);
+  anna.moves = true;
+  await evening.pass(5_000);
+  ben.close();
+  const stalled = evening.invitation;
+  const tabs = ['Anna', 'Ben'].map((profile) => evening.page(`${profile} 2`, {}, { profile }));
+  await evening.invite(tabs[0].device, { profile: 'Anna', seatsMax: 12, data: handover });
+  for (const tab of tabs) await tab.open(tab.place.profile);
+  await tabs[0].tap(/^Start/);
+  for (const tab of tabs) await tab.tap(/^Yes to both: play/);
+  await evening.until(() => tabs[0].seat.state.move);
+  const last = localStorage.getItem(ITEM);
+  evening.invitation = stalled;
+  ben.moves = true;
+  await ben.open();
+  await evening.until(() => anna.status.games === 2);
+  await evening.pass(3_000);
+  expect(localStorage.getItem(ITEM)).toBe(last);
+  expect(tabs[0].text).not.toMatch(ELSEWHERE);
+  expect(anna.text).toMatch(ELSEWHERE);
+});
+
 /** Adds names that have a win and no chips. */
 function padded(handover, names) {
   const { rows, ...rest } = JSON.parse(handover);

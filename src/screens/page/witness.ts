@@ -48,22 +48,23 @@ export function useWitnessedCarry(seat: Seat): (() => void) | undefined {
   const hash = text === undefined ? undefined : hashOf(text);
   const table = hashOf(seat.invitation);
   const [last, lastTable = table] = readItem(seat);
-  const before = useRef(hash);
+  const { choice } = seat.state;
+  const choiceBefore = useRef(choice);
   const [, setTaps] = useState(0);
   // A seat outlasts a move to a new table. So a loser could bring the others back to old values, without any check of a list.
-  const followsLast = before.current === last && hash !== last;
-  const isLatest = lastTable === table || followsLast || seat.state.isCarryAccepted === true;
+  // Only a tap returns to such a table. A result would not do, since a liar can release it in a tab that has stayed open.
+  const hasReturned = hash === last && choice !== choiceBefore.current;
+  const isLatest = lastTable === table || hasReturned || seat.state.isCarryAccepted === true;
   useLayoutEffect(() => {
-    if (hash === undefined) return;
-    before.current = hash;
-    if (!isLatest) return;
+    choiceBefore.current = choice;
+    if (hash === undefined || !isLatest) return;
     try {
       if (text !== '' || readItem(seat).length > 0) localStorage.setItem(itemOf(seat), `${hash} ${table}`);
       seat.state.isCarryAccepted = false;
     } catch (error) {
       console.warn(error);
     }
-  }, [seat, text, hash, table, isLatest]);
+  }, [seat, text, hash, table, isLatest, choice]);
   if (hash === undefined || isLatest || hash === last) return undefined;
   return () => {
     seat.state.isCarryAccepted = true;

@@ -101,7 +101,9 @@ test('three engines play it, with a reload and a page that closes for good', {
     expect(await tab.text('#role')).toBe(`Moles: ${mole.name}`);
     expect(await tab.text('#missions')).toMatch(new RegExp(`${mole.name}.*: sabotaged`));
     await eventually(() => tab.text('#away')).toContain(leaver.name);
-    expect(await tab.evaluate('Math.min(...heights)')).toBeGreaterThanOrEqual(44);
+    // The roles are random, so an agent may neither lead nor be taken along, and then gets no buttons.
+    if (tab === mole) expect(await tab.evaluate('heights.length')).toBeGreaterThan(0);
+    expect(await tab.evaluate('heights.filter((height) => height < 44)')).toEqual([]);
     expect(await tab.evaluate('errors')).toEqual([]);
   }
   if (process.env.SCREENSHOTS) await mole.screenshot(join(process.env.SCREENSHOTS, 'moles-end.png'));
