@@ -7,6 +7,7 @@ import type { EpochStart } from '../../node/running-epoch.ts';
 import type { EpochDirectory, EpochRecord } from '../epochs/epoch-directory.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
+import type { AwaitedTopics } from '../sync/earlier-topics.ts';
 
 /**
  * A mechanism that ends an epoch. The definition of each epoch chooses one: `all/` needs every member, and `quorum/` needs a
@@ -63,6 +64,8 @@ export interface ChangeContext {
     start: NextStart,
     reset: () => void | Promise<void>,
   ) => Promise<void>;
+  /** See `EarlierTopics.awaitedBefore`. */
+  readonly awaitedTopics: (next: ClusterDefinition) => AwaitedTopics | undefined;
   /** Called when `accepted` has changed within an epoch. */
   readonly onAccepted: () => void;
 }

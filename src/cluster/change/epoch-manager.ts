@@ -120,6 +120,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       logger: this.#logger,
       cluster: () => this.#cluster,
       beginNext: (next, start, reset) => this.#beginNext(next, start, reset),
+      awaitedTopics: (next) => options.topics?.awaitedBefore(next),
       onAccepted: () => this.#listener?.onAccepted(),
     };
     this.#all = new AllChange({
@@ -293,6 +294,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
         this.#logger?.warn('coin.ended', { epoch: cluster.epoch, hint: 'remove the setting `coin`' });
       const evidence = await this.#options.evidence.open(cluster, hasher);
       const stored = cluster.changes === 'quorum' ? await this.quorum.prepare() : {};
+      if (isFirst) await this.#options.topics?.open(cluster);
       await recordKeys.beginEpoch(cluster, identity);
       recordSync.beginEpoch(cluster, identity);
       await this.#node.begin({
@@ -318,6 +320,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
           recorder: recorder && ((member) => recorder(member, cluster)),
         },
       });
+      this.#options.topics?.enterEpoch();
       this.#evidence = evidence;
       this.joining = undefined;
       recordSync.scheduleStep();
@@ -367,7 +370,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
 
   stop(): Promise<void> | undefined {
     this.#closing = true;
-    this.#options.topics?.stop();
+    void this.#options.topics?.stop();
     const steps = [this.#all.stop(), this.quorum.stop()].filter((step) => step !== undefined);
     this.#options.recordSync.stop();
     return steps.length > 1 ? Promise.all(steps).then(() => undefined) : steps[0];
@@ -378,6 +381,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     await this.#options.recordKeys.close();
     await this.#options.recordSync.close();
     await this.#evidence?.written;
+    await this.#options.topics?.stop();
     await this.#options.pastLogs?.close();
   }
 

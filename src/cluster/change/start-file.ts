@@ -11,11 +11,11 @@ const RETRY_MS = 250;
 /** How long the file waits for the reports of members that are away. */
 const PATIENCE_MS = 10_000;
 
-/** Whether a check of this change needs what peers report: their states, or their releases. */
-export function needsReports(now: ClusterDefinition, next: ClusterDefinition): boolean {
+/** Whether a check of this change needs a running node: the states and releases that peers report, or its own topics. */
+export function needsChecks(now: ClusterDefinition, next: ClusterDefinition): boolean {
   const leaves = (name: string): boolean => isRemovedBy(next, name) && !next.givenUp.includes(name);
   return (
-    now.ordered && (next.orderVersion > now.orderVersion || now.members.some(({ name }) => leaves(name)))
+    (now.ordered && next.orderVersion > now.orderVersion) || now.members.some(({ name }) => leaves(name))
   );
 }
 
@@ -38,7 +38,8 @@ export function acceptOnceChecked(
       return;
     }
     try {
-      if (clock.nowMs() >= untilMs || cluster.members.every(isHeard)) await manager.accept(next);
+      if (clock.nowMs() >= untilMs || !cluster.ordered || cluster.members.every(isHeard))
+        await manager.accept(next);
     } catch (error) {
       const { message, hint = 'try `quorumcast cluster switch`' } = Object(isError(error) ? error : {});
       manager.refusedFile = `the file of epoch ${next.epoch} waits: ${message}; ${hint}`;

@@ -26,7 +26,7 @@ import { FolderArchive } from '../backup/folder-archive.ts';
 import { startFromBackup, topicsOfBackup } from '../backup/from-backup.ts';
 import { EpochManager } from '../change/epoch-manager.ts';
 import { beginRecovered, EpochIsOver, join } from '../change/join.ts';
-import { acceptOnceChecked, needsReports } from '../change/start-file.ts';
+import { acceptOnceChecked, needsChecks } from '../change/start-file.ts';
 import type { ChangingNode } from '../epochs/changing-node.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { EpochEvidence } from '../epochs/epoch-evidence.ts';
@@ -188,7 +188,7 @@ export async function startNode(
     await rulesStoreOf(node).keep(file.rulesFiles);
     // Accept the operator's file if it is the next definition. But with `changes: 'quorum'`, an epoch that already has
     // a successor accepts no other definition, even if the file names a different one.
-    const waits = follows(now, given) && manager.accepted === undefined && needsReports(now, given);
+    const waits = follows(now, given) && manager.accepted === undefined && needsChecks(now, given);
     if (waits) {
       requireSuccessor(now, given);
       requireEnoughStaying(now, given);
@@ -303,7 +303,9 @@ function buildNode(
   });
 
   const backedUp = (): Promise<Uint8Array[]> => topicsOfBackup(fromBackup ?? folder, host);
-  const topics = pastLogs && new EarlierTopics({ node, pastLogs, backedUp, logger });
+  const { files } = ports.storage;
+  const stored = (): ClusterDefinition[] => directory?.records.map((record) => record.cluster) ?? [];
+  const topics = pastLogs && files && new EarlierTopics({ node, pastLogs, files, stored, backedUp, logger });
 
   const manager = new EpochManager({
     node,

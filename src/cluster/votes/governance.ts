@@ -106,6 +106,7 @@ export class Governance implements Votes, EpochListener {
 
   checkFile(next: ClusterDefinition): void {
     refuseLastHolders(this.#options.node, this.#options.epochs.cluster, next);
+    this.#options.topics?.check(next);
   }
 
   onAccepted(): void {
@@ -153,7 +154,6 @@ export class Governance implements Votes, EpochListener {
   async cast(ballot: Ballot): Promise<void> {
     const isInForce = (): boolean => ballot.action === 'vote' && ballot.digest === this.view().digest;
     const voting = await this.#present();
-    if (ballot.action !== 'withdraw' && !isInForce()) await this.#options.topics?.beforeBallot();
     await voting.cast(ballot).catch((error: unknown) => {
       if (!isInForce()) throw error;
     });

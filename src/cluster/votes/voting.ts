@@ -24,6 +24,7 @@ import { Alarm } from '../epochs/alarm.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { unupgradedError } from '../epochs/refusals.ts';
+import type { EarlierTopics } from '../sync/earlier-topics.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
@@ -94,6 +95,7 @@ export interface VotingOptions {
    */
   readonly claims: () => readonly ClusterDefinition[];
   readonly epochs: EpochManager;
+  readonly topics?: EarlierTopics | undefined;
   /** Called after each step, which may have learned of a proposal. */
   readonly onStep: () => void;
   readonly logger: Logger | undefined;
@@ -403,6 +405,7 @@ export class Voting {
     }
     const { proposal, winner } = this.#saved;
     if (digest !== winner) requireEnoughStaying(this.cluster, definition);
+    if (digest !== winner) this.#options.topics?.check(definition);
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
     if (digest !== winner) refuseLastHolders(this.#options.node, this.cluster, definition);
     requireTrueLastSeqs(this.#options.node, definition);

@@ -32,6 +32,8 @@ export interface AgreementRunnerOptions {
  * everything else in the turn, and their messages are sent afterwards.
  */
 export class AgreementRunner {
+  /** Once this is set, the member hears and sends no votes. */
+  isMuted = false;
   readonly #options: AgreementRunnerOptions;
   /** Effects of the current turn, or of calls since the last one. */
   #effects: TurnEffect[] = [];
@@ -81,7 +83,7 @@ export class AgreementRunner {
     }
     this.messagesIn += decoded.value.length;
     let [faults, questions] = [0, 0];
-    for (const message of decoded.value) {
+    for (const message of this.isMuted ? [] : decoded.value) {
       const effects = agreements.handle(from, message);
       for (const effect of effects) {
         if (effect.kind === 'fault' && effect.accused === from) faults += 1;
@@ -142,7 +144,7 @@ export class AgreementRunner {
     for (const effect of turn) {
       if (effect.kind === 'decided') decided(effect);
       else if (effect.kind === 'fault') fault(effect);
-      else if (effect.kind === 'send') {
+      else if (effect.kind === 'send' && !this.isMuted) {
         const known = messages.get(effect.to);
         if (known === undefined) messages.set(effect.to, [effect]);
         else known.push(effect);

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
+import { SAYS } from '../../../src/cluster/sync/topic-verdict.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
 import { elect } from '../../kit/votes.ts';
@@ -76,10 +77,13 @@ test('a decision of one member stands among four, also if its answers come late'
 
 test.each([
   ['is silent', () => undefined],
-  ['denies all', (body) => (body.length % 32 === 0 ? new Uint8Array(0) : new Uint8Array(body.length))],
+  [
+    'denies all',
+    (body) => (body.length % 32 === 0 ? new Uint8Array(0) : new Uint8Array(body.length).fill(SAYS.fresh)),
+  ],
   [
     'names a fresh topic',
-    (body) => (body.length % 32 === 0 ? hashOf('fresh') : new Uint8Array(body.length).fill(1)),
+    (body) => (body.length % 32 === 0 ? hashOf('fresh') : new Uint8Array(body.length).fill(SAYS.holds)),
   ],
 ])('a liar that %s neither frees a topic, nor blocks one or a newcomer', async (_, bend) => {
   const stage = await decided(4);
@@ -102,4 +106,135 @@ test('a list of several pages arrives whole', async () => {
   await elect(stage, { without: ['p0'] });
   const { store } = stage.node('q0').readers;
   expect(topics.filter((topic) => store.epochOfTopic(topic) === undefined)).toEqual([]);
+});
+
+const DENIES = (body) => (body.length % 32 === 0 ? new Uint8Array(0) : new Uint8Array(body.length));
+const INVENTS = (body) =>
+  body.length % 32 === 0 ? hashOf('fresh') : new Uint8Array(body.length).fill(SAYS.holds);
+
+/** Four members, of which p3 was down for a decision and is back. */
+async function missedByOne(changes: string, options = {}) {
+  const stage = new VirtualEpochs(4, { changes, ...options });
+  await stage.run();
+  stage.kill('p3');
+  expect(await agree(stage, 'refund', true, ['p0', 'p1', 'p2'])).toEqual([1, 1, 1]);
+  await stage.run(['p3']);
+  return stage;
+}
+
+const twoReplaced = (stage: VirtualEpochs) => ({
+  cards: [stage.card('q0'), stage.card('q1')],
+  without: ['p0', 'p1'],
+});
+
+test.each(['all', 'quorum'])('two of four cannot leave at once after a decision (%s)', async (changes) => {
+  const stage = await missedByOne(changes);
+  const refusal = { code: 'ERR_CLUSTER_MISMATCH', hint: expect.stringContaining('at most 1') };
+  await expect(stage.settle(stage.node('p2').propose(twoReplaced(stage)))).rejects.toMatchObject(refusal);
+  const file = stage.signed(twoReplaced(stage));
+  await expect(stage.settle(stage.node('p2').changeEpoch(file))).rejects.toMatchObject(refusal);
+  stage.kill('p2');
+  stage.start('p2', { cluster: file });
+  await stage.until(() => stage.events('epoch.file-waits', 'p2').length > 0);
+});
+
+test.each([
+  ['all', {}],
+  ['quorum', {}],
+  ['all', { ordered: false, record: false }],
+])(
+  'a decision stands if the member that missed it replaces two by file (%s, %o)',
+  async (changes, options) => {
+    const stage = await missedByOne(changes, options);
+    const cards = ['q0', 'q1'].map((name) => stage.card(name, options.record));
+    await stage.propose({ cards, without: ['p0', 'p1'] }, 'p3');
+    await stage.run(['q0', 'q1']);
+    await stage.ready();
+    for (const name of ['p0', 'p1']) stage.kill(name);
+    expect(await agree(stage, 'refund', false)).toEqual(Array(4).fill('ERR_RETENTION'));
+    expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
+  },
+);
+
+test.each([
+  ['all', 'denies', DENIES],
+  ['quorum', 'denies', DENIES],
+  ['all', 'invents', INVENTS],
+  ['quorum', 'invents', INVENTS],
+])('one missed a decision, one leaves (%s), and one %s topics', async (changes, _, bend) => {
+  const stage = await missedByOne(changes);
+  bendAnswers(stage, 'p2', bend);
+  await replace(stage, 'p0', 'q0');
+  const heirs = ['p3', 'q0'];
+  expect(await agree(stage, 'refund', false, heirs)).toEqual(Array(2).fill('ERR_RETENTION'));
+  expect(await agree(stage, 'fresh', false, [...heirs, 'p1'])).toEqual([0, 0, 0]);
+});
+
+test('what a leaver has handed over outlasts restarts', async () => {
+  const stage = await missedByOne('all');
+  for (const name of ['p1', 'p2', 'p3']) bendAnswers(stage, name, () => undefined);
+  await replace(stage, 'p0', 'q0');
+  for (const name of stage.names) stage.kill(name);
+  stage.tamper.clear();
+  bendAnswers(stage, 'p2', INVENTS);
+  await stage.run();
+  expect(await agree(stage, 'fresh', false, ['p1', 'p3', 'q0'])).toEqual([0, 0, 0]);
+});
+
+test('a leaver that invents topics blocks none', async () => {
+  const stage = await decided(4);
+  bendAnswers(stage, 'p0', INVENTS);
+  await replace(stage, 'p0', 'q0');
+  expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
+});
+
+test('one of three founders cannot block a topic among four', async () => {
+  const stage = await decided(3);
+  bendAnswers(stage, 'p0', INVENTS);
+  await elect(stage, { cards: [stage.card('q0')] });
+  expect(await agree(stage, 'fresh', false, ['p1', 'p2', 'q0'])).toEqual([0, 0, 0]);
+  expect(await agree(stage, 'refund', false, ['q0'])).toEqual(['ERR_RETENTION']);
+});
+
+test('a member that has handed over its topics decides no more, also after a restart', async () => {
+  const stage = await decided(4);
+  // p3 holds the change up, since it never gets the file.
+  stage.kill('p3');
+  await stage.propose({ without: ['p0'] }, 'p1');
+  await stage.until(() => stage.file('p1', 'topics.json') !== undefined);
+  for (const isRestarted of [false, true]) {
+    if (isRestarted) {
+      stage.kill('p0');
+      stage.start('p0');
+      await stage.until(
+        () =>
+          stage
+            .node('p0')
+            ?.peers()
+            .filter(({ connected }) => connected).length === 2,
+      );
+    }
+    const topic = `late ${isRestarted}`;
+    expect(await agree(stage, topic, true, ['p0'])).toEqual(['ERR_CLOSED']);
+    for (const name of ['p1', 'p2'])
+      stage
+        .node(name)
+        .agree(topic, true)
+        .catch(() => undefined);
+    await stage.until(() => stage.node('p1').agreement(topic)?.quietMs > 3_000);
+    expect(stage.node('p0').agreement(topic)).toBeUndefined();
+  }
+});
+
+test('changes by file wait for the copy', async () => {
+  const stage = await decided(1);
+  bendAnswers(stage, 'p0', () => undefined);
+  await stage.propose({ cards: [stage.card('q0')] });
+  await stage.run(['q0']);
+  await stage.ready();
+  stage.clock.after(3_000, () => stage.tamper.clear());
+  await stage.propose({ without: ['p0'] }, 'q0');
+  await stage.ready();
+  stage.kill('p0');
+  expect(await agree(stage, 'refund', false)).toEqual(['ERR_RETENTION']);
 });

@@ -42,6 +42,9 @@ const BOOTSTRAP_MS = 6_000;
  */
 const SUPERSEDED_WAIT_MS = 10_000;
 
+/** How often a member that holds back its END asks whether the topics of `agree` are passed on. */
+const TOPICS_POLL_MS = 50;
+
 /** The reasons with which a peer that has already switched refuses a link. */
 const SWITCHED_REASONS: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
@@ -77,6 +80,8 @@ export class AllChange implements EpochChange {
   #accepted: ClusterDefinition | undefined;
   /** The definition for which this process has last ended the member's stream in the present epoch. */
   #endedFor: ClusterDefinition | undefined;
+  /** The transition for which this member has yet to end its stream, and why it waits. */
+  #unended: { readonly transition: EpochTransition; readonly why: string } | undefined;
   #bootstrap:
     | { readonly links: BootstrapSession; readonly transition: EpochTransition; untilMs: number }
     | undefined;
@@ -203,10 +208,13 @@ export class AllChange implements EpochChange {
 
   /** The errors that hold up the pending change. */
   get #troubles(): readonly string[] {
+    const isLate = this.#nowMs() - this.#barredSinceMs >= WAIT_MS;
     const refusing = this.#transition && unupgradedError(this.#node, this.#transition.next.cluster);
-    return [this.#trouble, refusing && `${refusing.message}: ${refusing.hint}`].filter(
-      (one) => one !== undefined,
-    );
+    return [
+      this.#trouble,
+      isLate ? this.#unended?.why : undefined,
+      refusing && `${refusing.message}: ${refusing.hint}`,
+    ].filter((one) => one !== undefined);
   }
 
   async accept(next: ClusterDefinition, handed: boolean): Promise<void> {
@@ -305,8 +313,18 @@ export class AllChange implements EpochChange {
     if (!last) return;
     const { epoch: next, shortDigest: digest, givenUp } = cluster;
     this.#logger?.info('epoch.ending', { next, digest, ...(givenUp.length === 0 ? {} : { givenUp }) });
-    this.#endStream(transition);
+    this.#endWhenDue(transition);
     for (const { id } of this.#cluster.members) this.#sendDefinition(id);
+  }
+
+  /** Ends this member's stream, once the topics of `agree` are passed on. Peers may have switched after an earlier END. */
+  #endWhenDue(transition: EpochTransition): void {
+    const { member, id } = this.#current;
+    const hasEnded = this.#endedFor !== undefined || member.streams()[id]?.ended !== undefined;
+    const awaited = hasEnded ? undefined : this.#options.awaitedTopics(transition.next.cluster);
+    this.#unended = awaited && { transition, why: awaited.text };
+    if (awaited === undefined) this.#endStream(transition);
+    else this.#alarm.within(TOPICS_POLL_MS);
   }
 
   /** Commits this member to the next definition: peers count the END that it sends, which cannot be revoked. */
@@ -395,6 +413,7 @@ export class AllChange implements EpochChange {
   async #step(): Promise<void> {
     const node = this.#current;
     if (this.#transition === undefined || this.#closing) return;
+    if (this.#unended !== undefined) this.#endWhenDue(this.#unended.transition);
     if (this.#trouble !== undefined && !this.#hasWaited(WAIT_MS)) return;
     if (this.left?.over === true) await this.#leave(this.#transition.next.cluster);
     const bootstrap = this.#bootstrap;
@@ -501,6 +520,7 @@ export class AllChange implements EpochChange {
     this.#isSwitching = false;
     this.#accepted = undefined;
     this.#endedFor = undefined;
+    this.#unended = undefined;
     this.#exchange.clear();
     this.#trouble = undefined;
   }

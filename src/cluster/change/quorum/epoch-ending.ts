@@ -35,6 +35,7 @@ import {
 } from '../../../proof/handover.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
+import type { AwaitedTopics } from '../../sync/earlier-topics.ts';
 import { writeCarried } from './files.ts';
 import { HandoverSignatures } from './handover-signatures.ts';
 import { Readiness, type Statement } from './readiness.ts';
@@ -112,6 +113,8 @@ export interface Carried {
    * Undefined while either condition does not hold.
    */
   dueMs?: number | undefined;
+  /** What this member waited for when it last was not ready because of the topics of `agree`. */
+  awaitedTopics?: AwaitedTopics | undefined;
 }
 
 /** Limits the verification work and the warnings that one peer can cause. */
@@ -143,6 +146,8 @@ export interface EpochEndingOptions {
   readonly stored: readonly ClusterDefinition[];
   /** Returns undefined until this member has opened the vote of the epoch. */
   readonly votesFor: (next: ClusterDefinition) => PresentVotes | undefined;
+  /** See `EarlierTopics.awaitedBefore`. */
+  readonly awaitedTopics: (next: ClusterDefinition) => AwaitedTopics | undefined;
   /** Called after each evaluation of the epoch change, so that the owner can read `isHolding` and `handover`. */
   readonly onStep: () => void;
 }
@@ -381,8 +386,11 @@ export class EpochEnding {
     // Support lapses while a peer restarts, but marks that rely on this member's readiness may still end the epoch.
     const isWary = carried.some(isAtRisk) && this.#nowMs < this.#holdsUntilMs;
     this.isHolding = isWary || orderer?.ending.end !== undefined;
-    const ready = due.filter((one) =>
-      orderer?.isOrdered(id, isAtRisk(one) ? publisher.lastSeq : (this.#notes?.lastSeq ?? 0)),
+    for (const one of due) one.awaitedTopics = this.#options.awaitedTopics(one.definition);
+    const ready = due.filter(
+      (one) =>
+        one.awaitedTopics === undefined &&
+        orderer?.isOrdered(id, isAtRisk(one) ? publisher.lastSeq : (this.#notes?.lastSeq ?? 0)),
     );
     const digestsOf = (some: readonly Carried[]): readonly string[] => some.map(({ digest }) => digest);
     const statement = {

@@ -198,7 +198,7 @@ export class QuorumChange implements EpochChange {
   }
 
   async #openEnding(): Promise<void> {
-    const { node, keys, cluster, logger, votesFor } = this.#options;
+    const { node, keys, cluster, logger, votesFor, awaitedTopics } = this.#options;
     const files = this.#files;
     if (files === undefined) return;
     const onDamage = (file: string): void =>
@@ -212,6 +212,7 @@ export class QuorumChange implements EpochChange {
         logger,
         stored,
         votesFor,
+        awaitedTopics,
         onStep: () => this.#review(),
       });
   }
@@ -428,6 +429,7 @@ export class QuorumChange implements EpochChange {
         text: stillCopying(copy),
         remedy: copyRemedy(copy),
       };
+    if (one.dueMs !== undefined && one.awaitedTopics !== undefined) return one.awaitedTopics;
     const unready = this.#ending?.unready(one) ?? [];
     return waitsFor(
       unready.length > 0 ? unready : others,
