@@ -392,3 +392,71 @@ test('under version 9 a promise from `apply` is a failure, whose rest changes no
   await rest;
   expect(order.machine.state).toEqual({ balance: 100 });
 });
+
+const reversed = (object) => Object.fromEntries(Object.entries(object).reverse());
+const sorted = (object) => Object.fromEntries(Object.entries(object).sort());
+const viaJson = (value) => JSON.parse(JSON.stringify(value));
+const QUEUE = {
+  initial: () => ({ queue: {} }),
+  apply({ queue }, { name, value, throws }) {
+    delete queue[name];
+    queue[name] = [1, undefined, -0, { z: 1, a: 2 }][value];
+    if (throws) throw new Error('no');
+    return Object.entries(queue)
+      .map(([key, part]) => `${key} ${1 / part} ${JSON.stringify(part)}`)
+      .join();
+  },
+};
+
+test.each([
+  ['`load` reverses', { load: ({ queue }) => ({ queue: reversed(queue) }) }],
+  ['`save` sorts', { save: ({ queue }) => ({ queue: sorted(queue) }) }],
+  ['`load` goes through JSON', { load: ({ queue }) => viaJson({ queue: sorted(queue) }) }],
+])('under version 9 restarts and throws keep the fields, also if %s', async (_, more) => {
+  const rules = { ...QUEUE, ...more };
+  for (let seed = 1; seed <= Math.max(3, runs(100)); seed += 1) {
+    const prng = new Prng(seed);
+    const order = orderOf(rules, 9);
+    const model = QUEUE.initial();
+    for (let step = 0; step < 40; step += 1) {
+      const command = {
+        name: prng.pick([...'abcd']),
+        value: prng.pick([0, 1, 2, 3]),
+        throws: prng.chance(1, 4),
+      };
+      const { result } = order.submit(command);
+      if (!command.throws) expect(result, `seed ${seed}, step ${step}`).toBe(QUEUE.apply(model, command));
+      if (prng.chance(1, 5)) await order.members[0].restart(rules);
+      if (prng.chance(1, 10)) await order.seal();
+    }
+    await expectEqualLogs(order);
+    expect(order.machine.unsavable).toBeUndefined();
+  }
+});
+
+test.each([
+  ['a shared object', (state) => Object.assign(state, { b: state.a }), (state) => state.a === state.b],
+  ['a frozen object', (state) => Object.freeze(state.a), (state) => Object.isFrozen(state.a)],
+  [
+    'a missing prototype',
+    (state) => Object.setPrototypeOf(state.a, null),
+    (state) => !('toString' in state.a),
+  ],
+  [
+    'a hidden property',
+    (state) => Object.defineProperty(state.a, 'n', { value: 1 }),
+    (state) => state.a.n === 1,
+  ],
+])('under version 9 a throw does not lose %s that `load` forgets', async (_, change, isThere) => {
+  const apply = (state, command) => {
+    if (command === 'throw') throw new Error('no');
+    if (command === 'change') change(state);
+    return isThere(state);
+  };
+  const order = orderOf({ initial: () => ({ a: {} }), load: viaJson, apply }, 9);
+  order.submit('change');
+  await order.seal();
+  order.submit('throw');
+  expect(order.submit('look').result).toBe(true);
+  expect(order.machine.unsavable.message).toContain('loaded as another state');
+});

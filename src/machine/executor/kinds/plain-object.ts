@@ -5,11 +5,12 @@ import { sortedJson } from '../../../proof/outcome.ts';
 import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
 import { accessorOf, classOf } from '../json/json-losses.ts';
+import { mendFields } from '../json/shapes.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from '../rules/check-rules.ts';
-import { unfaithfulError } from '../rules/faithful.ts';
+import { faithfulFields } from '../rules/faithful.ts';
 import { detached, resultText, type SavedText, stateText, type Warn } from '../rules/plain-values.ts';
 import type { CommandContext } from '../rules/rules.ts';
 import type { Head, UndoCost } from '../state/head.ts';
@@ -48,7 +49,12 @@ const KEYS_LENGTH_MAX = 16_777_216;
  */
 const CHANGE_WORK = 256;
 const PIECES = ownKey('object');
+/** The text for `mendFields`. */
+const FIELDS = ownKey('fields');
 const SILENT: Warn = () => undefined;
+
+/** A text of the object, and what `mendFields` needs after loading it. */
+type Saved = SavedText & { readonly fields?: string };
 
 /** An accepted command. */
 interface Redo extends CommandContext {
@@ -78,6 +84,7 @@ export class PlainObject {
   #isChanged: boolean;
   /** The base, and the accepted commands since. Both are empty until throws are undone. */
   #base = '';
+  #baseFields = '';
   #redo: Redo[] = [];
 
   /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
@@ -92,7 +99,8 @@ export class PlainObject {
     } else if (source === 'store') {
       const text = readPieces(parts.state, PIECES);
       this.length = text.length;
-      this.state = this.#load(readText(text));
+      this.#baseFields = readPieces(parts.state, FIELDS);
+      this.state = this.#load(readText(text), this.#baseFields);
       if (head.undo !== undefined) this.#base = text;
     } else {
       this.state = this.#load(source.state);
@@ -103,6 +111,7 @@ export class PlainObject {
   /** Deletes the serialized object from the state, once a migration has converted it. */
   static drop(state: PendingState): void {
     deletePieces(state, PIECES);
+    deletePieces(state, FIELDS);
   }
 
   /** Makes all later throws change nothing. If the object cannot be saved at present, each seal tries again. */
@@ -168,10 +177,10 @@ export class PlainObject {
     if (saved.text === undefined) throw saved.error;
   }
 
-  #faithful(state: unknown, saved: SavedText): SavedText {
+  #faithful(state: unknown, saved: SavedText): Saved {
     if (saved.text === undefined) return saved;
-    const error = unfaithfulError(this.#parts.name, this.#rules, state, saved.text);
-    return error === undefined ? saved : { length: saved.length, error };
+    const fields = faithfulFields(this.#parts.name, this.#rules, state, saved.text);
+    return typeof fields === 'string' ? { ...saved, fields } : { length: saved.length, error: fields };
   }
 
   apply(
@@ -232,10 +241,10 @@ export class PlainObject {
    */
   save(isInitial = false): boolean {
     if (!this.#isChanged) return this.unsavable === undefined;
-    const { name, state, warn } = this.#parts;
+    const { name, warn } = this.#parts;
     const isExact = this.#head.undo !== undefined;
     const written = stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial);
-    const saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
+    const saved: Saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;
@@ -244,12 +253,19 @@ export class PlainObject {
       warn('unsavable', { code: 'QUORUMCAST_JSON', message, hint });
       return false;
     }
+    this.#write('object', saved.text);
+    this.#write('fields', saved.fields ?? '');
+    return true;
+  }
+
+  #write(kind: string, text: string): void {
+    const { state } = this.#parts;
     for (let i = 0; ; i += 1) {
-      const key = ownKey('object', i);
-      const part = saved.text.slice(i * PIECE_LENGTH, (i + 1) * PIECE_LENGTH);
+      const key = ownKey(kind, i);
+      const part = text.slice(i * PIECE_LENGTH, (i + 1) * PIECE_LENGTH);
       const piece = part === '' ? undefined : JSON.stringify(part);
       if (piece !== state.get(key)) state.set(key, piece);
-      else if (piece === undefined) return true;
+      else if (piece === undefined) return;
     }
   }
 
@@ -259,7 +275,8 @@ export class PlainObject {
     if (this.#head.isFaithful === false) this.#takeFaithfulBase();
     if (!this.save()) return false;
     const { undo } = this.#head;
-    if (undo !== undefined && undo.redo > 0) this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES));
+    if (undo !== undefined && undo.redo > 0)
+      this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES), readPieces(this.#parts.state, FIELDS));
     return true;
   }
 
@@ -270,7 +287,7 @@ export class PlainObject {
    */
   #undo({ base, redo }: UndoCost, hasEnded: boolean): number {
     try {
-      const loaded = this.#load(readText(this.#base));
+      const loaded = this.#load(readText(this.#base), this.#baseFields);
       this.state = hasEnded ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
       for (const { message, from, index } of this.#redo)
         silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
@@ -287,29 +304,32 @@ export class PlainObject {
     if (redo < base) return base + redo;
     // A new base now costs less than applying these commands at every further throw.
     const written = this.#textOf(this.state, true);
-    const saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
-    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text);
+    const saved: Saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
+    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text, saved.fields);
     return base + redo + saved.length;
   }
 
   /** A base that `load` refuses would let the next throw stop every member. */
-  #rebaseIfLoadable(text: string): void {
+  #rebaseIfLoadable(text: string, fields?: string): void {
     try {
       this.#rules.load?.(readText(text));
-      this.#rebase(text);
+      this.#rebase(text, fields);
     } catch (error) {
       this.#warnOfLoad(error);
     }
   }
 
-  #rebase(text: string): void {
+  #rebase(text: string, fields = ''): void {
     this.#base = text;
+    this.#baseFields = fields;
     this.#redo = [];
     this.#head.undo = { base: text.length, redo: 0 };
   }
 
-  #load(saved: unknown): unknown {
-    return this.#rules.load === undefined ? saved : this.#rules.load(saved);
+  #load(saved: unknown, fields = ''): unknown {
+    const state = this.#rules.load === undefined ? saved : this.#rules.load(saved);
+    mendFields(state, fields);
+    return state;
   }
 
   #textOf(state: unknown, isExact: boolean): SavedText {
