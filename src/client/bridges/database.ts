@@ -2,6 +2,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { codeOf } from '../../base/realm.ts';
 import { onAbort } from '../../base/signal.ts';
 import { databaseError, passwordsOf } from './database-errors.ts';
+import { refusePlainText } from './plain-text.ts';
 
 /** The part of a `Client` of the package `pg` that is used. */
 export interface PostgresClient {
@@ -63,6 +64,7 @@ export class Database {
       throw new QuorumcastError('ERR_USAGE', 'the given database connection is not a PostgreSQL client', {
         hint: 'pass a `Pool` of the package pg, or a `Client` that is connected',
       });
+    refusePlainText(given);
     this.#given = given;
     this.#pool = 'totalCount' in given ? given : undefined;
     this.#signal = signal;

@@ -2,6 +2,7 @@ import { EventEmitter, once } from 'node:events';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import pg from 'pg';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FailoverPool } from '../../../src/cli/postgres/postgres-pool.ts';
 import { parsePostgresUrl } from '../../../src/cli/postgres/postgres-url.ts';
@@ -122,6 +123,25 @@ test.each([
   await expect(member.broadcast([], 'ordered')).rejects.toMatchObject({ code, retryable });
 });
 
+// These pools never connect.
+test.each([
+  [{ connectionString: 'postgres://app:secret@db.invalid/db' }, true],
+  [{ host: 'db.invalid' }, true],
+  [{ connectionString: 'postgres://localhost/db?host=db.invalid' }, true],
+  [{ connectionString: 'postgres://db.invalid/db?channel_binding=require', ssl: false }, true],
+  [{ connectionString: 'postgres://db.invalid/db?sslmode=disable' }, false],
+  [{ connectionString: 'postgres://db.invalid/db?sslmode=verify-full' }, false],
+  [{ host: 'db.invalid', ssl: false }, false],
+  [{ host: 'db.invalid', ssl: true }, false],
+  [{ connectionString: 'postgres://[::1]/db' }, false],
+  [{ host: 'localhost' }, false],
+  [{ host: '/run/db' }, false],
+])("a program's pool with %j is refused for lack of TLS: %s", (options, isRefused) => {
+  const open = expect(() => new Database(new pg.Pool(options), new AbortController().signal));
+  if (isRefused) open.toThrow('without TLS');
+  else open.not.toThrow();
+});
+
 describe('the URL of a database', () => {
   test.each([
     ['postgresql://a:1,[::1],b:3/db', {}, ['a:1', '::1:5432', 'b:3']],
@@ -149,7 +169,7 @@ describe('the URL of a database', () => {
     ['sslmode=prefer&uselibpqcompat=true', ['any', 'plain'], ['authority', 'plain']],
     ['sslmode=require&uselibpqcompat=true', ['any'], ['authority']],
     ['sslmode=no-verify', ['any'], ['authority']],
-    ['sslmode=verify-full', ['name'], ['name']],
+    ['sslmode=require', ['name'], ['name']],
     ['sslrootcert=system', ['name'], ['name']],
     ['ssl=true', ['name'], ['name']],
   ])('"%s" checks this at another host, without and with a root.crt', (query, ...expected) => {
@@ -180,8 +200,10 @@ describe('the URL of a database', () => {
   });
 
   test.each([
-    ...['allow', 'prefer', 'require', 'verify-ca'].map((mode) => [`sslmode=${mode}`, {}]),
-    ...['prefer', 'require', 'verify-ca'].map((PGSSLMODE) => ['', { PGSSLMODE }]),
+    ...['allow', 'prefer', 'require'].map((mode) => [`sslmode=${mode}`, {}]),
+    ...['prefer', 'require'].map((PGSSLMODE) => ['', { PGSSLMODE }]),
+    ['sslmode=verify-ca&sslrootcert=file', {}],
+    ['', { PGSSLMODE: 'verify-full', PGSSLROOTCERT: 'file' }],
     ['sslrootcert=file', {}],
     ['sslrootcert=file&uselibpqcompat=true', {}],
     ['sslrootcert=file', { PGSSLMODE: 'disable' }],
@@ -202,6 +224,18 @@ describe('the URL of a database', () => {
     writeFileSync(join(folder, 'file'), 'a certificate', { mode: 0o600 });
     const { ways } = parse(`postgres://h/db?${query}`, env, folder).servers[0];
     expect(ways.map((way) => [way.rejectUnauthorized, way.checkServerIdentity])).toEqual([[true, undefined]]);
+  });
+
+  test.each(['verify-ca', 'verify-full'])('%s trusts no authority by default, as in libpq', (mode) => {
+    expect(() => parse(`postgres://h/db?sslmode=${mode}`)).toThrow('needs a CA certificate');
+    expect(() => parse('postgres://h/db', { PGSSLMODE: mode })).toThrow('needs a CA certificate');
+  });
+
+  test('prefers channel binding, as libpq does', () => {
+    expect(parse('postgres://h/db')).toMatchObject({
+      options: { enableChannelBinding: true },
+      demandsBinding: false,
+    });
   });
 
   test.each([0o644, 0o660, 0o604])('must not name a key with the permissions %i', (permissions) => {
