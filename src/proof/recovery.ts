@@ -41,8 +41,13 @@ export interface Recovery extends RecoveredRecord {
   /** By the name of a member: the number of its last message that is kept. */
   readonly streams: ReadonlyMap<string, number>;
   readonly machines: readonly RecoveredState[];
-  /** The number of the topics that `agree` has used, and the SHA-256 of their hashes in hexadecimal. Absent if there are none. */
-  readonly topics?: { readonly count: number; readonly digest: string } | undefined;
+  /**
+   * The number of the topics that `agree` has used, and the SHA-256 of their hashes in hexadecimal. `more` has those hashes that the
+   * source lacks. Absent if there are no topics.
+   */
+  readonly topics?:
+    | { readonly count: number; readonly digest: string; readonly more?: readonly string[] | undefined }
+    | undefined;
 }
 
 /** A break in the chain of signatures: a disaster recovery created this epoch, and no earlier member approved it. */

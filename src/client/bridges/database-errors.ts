@@ -71,7 +71,7 @@ const CLIENT_REFUSALS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /ERR_CHANNEL_BINDING/,
-    'let pg_hba.conf demand scram-sha-256 over TLS, or write channel_binding=prefer with sslmode=verify-full',
+    'let pg_hba.conf demand scram-sha-256 over TLS, or write channel_binding=prefer with sslrootcert=FILE',
   ],
   [/ERR_O?SSL_/, 'check the settings of TLS on both sides: sslmode, sslcert, sslkey'],
   [/password must be a/i, PASSWORD_HINT],

@@ -18,10 +18,10 @@ import { checkedBundles } from '../../proof/audit.ts';
 import { decodeEntry } from '../../proof/entry.ts';
 import { ProofError } from '../../proof/error.ts';
 import { asRead, asWritten } from '../../proof/machine-list.ts';
-import type { RecoveredState } from '../../proof/recovery.ts';
+import type { RecoveredState, Recovery } from '../../proof/recovery.ts';
 import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
 import { edgeSubtrees } from '../../proof/tree.ts';
-import { topicsDigest } from '../epochs/used-names.ts';
+import { sortedTopics, topicsDigest } from '../epochs/used-names.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';
 import { MachineUse } from './machine-use.ts';
@@ -29,6 +29,8 @@ import { readTopics } from './topics.ts';
 
 /** A recovery leaves the weaknesses of older versions of the order behind. Only a vote adopts a later one. */
 const RECOVERED_ORDER_VERSION_MIN = 7;
+/** The most topics that a definition lists itself. It must still fit into a message. */
+const MORE_TOPICS_MAX = 256;
 
 /** Options of `recoverCluster`. */
 export interface RecoverOptions extends BackupWork {
@@ -90,7 +92,7 @@ export interface RecoveredCluster {
 interface Source {
   readonly backup: Backup;
   readonly report: RecoverySource;
-  readonly topicCount: number;
+  readonly topics: readonly Uint8Array[];
 }
 
 /**
@@ -109,7 +111,8 @@ export async function recoverCluster(
       'a recovery needs at least one folder in `backups`, and the `cards` (public keys and addresses) of all members',
     );
   const sources = await openAll(trusted, options);
-  const { backup, report } = await newestOf(sources);
+  const newest = await newestOf(sources);
+  const { backup, report } = newest;
   const definitions = backup.links.map(({ definition }) => parseClusterDefinition(definition, report.dir));
   requireNewKeys(options.cards, [...definitions, trusted]);
   if (backup.isRetired && options.trustUnsigned !== true)
@@ -156,14 +159,14 @@ export async function recoverCluster(
     trusted.epoch > before.epoch && trusted.record !== undefined ? trusted : before,
     options,
   );
-  const topics = await readTopics(backup.fetch, backup.topics);
+  const topics = recoveredTopics(newest, sources);
   const recovered = {
     size,
     ordered: index,
     edge: toBase64(await edgeAt(backup, size)),
     streams: next.members.map(({ name }) => ({ name, last: lastOf(name) })),
     machines,
-    ...(topics.length > 0 && { topics: { count: topics.length, digest: topicsDigest(topics) } }),
+    ...(topics && { topics }),
   };
   const file = {
     ...asRead(next.toJSON()),
@@ -186,6 +189,21 @@ export async function recoverCluster(
     begunAnew,
     missingPayloads: kept.missingPayloads,
   };
+}
+
+/** Takes the topics of all sources, since nobody has signed them, and the newest may have missed a decision. */
+function recoveredTopics(newest: Source, sources: readonly Source[]): Recovery['topics'] {
+  const all = sortedTopics(sources.flatMap(({ topics }) => topics));
+  if (all.length === 0) return undefined;
+  const known = new Set(newest.topics.map(toHex));
+  const more = all.map(toHex).filter((hex) => !known.has(hex));
+  if (more.length > MORE_TOPICS_MAX)
+    throw new QuorumcastError(
+      'ERR_USAGE',
+      `${newest.report.dir} is the newest source, but lacks ${more.length} topics of \`agree\` that the others have`,
+      { hint: 'leave out either that source and lose its last messages, or the others and never use their topics again' },
+    );
+  return { count: all.length, digest: topicsDigest(all), ...(more.length > 0 && { more }) };
 }
 
 /**
@@ -227,7 +245,7 @@ async function openAll(trusted: ClusterDefinition, options: RecoverOptions): Pro
     };
     options.onSource?.(report);
     const topics = await about(dir, () => readTopics(backup.fetch, backup.topics));
-    sources.push({ backup, report, topicCount: topics.length });
+    sources.push({ backup, report, topics });
   }
   if (failures.length > 0) throw failures[0];
   return sources;
@@ -255,13 +273,13 @@ async function about<Value>(dir: string, work: () => Promise<Value>): Promise<Va
 async function newestOf(sources: readonly Source[]): Promise<Source> {
   const recoveryOf = ({ epochs }: Backup) =>
     epochs.epochs.findLast(({ recovered }) => recovered !== undefined);
-  const rankOf = ({ backup, topicCount }: Source): number[] => [
+  const rankOf = ({ backup, topics }: Source): number[] => [
     recoveryOf(backup)?.number ?? 0,
     backup.checkpoint.size,
     backup.states.filter(({ isCertified }) => isCertified).length,
     backup.states.length,
     backup.end.size,
-    topicCount,
+    topics.length,
   ];
   const isNewer = (a: Source, b: Source): boolean => {
     const theirs = rankOf(b);

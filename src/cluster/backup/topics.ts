@@ -1,8 +1,9 @@
 // The topics of `agree` in a backup: docs/reference/formats/backup.md.
-import { bytesEqual, concatBytes, fromHex, toHex } from '../../base/bytes.ts';
+import { bytesEqual, concatBytes, toHex } from '../../base/bytes.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { FetchPath } from '../../proof/reader.ts';
 import { splitHashes } from '../../proof/tree.ts';
+import { sortedTopics } from '../epochs/used-names.ts';
 import { absent, damaged } from './layout.ts';
 
 /** "QCTP" and the format version. The name of a file is its checksum. */
@@ -16,10 +17,10 @@ export function topicsPath(name: string): string {
 
 /** Returns the files for these hashes by name, in the order of the hashes, and with each hash once. */
 export function topicFiles(hashes: readonly Uint8Array[]): Map<string, Uint8Array> {
-  const sorted = [...new Set(hashes.map(toHex))].sort();
+  const sorted = sortedTopics(hashes);
   const files = new Map<string, Uint8Array>();
   for (let at = 0; at < sorted.length; at += FILE_TOPICS) {
-    const bytes = concatBytes(HEADER, fromHex(sorted.slice(at, at + FILE_TOPICS).join('')) as Uint8Array);
+    const bytes = concatBytes(HEADER, Buffer.concat(sorted.slice(at, at + FILE_TOPICS)));
     files.set(toHex(nativeSha256(bytes)), bytes);
   }
   return files;

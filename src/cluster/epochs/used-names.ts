@@ -241,11 +241,16 @@ export class UsedNames {
       'ERR_STORAGE_CORRUPT',
       `${folder} no longer has this member's old idempotency keys and topics: ${why}`,
       {
-        hint: `put the folder back if it was moved. Otherwise stop the member, and remove it and ${mark}: a retry of an old broadcast then goes out again, and this member no longer refuses old topics`,
+        hint: `put the folder back if it was moved. Otherwise stop the member, and remove it and ${mark}, and topics.json beside it: a retry of an old broadcast then goes out again, and this member no longer refuses old topics`,
         cause,
       },
     );
   }
+}
+
+/** Each of these hashes once, in ascending order. */
+export function sortedTopics(hashes: readonly Uint8Array[]): Uint8Array[] {
+  return [...new Set(hashes.map(toHex))].sort().flatMap((hex) => fromHex(hex) ?? []);
 }
 
 /** The SHA-256 of these hashes of topics, in hexadecimal. */

@@ -1,4 +1,4 @@
-// Keeps members from deciding a topic of an earlier epoch again: docs/design/agreement.md#earlier-epochs.
+// Keeps members from deciding a topic of an earlier epoch again: docs/design/agreement.md#passing-topics-on.
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';

@@ -1,4 +1,4 @@
-// Members that leave hand their topics to those that stay, before the epoch ends: docs/design/agreement.md#earlier-epochs.
+// Members that leave hand their topics to those that stay, before the epoch ends: docs/design/agreement.md#passing-topics-on.
 import { toHex } from '../../base/bytes.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { topicKey } from '../../node/log/decision-rows.ts';

@@ -1,4 +1,4 @@
-// A member's copy of the topics that earlier epochs have decided: docs/design/agreement.md#earlier-epochs.
+// A member's copy of the topics that earlier epochs have decided: docs/design/agreement.md#passing-topics-on.
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import {
@@ -7,7 +7,7 @@ import {
 } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { Recovery } from '../../proof/recovery.ts';
-import { topicsDigest, type UsedNames } from '../epochs/used-names.ts';
+import { sortedTopics, topicsDigest, type UsedNames } from '../epochs/used-names.ts';
 import type { EpochWork } from './epoch-work.ts';
 import { PAGE_TOPICS, pageOf, type TopicExchange } from './topic-exchange.ts';
 import type { TopicNotes } from './topic-notes.ts';
@@ -113,8 +113,7 @@ export class TopicCopy {
   page(after: Uint8Array | undefined): Uint8Array[] {
     const stored = this.#options.used.topicsAfter(after, PAGE_TOPICS);
     if (this.isComplete || this.#bequeathed.length === 0) return stored;
-    const both = [...stored, ...pageOf(this.#bequeathed, after)].map(toHex);
-    return pageOf([...new Set(both)].sort(), after);
+    return sortedTopics([...stored, ...pageOf(this.#bequeathed, after)]).slice(0, PAGE_TOPICS);
   }
 
   says(hash: Uint8Array): number {
@@ -265,8 +264,10 @@ export class TopicCopy {
     hashes: readonly Uint8Array[],
     topics: NonNullable<Recovery['topics']>,
   ): Promise<void> {
-    if (this.isComplete || topicsDigest(hashes) !== topics.digest) return;
-    await this.#options.used.addTopics(hashes);
+    if (this.isComplete) return;
+    const all = sortedTopics([...hashes, ...(topics.more ?? []).flatMap((hex) => fromHex(hex) ?? [])]);
+    if (topicsDigest(all) !== topics.digest) return;
+    await this.#options.used.addTopics(all);
     await this.#complete();
   }
 }

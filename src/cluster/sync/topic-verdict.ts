@@ -1,4 +1,4 @@
-// Whether an earlier epoch may have decided a topic, by what members say of it: docs/design/agreement.md#earlier-epochs.
+// Whether an earlier epoch may have decided a topic, by what members say of it: docs/design/agreement.md#passing-topics-on.
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';

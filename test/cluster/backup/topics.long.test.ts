@@ -1,20 +1,21 @@
 // What a recovery keeps of `agree`.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { formatManifest, parseManifest } from '../../../src/cluster/backup/layout.ts';
 import { generateIdentity, makeCard, recoverCluster, signCluster } from '../../../src/index.ts';
 import { EpochCluster, freePorts } from '../../kit/epochs.ts';
 import { until } from '../../kit/until.ts';
 import { Office } from './kit.ts';
 
 /** Recovers with four new members, of which only the first has the backup. */
-async function recovered(lost, backup: string) {
+async function recovered(lost, backup: string, others: string[] = []) {
   const stage = await EpochCluster.make(['unused']);
   const keys = [0, 1, 2, 3].map((at) => generateIdentity(`r${at}`));
   const ports = await freePorts(4);
   const cards = keys.map((key, at) => makeCard(key, [`127.0.0.1:${ports[at]}`]));
   const cluster = keys.reduce(
     signCluster,
-    (await recoverCluster(lost, { backups: [backup], cards })).definition,
+    (await recoverCluster(lost, { backups: [...others, backup], cards })).definition,
   );
   return Promise.all(
     keys.map((identity, at) =>
@@ -51,4 +52,18 @@ test('a recovery refuses the topics of its backup, from past epochs and the pres
   const [file] = office.files('saved/topics');
   office.write(`saved/topics/${file}`, office.read(`saved/topics/${file}`).subarray(0, -32));
   expect((await office.cli('backup', 'verify', 'saved')).code).toBe(1);
+});
+
+test('a recovery also refuses a topic that only an older source has', async () => {
+  const office = await Office.open(1);
+  await office.nodes[0].agree('refund', true);
+  await office.set(0, 1, 100);
+  expect(await office.json('backup', 'older')).toMatchObject({ exit: 0 });
+  await office.set(1, 2, 100);
+  expect(await office.json('backup', 'newer')).toMatchObject({ exit: 0 });
+  await office.nodes[0].close();
+  const manifest = parseManifest(office.read('newer/backup.json'));
+  office.write('newer/backup.json', formatManifest({ ...manifest, topics: undefined }));
+  const heirs = await recovered(office.stage.cluster, join(office.cwd, 'newer'), [join(office.cwd, 'older')]);
+  expect(await outcomes(heirs, 'refund')).toEqual(Array(4).fill('ERR_RETENTION'));
 });
