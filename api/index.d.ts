@@ -449,6 +449,7 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly topics: v.OptionalSchema<v.ObjectSchema<{
             readonly count: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
             readonly digest: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be a hash in hexadecimal">]>;
+            readonly more: v.OptionalSchema<v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>, undefined>;
         }, undefined>, undefined>;
     }, undefined>, undefined>;
     readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
@@ -1618,6 +1619,7 @@ interface Recovery extends RecoveredRecord {
     readonly topics?: {
         readonly count: number;
         readonly digest: string;
+        readonly more?: readonly string[] | undefined;
     } | undefined;
 }
 

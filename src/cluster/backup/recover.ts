@@ -201,7 +201,9 @@ function recoveredTopics(newest: Source, sources: readonly Source[]): Recovery['
     throw new QuorumcastError(
       'ERR_USAGE',
       `${newest.report.dir} is the newest source, but lacks ${more.length} topics of \`agree\` that the others have`,
-      { hint: 'leave out either that source and lose its last messages, or the others and never use their topics again' },
+      {
+        hint: 'leave out either that source and lose its last messages, or the others and never use their topics again',
+      },
     );
   return { count: all.length, digest: topicsDigest(all), ...(more.length > 0 && { more }) };
 }

@@ -69,6 +69,7 @@ export const CAMPAIGNS = {
 export const REASONS = {
   'a cache: what is dropped is computed or read again': [
     ['cluster/sync/earlier-topics.js', 'FRESH_MAX'],
+    ['cluster/sync/topic-exchange.js', 'HELD_MAX'],
     ['cluster/epochs/', 'SHORT_LOGS_MAX'],
     ['machine/api/', 'VERIFIED_MAX'],
     ['machine/api/watch-cache.js', 'IDLE_MAX'],
