@@ -357,6 +357,7 @@ export const de: Language = languageOf({
   tooFewHere: (min) => `Es sind zu wenige da: Eine Partie braucht ${persons(min)}.`,
   tooFewWilling: (min) =>
     `Eine Partie braucht ${persons(min)}. Wer aussetzt, kann sich noch zum Mitspielen entscheiden.`,
+  catchingUp: 'Diese Seite holt nach, was sie verpasst hat. Vielleicht läuft schon eine Partie.',
   aboutToBegin: 'Die Partie beginnt gleich.',
   beginsSoon: (people) =>
     `Die Partie beginnt spätestens in 20 Sekunden, notfalls ohne ${few(people, 'dich')}.`,

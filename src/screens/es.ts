@@ -352,6 +352,7 @@ export const es: Language = languageOf({
     `Esperando a que ${few(people)} ${formOf(people.length, 'compruebe', 'comprueben')} el código.`,
   tooFewHere: (min) => `No hay suficientes jugadores: una partida necesita ${min}.`,
   tooFewWilling: (min) => `Una partida necesita ${players(min)}. Quien descansa aún puede decidir jugar.`,
+  catchingUp: 'Esta página se está poniendo al día. Puede que ya haya empezado una partida.',
   aboutToBegin: 'La partida está a punto de empezar.',
   beginsSoon: (people) => `${missing(people)}. La partida empieza de todos modos en 20 segundos como máximo.`,
   waitsForCheck: (people) =>

@@ -363,6 +363,7 @@ export const fr: Language = languageOf({
   tooFewHere: (min) => `Il y a trop peu de joueurs\u00a0: il en faut ${min} pour une partie.`,
   tooFewWilling: (min) =>
     `Il faut ${counted(min, 'joueur')} pour une partie. Qui est en pause peut encore choisir de jouer.`,
+  catchingUp: 'Cette page rattrape son retard. Une partie a peut-être déjà commencé.',
   aboutToBegin: 'La partie va commencer.',
   beginsSoon: (people) => `La partie commence d’ici 20 secondes, avec ou sans ${few(people)}.`,
   waitsForCheck: (people) =>

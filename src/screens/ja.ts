@@ -329,6 +329,7 @@ export const ja: Language = languageOf({
   waitingToCheck: (people) => `${few(people)}がコードを確認するのを待っています。`,
   tooFewHere: (min) => `人数が足りません。ゲームには${min}人必要です。`,
   tooFewWilling: (min) => `ゲームには${min}人必要です。休む人も、まだ参加に変更できます。`,
+  catchingUp: 'このページは遅れを取り戻しています。すでにゲームが始まっているかもしれません。',
   aboutToBegin: 'まもなくゲームが始まります。',
   beginsSoon: (people) => `${few(people)}が参加してもしなくても、20秒以内にゲームが始まります。`,
   waitsForCheck: (people) => `${few(people)}がコードを確認するまで、最大90秒待ちます。`,

@@ -67,6 +67,19 @@ test.each([0, 1])(
   },
 );
 
+test('a player who returns on a slow line reads that her page is catching up, and not that the others are awaited', async () => {
+  const { evening, pages } = await inBreak(FOUR);
+  const dan = pages.pop();
+  dan.close();
+  for (const page of pages) await page.tap(/^Play again$/);
+  await evening.until(() => pages[0].status.state === 'playing');
+  dan.device.lateMs = { in: 1_500, out: 1_500 };
+  await dan.open();
+  await dan.reads(/This page is catching up/);
+  expect(dan.text).not.toContain('Waiting for');
+  await dan.reads(/This game has begun without you/);
+});
+
 test('a player who leaves during a game has left, and then is back', async () => {
   const evening = new Pages();
   const pages = await evening.start([...FOUR, 'Eva']);

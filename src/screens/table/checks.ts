@@ -27,6 +27,7 @@ const NO_CHECKS: Checks = {
   door: { list: undefined, obstacle: undefined },
   refused: [],
   isLeftBehind: false,
+  isCatchingUp: false,
   news: undefined,
 };
 

@@ -70,6 +70,8 @@ export interface Checks extends Comparisons {
   readonly refused: readonly { readonly code: string; readonly name: string }[];
   /** Whether the table seems to have gone on with seats that this member cannot check. */
   readonly isLeftBehind: boolean;
+  /** Whether the break may be over, since this member is still fetching what the others have said. */
+  readonly isCatchingUp: boolean;
   /** What more members than may lie have passed to `tell` about the last game. */
   readonly news: string | undefined;
 }
