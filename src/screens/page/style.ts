@@ -352,7 +352,7 @@ section.knock {
   border-color: var(--_accent);
 }
 
-.knock button.quiet {
+:is(.knock, #check) button.quiet {
   min-height: 2em;
 }
 
@@ -458,9 +458,32 @@ ul.seats li {
   background: #0004;
 }
 
-#check,
 section.arrival:not([hidden]) {
   gap: 0.5em;
+}
+
+/* A small phone shows all that a Yes is for, and the Yes below it. */
+#check {
+  gap: 0.375em;
+  padding: 0.625em;
+  line-height: 1.25;
+}
+
+#check > p {
+  font-size: 0.9em;
+}
+
+#check .note {
+  padding: 0.333em 0.556em;
+}
+
+#check .seats {
+  gap: 0.222em;
+}
+
+#check .seats li {
+  min-height: 1.667em;
+  padding-block: 0;
 }
 
 .cup {

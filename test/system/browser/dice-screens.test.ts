@@ -195,7 +195,7 @@ test('a screen shows the scene of a liar as text, and names a damaged link', SLO
   expect(await cut.textContent('[role=alert]')).toContain('damaged');
 });
 
-test('among twelve, each screen but the check shows its main button without scrolling', SLOW, async () => {
+test('among twelve, each screen shows its main button without scrolling', SLOW, async () => {
   const { url, relay } = await startSite();
   const page = await open(url, { ...PHONE, colorScheme: 'dark' });
   await page.waitForSelector('button.main');
@@ -215,7 +215,7 @@ test('among twelve, each screen but the check shows its main button without scro
   await look(page, 'lobby-of-12');
   await press(page, 'Start', 1);
   await page.waitForSelector('#check .digits');
-  await look(page, 'check-of-12', 'h2, .digits');
+  await look(page, 'check-of-12');
   // The Yes covers nothing of what it is for.
   const [list, yes] = await Promise.all(
     ['#check', 'button.main'].map((one) => page.locator(one).boundingBox()),

@@ -184,7 +184,7 @@ test(
       expect(await digitsOn(page, '#check')).toBe(digits);
       expect(new Set(await all((member) => digitsOn(member, '.arrival')))).toEqual(new Set([digits]));
       expect(new Set([await longCodesOn(page), ...(await all(longCodesOn))])).toEqual(new Set([0]));
-      await look(page, 'newcomer', '.digits');
+      await look(page, 'newcomer', '.digits, button.main');
       await meanwhile();
       await tap(page, 'Yes to both: play');
       seated.set(name, page);
@@ -205,7 +205,7 @@ test(
     await tap(anna, 'Start');
     aloud.push(...new Set(await all((page) => digitsOn(page, '#check'))));
     expect(await all(longCodesOn)).toEqual([0, 0, 0, 0]);
-    await look(anna, 'start', '.digits');
+    await look(anna, 'start', '.digits, button.main');
     await all((page) => tap(page, 'Yes to both: play'));
     await all((page) => page.click('text="Two"'));
     await all((page) => page.waitForSelector('#standings'));
