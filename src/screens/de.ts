@@ -234,7 +234,8 @@ export const de: Language = languageOf({
   carryDropped:
     'An deinem letzten Tisch blieben Werte wie Chips von Partie zu Partie erhalten. Hier beginnen alle von vorn. Wenn du sie behalten willst, tippe auf „Nein“.',
   carrySuperseded:
-    'Dieses Gerät hat inzwischen an einem anderen Tisch gespielt, an dem Werte wie Chips anders waren. Spiel hier nur weiter, wenn du zu diesen zurückkehren willst:',
+    'Dieses Gerät hat inzwischen an einem anderen Tisch gespielt, an dem Werte wie Chips anders waren.',
+  carryReturn: 'Spiel hier nur weiter, wenn du zu diesen zurückkehren willst:',
   yesAnew: 'Ja zu beidem: von vorn beginnen',
   yesCarry: 'Ja: weiter mit diesen Werten',
   acceptCarry: 'Ich weiß, dass diese Werte stimmen',

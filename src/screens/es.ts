@@ -230,7 +230,8 @@ export const es: Language = languageOf({
   carryDropped:
     'En tu última mesa, valores como las fichas pasaban de una partida a otra. Aquí todos empiezan de cero. Si quieres conservarlos, toca «No».',
   carrySuperseded:
-    'Este dispositivo ha jugado después en otra mesa, donde valores como las fichas eran distintos. Sigue aquí solo si quieres volver a estos:',
+    'Este dispositivo ha jugado después en otra mesa, donde valores como las fichas eran distintos.',
+  carryReturn: 'Sigue aquí solo si quieres volver a estos:',
   yesAnew: 'Sí a las dos cosas: empezar de cero',
   yesCarry: 'Sí: seguir con estos valores',
   acceptCarry: 'Sé que estos valores son correctos',

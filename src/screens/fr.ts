@@ -243,7 +243,8 @@ export const fr: Language = languageOf({
   carryDropped:
     'À votre dernière table, des valeurs comme les jetons passaient d’une partie à l’autre. Ici, tout le monde repart de zéro. Pour les garder, appuyez sur «\u00a0Non\u00a0».',
   carrySuperseded:
-    'Cet appareil a joué depuis à une autre table, où des valeurs comme les jetons étaient différentes. Ne continuez ici que si vous voulez revenir à celles-ci\u00a0:',
+    'Cet appareil a joué depuis à une autre table, où des valeurs comme les jetons étaient différentes.',
+  carryReturn: 'Ne continuez ici que si vous voulez revenir à celles-ci\u00a0:',
   yesAnew: 'Oui aux deux\u00a0: repartir de zéro',
   yesCarry: 'Oui\u00a0: continuer avec ces valeurs',
   acceptCarry: 'Je sais que ces valeurs sont justes',

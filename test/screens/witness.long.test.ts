@@ -6,6 +6,7 @@ import { dataOf, handoverOf, readStandings } from '../../src/screens/table/stand
 import { Pages, TERMS, textOf } from './pages.ts';
 
 const ITEM = 'quorumcast/carry/1 race 1 Anna';
+const lastTable = () => localStorage.getItem(ITEM).split('\n')[0];
 const ELSEWHERE = /has since played at another table/;
 
 /** All begin with 100 chips, and in each game the last player pays 40 to the first. The view is what the game has got. */
@@ -135,7 +136,7 @@ test('the item has this text, and a table that was stored without it writes it',
   await anna.open();
   const hashOf = (text) => createHash('sha256').update(text).digest('hex');
   expect(localStorage.getItem(ITEM)).toBe(
-    `${hashOf('[{"hasMembers":true},[["Anna",140],["Ben",60]]]')} ${hashOf(evening.invitation)}`,
+    `${hashOf('[{"hasMembers":true},[["Anna",140],["Ben",60]]]')} ${hashOf(evening.invitation)} ${hashOf('ben').slice(0, 6)}`,
   );
 });
 
@@ -189,10 +190,10 @@ test('a look at an abandoned table does not make its chips match again', async (
 
 test('a loser who sends the link of an abandoned table is noticed, also after a game there', async () => {
   const { evening, anna, ben } = await afterSecondTable();
-  const last = localStorage.getItem(ITEM);
+  const last = lastTable();
   const before = anna.text;
   await evening.finishGame([anna, ben]);
-  expect(localStorage.getItem(ITEM)).toBe(last);
+  expect(lastTable()).toBe(last);
   for (const text of [before, anna.text]) expect(text).toMatch(ELSEWHERE);
 });
 
@@ -219,28 +220,124 @@ test('a table goes on without a notice if the other one has not changed the chip
   expect(anna.text).not.toMatch(ELSEWHERE);
 });
 
-test('a result that is released at a stalled table, in a tab that has stayed open, does not supersede the new one', async () => {
+/** Further tabs of these people sit down at another table, under these names. */
+async function openBeside(evening, names, data = dataOf(TERMS.version)) {
+  const tabs = names.map((name) => evening.page(`${name} 2`, {}, { profile: name }));
+  const invitation = evening.invitation;
+  await evening.invite(tabs[0].device, { profile: names[0], seatsMax: 12, data });
+  for (const tab of tabs) await tab.open(tab.place.profile);
+  evening.invitation = invitation;
+  await tabs[0].tap(/^Start/);
+  await evening.until(() => tabs.every((tab) => tab.control(/^Yes to both/)));
+  return tabs;
+}
+
+async function accept(evening, pages) {
+  for (const { seat } of pages) seat.state.check.answer(true);
+  await evening.until(() => pages.every(({ seat }) => seat.state.move));
+}
+
+test.each([0, 1])(
+  'a result that is released at a table that has stalled after %i games, in a tab that has stayed open, does not supersede the new one',
+  async (games) => {
+    const evening = eveningWithChips();
+    const [anna, ben] = await evening.start(['Anna', 'Ben']);
+    if (games > 0) await evening.finishGame([anna, ben]);
+    const handover = handoverOf(readStandings(TERMS.version, anna.status.data, anna.status.result));
+    if (games > 0) for (const page of [anna, ben]) await page.tap(/^Play again/);
+    await evening.until(() => anna.status.state === 'playing');
+    ben.close();
+    anna.moves = true;
+    const tabs = await openBeside(evening, ['Anna', 'Ben'], handover);
+    await accept(evening, tabs);
+    ben.moves = true;
+    await ben.open();
+    await evening.until(() => anna.status.games > games);
+    await evening.pass(3_000);
+    expect(tabs[0].text).not.toMatch(ELSEWHERE);
+    expect(anna.text).toMatch(ELSEWHERE);
+  },
+);
+
+test('a warning that arises in a game comes below the board, and in the break above it', async () => {
   const { evening, anna, ben, handover } = await afterDuel();
   for (const page of [anna, ben]) await page.tap(/^Play again/);
-  anna.moves = true;
-  await evening.pass(5_000);
+  const tabs = await openBeside(evening, ['Anna', 'Ben'], handover);
+  await accept(evening, tabs);
+  await evening.finishGame(tabs);
+  expect(anna.text).toMatch(/^\[board\].*has since played at another table/);
+  await anna.tap(ELSEWHERE);
+  await anna.reads(/return to these: Anna 140 Ben 60 Yes: go on with these values/);
+  await evening.finishGame([anna, ben]);
+  await evening.finishGame(tabs);
+  expect(anna.text).toMatch(/^This device has since played at another table.*\[board\]/);
+});
+
+test('two tables with different people go on side by side, and each can move to a new one', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  const tabs = await openBeside(evening, ['Anna', 'Cleo']);
+  await accept(evening, tabs);
+  for (const pages of [tabs, [anna, ben], tabs]) {
+    await evening.finishGame(pages);
+    for (const page of [anna, tabs[0]]) expect(page.text).not.toMatch(ELSEWHERE);
+  }
+  await moveTo(evening, [ben, anna], handoverOf(readStandings(TERMS.version, '', anna.status.result)));
+  await ben.tap(/^Start/);
+  await anna.reads(/match the last ones on this device: Ben 20 Anna 180/);
+});
+
+test('an opener who omits the chips is noticed, although the last table had none', async () => {
+  const { evening, anna, ben } = await afterDuel();
+  await accept(evening, await openBeside(evening, ['Anna', 'Cleo']));
+  await moveTo(evening, [ben, anna], dataOf(TERMS.version));
+  await ben.tap(/^Start/);
+  await anna.reads(/Here everybody begins anew/);
+});
+
+test('the values of one table are no match beside a player who has later ones from another', async () => {
+  const { evening, anna, ben, handover } = await afterDuel();
+  const tabs = await openBeside(evening, ['Anna', 'Cleo']);
+  await accept(evening, tabs);
+  await evening.finishGame(tabs);
   ben.close();
-  const stalled = evening.invitation;
-  const tabs = ['Anna', 'Ben'].map((profile) => evening.page(`${profile} 2`, {}, { profile }));
-  await evening.invite(tabs[0].device, { profile: 'Anna', seatsMax: 12, data: handover });
-  for (const tab of tabs) await tab.open(tab.place.profile);
-  await tabs[0].tap(/^Start/);
-  for (const tab of tabs) await tab.tap(/^Yes to both: play/);
-  await evening.until(() => tabs[0].seat.state.move);
-  const last = localStorage.getItem(ITEM);
-  evening.invitation = stalled;
-  ben.moves = true;
-  await ben.open();
-  await evening.until(() => anna.status.games === 2);
-  await evening.pass(3_000);
-  expect(localStorage.getItem(ITEM)).toBe(last);
-  expect(tabs[0].text).not.toMatch(ELSEWHERE);
-  expect(anna.text).toMatch(ELSEWHERE);
+  const cleo = evening.page('Cleo');
+  await moveTo(evening, [cleo, anna], handover);
+  await cleo.tap(/^Start/);
+  await anna.tap(/^Yes to both/);
+  await anna.reads(/They differ from the last ones/);
+});
+
+test('a consent to fewer seats, which shows no values, does not return to an earlier table', async () => {
+  const evening = eveningWithChips();
+  const pages = await evening.start(['Anna', 'Ben', 'Cleo', 'Dan']);
+  await evening.finishGame(pages);
+  await accept(evening, await openBeside(evening, ['Anna', 'Ben']));
+  await leave(pages.pop());
+  await pages[0].tap(/^Yes: go on$/);
+  await pages[0].reads(/Play again/);
+  expect(pages[0].text).toMatch(ELSEWHERE);
+});
+
+test('a look-alike name does not part two tables', async () => {
+  const { evening, anna } = await afterDuel();
+  await accept(evening, await openBeside(evening, ['Anna', 'B\u0435n']));
+  await anna.reads(ELSEWHERE);
+});
+
+test('another name does not part a table from the one whose values it has taken over', async () => {
+  const evening = new Pages();
+  const { play } = evening;
+  evening.play = async (group, game) => {
+    await play(group, game);
+    return { carry: { table: (game.carried?.table ?? 0) + 1 } };
+  };
+  const [anna, ben] = await evening.start(['Anna', 'Ben']);
+  await evening.finishGame([anna, ben]);
+  const handover = handoverOf(readStandings(TERMS.version, '', anna.status.result));
+  const tabs = await openBeside(evening, ['Anna', 'Mal'], handover);
+  await accept(evening, tabs);
+  await evening.finishGame(tabs);
+  await anna.reads(ELSEWHERE);
 });
 
 /** Adds names that have a win and no chips. */

@@ -118,7 +118,7 @@ export function readingsOf(name: string): readonly string[] {
  * The readings of a name, and those without further look-alikes. Removing accents can uncover some, so they are replaced twice,
  * but never after a change of case: `σ` resembles `o`, and `Σ` does not.
  */
-function widerReadingsOf(name: string): readonly string[] {
+export function widerReadingsOf(name: string): readonly string[] {
   const plain = withoutFurtherLookalikes(name);
   return [name, plain, withoutFurtherLookalikes(plain.normalize('NFKD'))].flatMap(readingsOf);
 }

@@ -26,7 +26,6 @@ import { LastWinners } from './result.tsx';
 import { Link, NoRelay, Relays } from './share.tsx';
 import { Stage } from './stage.tsx';
 import type { Obstacle } from './support.ts';
-import { Superseded } from './values.tsx';
 import { needsScreen, useWakeLock } from './wake-lock.ts';
 import { ShareWithWatchers, useSharing, Watching } from './watchers.tsx';
 import { useWays, WAYS, type Ways } from './ways.ts';
@@ -170,7 +169,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   const { isLeaving, check } = seat.state;
   useWakeLock(needsScreen(seat));
   useRememberedStandings(seat);
-  const acceptCarry = useWitnessedCarry(seat);
+  const onReturn = useWitnessedCarry(seat);
   useKeptIncident(seat);
   const sharing = useSharing(seat);
   const [isVoting, setVoting] = useState(false);
@@ -204,8 +203,7 @@ function AtTable({ seat }: SeatProps): ComponentChild {
   return (
     <>
       {waitingFor === 'relay' && !isSeated && <NoRelay />}
-      {acceptCarry && <Superseded seat={seat} onAccept={acceptCarry} />}
-      {isSeated ? <Stage seat={seat} isVoting={isVoting} /> : <Entrance seat={seat} />}
+      {isSeated ? <Stage seat={seat} isVoting={isVoting} onReturn={onReturn} /> : <Entrance seat={seat} />}
       <Download seat={seat} />
       {(waitingFor !== 'relay' || isSeated) && <Relays seat={seat} />}
       {isSeated ? <About seat={seat} /> : <Slot name="rules" />}

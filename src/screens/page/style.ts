@@ -328,6 +328,11 @@ button.quiet {
   color: var(--_ink);
 }
 
+#ticker details:has(#superseded) > summary {
+  border-color: var(--_alert);
+  color: var(--_alert);
+}
+
 .dock {
   padding: 0.5em;
   border: 1px solid var(--_line);

@@ -3,10 +3,11 @@ import type { ComponentChild } from 'preact';
 import { visible } from '../../base/visible.ts';
 import { standingsAt } from '../table/board.ts';
 import { checksOfList } from '../table/checks.ts';
+import { isGameOn } from '../table/presence.ts';
 import { type Check, invite, type Seat } from '../table/seat.ts';
 import { holdingsOf, resembledBy } from '../table/standings.ts';
 import { withoutDigits } from './numerals.ts';
-import { Action, Avatar, type SeatProps } from './parts.tsx';
+import { Action, Avatar, Fold, type SeatProps } from './parts.tsx';
 import { Settled } from './settled.tsx';
 import { useWays } from './ways.ts';
 import { carryTextAt, verdictOnCarry } from './witness.ts';
@@ -71,15 +72,17 @@ export function Superseded({
   onAccept,
 }: SeatProps & { readonly onAccept: () => void }): ComponentChild {
   const t = seat.texts;
-  return (
+  const isFolded = isGameOn(seat);
+  const question = (
     <section id="superseded">
-      <p role="alert">{t.carrySuperseded}</p>
+      <p role="alert">{sentences(t, !isFolded && t.carrySuperseded, t.carryReturn)}</p>
       <Values seat={seat} />
       <Settled key={carryTextAt(seat)} run={onAccept}>
         {t.yesCarry}
       </Settled>
     </section>
   );
+  return isFolded ? <Fold title={t.carrySuperseded}>{question}</Fold> : question;
 }
 
 /** A screen of its own, since values that a stranger has chosen could pass for the six digits. */
