@@ -515,7 +515,7 @@ test('the wins that a new table takes over are compared with the last on this de
   }
   await expectVerdict(RESULT.rows, 'has not counted');
   await show({ result: RESULT });
-  expect(localStorage.length).toBe(1);
+  expect(Object.keys(localStorage).filter((item) => item.includes('standings'))).toHaveLength(1);
   await expectVerdict([{ name: 'Ben', wins: 5 }], 'differ from');
   await expectVerdict(RESULT.rows, 'match');
 });

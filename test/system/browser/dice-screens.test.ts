@@ -171,7 +171,9 @@ test.each(variants([2, 6]))(
     await press(host, 'Yes, leave');
     await host.getByText('Open a table').waitFor();
     await look(host, 'farewell');
-    expect(await host.evaluate('Object.keys(localStorage)')).toEqual([expect.stringContaining('standings')]);
+    expect(await host.evaluate('Object.keys(localStorage).sort()')).toEqual(
+      ['carry', 'standings'].map((kind) => expect.stringContaining(kind)),
+    );
   },
 );
 
