@@ -13,6 +13,8 @@ const ANSWER_BYTES_MIN = 128;
  * requests can cause, but lets a member that returns fetch all that it lacks at once.
  */
 export class Allowance {
+  /** The bytes that the peer may still get in the present burst. */
+  share = 0;
   #bytes = SAVED_TICKS * BYTES_PER_TICK;
   #burst = BURST_BYTES;
 
@@ -20,8 +22,10 @@ export class Allowance {
     return this.#bytes <= 0 || this.#burst <= 0;
   }
 
-  charge(bytes: number): void {
-    const cost = Math.max(bytes, ANSWER_BYTES_MIN);
+  /** `readBytes` were read or encoded for an answer of `sentBytes`. */
+  charge(sentBytes: number, readBytes: number): void {
+    const cost = Math.max(sentBytes, readBytes, ANSWER_BYTES_MIN);
+    this.share -= sentBytes;
     this.#bytes -= cost;
     this.#burst -= cost;
   }

@@ -16,13 +16,14 @@ import { bytesIn, type Packet, PacketCodec } from './packet.ts';
 import { SenderStream } from './sender-stream.ts';
 import { memberOf, type Settings, settingsOf } from './settings.ts';
 import type { Turn } from './turn.ts';
+import { Uplink } from './uplink.ts';
 
 /** Call `tick` at this interval. */
 export const TICK_MS = 25;
 
 /**
  * One member of a broadcast over a transport that may lose, duplicate and reorder packets. It passes packets and ticks to a
- * `SenderStream` for each sender, and what those have to say to the transport.
+ * `SenderStream` for each sender, whose messages the `Uplink` passes to the transport.
  *
  * Each call is one turn. The user's callbacks run only after the turn, one at a time, so they may call this object again. The same
  * calls have the same effects. Nothing is durable.
@@ -30,6 +31,7 @@ export const TICK_MS = 25;
 export class MemberDriver implements Broadcaster, Turn {
   readonly settings: Settings;
   readonly links: readonly LossyLink[];
+  readonly uplink: Uplink;
   now = 0;
   readonly #options: BroadcasterOptions;
   readonly #codec: PacketCodec;
@@ -47,10 +49,8 @@ export class MemberDriver implements Broadcaster, Turn {
       if (!this.#isClosed) this.#linkErrors.add(to, 'send-failed', cause);
     },
   );
-  /** A short queue drops the last packets of a turn. They must not always be for the same peers, or about the same senders. */
   readonly #prng: Prng;
   #deliveredBytes = 0;
-  #hasPosted = false;
   #isClosed = false;
 
   /** Sends nothing before the first `broadcast`, `receive` or `tick`. All members start with empty streams, so links need no handshake. */
@@ -60,8 +60,13 @@ export class MemberDriver implements Broadcaster, Turn {
     this.#options = options;
     this.#codec = new PacketCodec(this.settings);
     this.#prng = new Prng(self);
-    this.#links = committee.ids.map((peer) => (peer === self ? undefined : new LossyLink(peer, this.#prng)));
+    this.#links = committee.ids.map((peer) =>
+      peer === self ? undefined : new LossyLink(peer, committee.n, this.#prng),
+    );
     this.links = this.#links.filter((link) => link !== undefined);
+    this.uplink = new Uplink(this.settings, this.links, this.#prng, (to, packet) =>
+      this.#callbacks.add({ to, packet }),
+    );
     this.#streams = committee.ids.map((sender) => new SenderStream(this, sender));
     this.#backlog = new Backlog(this.settings, this.#stream(self));
     this.#blame = new Blame(committee, self, (accused, code) =>
@@ -100,6 +105,7 @@ export class MemberDriver implements Broadcaster, Turn {
     if (this.#isClosed) return;
     this.now += 1;
     this.#blame.tick(this.now);
+    const endsFlush = this.uplink.tick(this.now);
     const first = this.#prng.below(this.#streams.length);
     const streams = [...this.#streams.slice(first), ...this.#streams.slice(0, first)];
     let [deliveredBytes, keptBytes, fetching] = [0, 0, 0];
@@ -109,17 +115,16 @@ export class MemberDriver implements Broadcaster, Turn {
       fetching += Number(stream.lookahead.isActive);
     }
     for (const link of this.links) {
-      link.allowance.tick(deliveredBytes - this.#deliveredBytes, keptBytes);
+      link.wishes.allowance.tick(deliveredBytes - this.#deliveredBytes, keptBytes);
       link.requests.closeBefore(link.echoedTick);
     }
     this.#deliveredBytes = deliveredBytes;
     for (const stream of streams) stream.tick(fetching + Number(!stream.lookahead.isActive));
     this.#backlog.tick();
-    for (const link of this.links) {
-      const differs = (): boolean =>
-        streams.some(({ delivered, spoken }) => delivered.bases.of(link.peer) !== spoken + 1);
-      const due = link.statusDue(this.now, differs);
-      if (due !== undefined) for (const stream of streams) stream.sendStatus(link, due === 'ask');
+    for (const link of this.uplink.isHolding ? [] : this.links) {
+      const differs = (): boolean => streams.some((stream) => stream.differsFrom(link.peer));
+      if (link.isStatusDue(this.now, differs) || endsFlush)
+        for (const stream of streams) stream.sendStatus(link, stream.differsFrom(link.peer));
     }
     this.#endTurn();
     this.#callbacks.rethrow();
@@ -133,12 +138,6 @@ export class MemberDriver implements Broadcaster, Turn {
 
   linkTo(peer: NodeId): LossyLink {
     return this.#links[peer] as LossyLink;
-  }
-
-  post(link: LossyLink, message: Message): void {
-    if (link.outbox === undefined) link.outbox = [message];
-    else link.outbox.push(message);
-    this.#hasPosted = true;
   }
 
   accuse(accused: NodeId, code: FaultCode): void {
@@ -197,23 +196,9 @@ export class MemberDriver implements Broadcaster, Turn {
     if (this.#blame.hasRestarted) this.#stop();
     else {
       this.#backlog.send();
-      if (this.#hasPosted) this.#sendPackets();
+      this.uplink.send();
     }
     this.#callbacks.run();
-  }
-
-  #sendPackets(): void {
-    const { links, now: tick } = this;
-    const first = this.#prng.below(links.length);
-    for (let at = first; at < first + links.length; at += 1) {
-      const link = links[at % links.length] as LossyLink;
-      const { outbox: messages, peer: to, peerTick: echoedTick } = link;
-      if (messages === undefined) continue;
-      link.outbox = undefined;
-      this.#codec.encode({ tick, echoedTick, messages }, (packet) => this.#callbacks.add({ to, packet }));
-    }
-    this.#codec.forget();
-    this.#hasPosted = false;
   }
 
   /** Ends a member that has restarted, before it delivers anything under a number that an earlier run has used. */

@@ -8,7 +8,7 @@ import { asDigest, copyDigest, DIGEST_BYTES, type Digest } from '../../base/cryp
 import { proofHashes } from '../../base/crypto/merkle.ts';
 import type { Settings } from './settings.ts';
 
-/** "My base is this instance, and nobody may count on those below `horizon` any more." With `asks`: "Send me your STATUS." */
+/** "My base is this instance, and nobody may count on those below `horizon` any more." With `asks`: "One of us lags. Send me your STATUS." */
 export interface Status {
   readonly kind: 'status';
   readonly horizon: number;
@@ -30,9 +30,14 @@ export type SpanAnswer =
   | { readonly kind: 'hash'; readonly count: number; readonly hash: Uint8Array }
   | { readonly kind: 'gone'; readonly count: number };
 
+/** PING, whose instance is its number, and the PONG that repeats that. Their sender is their author. */
+export interface Signal {
+  readonly kind: 'ping' | 'pong';
+}
+
 /** The messages of one reliable broadcast. */
 export type InstanceBody = InstanceMessage | ShardMessage;
-export type Body = InstanceBody | Status | Fetch | SpanAnswer;
+export type Body = InstanceBody | Status | Fetch | SpanAnswer | Signal;
 
 /** Every message is about one instance of one sender's stream. Its author is known from the link. */
 export interface Message {
@@ -55,6 +60,8 @@ const KINDS = [
   'piece',
   'hash',
   'gone',
+  'ping',
+  'pong',
 ] as const;
 const HEAD_BYTES = 1 + 1 + 6;
 const WORD = 2 ** 32;
@@ -81,6 +88,9 @@ export function messageBytes({ body }: Message): number {
       return HEAD_BYTES + 2 + DIGEST_BYTES;
     case 'gone':
       return HEAD_BYTES + 2;
+    case 'ping':
+    case 'pong':
+      return HEAD_BYTES;
   }
 }
 
@@ -107,6 +117,9 @@ export function writeMessage(writer: ByteWriter, { sender, instance, body }: Mes
       return writer.u16(body.count).raw(body.hash);
     case 'gone':
       return writer.u16(body.count);
+    case 'ping':
+    case 'pong':
+      return writer;
   }
 }
 
@@ -151,6 +164,9 @@ function readBody(reader: ByteReader, kind: Body['kind'], settings: Settings): B
       return { kind, count: readCount(reader), hash: readDigest(reader) };
     case 'gone':
       return { kind, count: readCount(reader) };
+    case 'ping':
+    case 'pong':
+      return { kind };
   }
 }
 

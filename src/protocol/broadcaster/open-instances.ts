@@ -208,7 +208,7 @@ export class OpenInstances {
     pulls.ticks.set(to, this.#turn.now);
     pulls.last = to;
     pulls.sinceTick = this.#turn.now;
-    this.#turn.post(link, { sender, instance, body });
+    this.#turn.uplink.post(link, { sender, instance, body });
   }
 
   #pullsOf(instance: number): Pulls {

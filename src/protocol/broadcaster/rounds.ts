@@ -30,6 +30,11 @@ export class Rounds {
     this.#stuckRounds = 0;
   }
 
+  /** The repetition has waited for a burst, so its round begins only now. */
+  repeated(now: number): void {
+    this.#roundTick = now;
+  }
+
   /**
    * Call it for each STATUS, with its `base`. `told`: the highest instance that this member has told the peer about. Returns the
    * highest instance to repeat, or 0.

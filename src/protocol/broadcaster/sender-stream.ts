@@ -15,6 +15,7 @@ import { type Body, type InstanceBody, type Message, messageBytes, type Status }
 import { OpenInstances, type Owner } from './open-instances.ts';
 import { Rounds } from './rounds.ts';
 import type { Span } from './span.ts';
+import { Standstill } from './standstill.ts';
 import type { Turn } from './turn.ts';
 
 /** So many deliveries, or a quarter of `flightBytes`, are reported without waiting for a tick, since the sender may need that. */
@@ -33,6 +34,7 @@ export class SenderStream implements Owner {
   /** By peer: the instance below which it gets messages as they arise, and when they are repeated. */
   readonly #takesUntil: number[];
   readonly #rounds: (Rounds | undefined)[] = [];
+  readonly #standstills: (Standstill | undefined)[] = [];
   /** `base` and `deliveredBytes` at the last report to all peers. */
   #toldBase = 1;
   #toldBytes = 0;
@@ -60,10 +62,15 @@ export class SenderStream implements Owner {
     return Math.max(this.open.spoken, this.base - 1);
   }
 
+  /** Whether the peer or this member lags behind the other. */
+  differsFrom(peer: NodeId): boolean {
+    return this.delivered.bases.of(peer) !== this.spoken + 1;
+  }
+
   sendStatus(link: LossyLink, asks: boolean): void {
     const { horizons, bases } = this.delivered;
     const [horizon, yours] = [horizons.of(this.#turn.settings.self), bases.of(link.peer)];
-    this.#turn.post(link, {
+    this.#turn.uplink.post(link, {
       sender: this.sender,
       instance: this.base,
       body: { kind: 'status', horizon, yours, asks },
@@ -80,7 +87,7 @@ export class SenderStream implements Owner {
     for (const link of to === undefined ? this.#turn.links : [this.#turn.linkTo(to)]) {
       const { peer } = link;
       if (instance < (this.#takesUntil[peer] as number) && instance >= this.delivered.bases.of(peer))
-        this.#turn.post(link, message);
+        this.#turn.uplink.post(link, message);
     }
   }
 
@@ -96,7 +103,17 @@ export class SenderStream implements Owner {
         break;
       case 'pull':
       case 'fetch':
-        if (!link.allowance.isSpent) this.#answer(link, instance, body);
+        link.wishes.request(
+          { sender: this.sender, serve: () => this.#answer(link, instance, body) },
+          link.peerTick,
+        );
+        this.#turn.uplink.wished();
+        return;
+      case 'ping':
+        this.#turn.uplink.onPing(link, instance);
+        return;
+      case 'pong':
+        this.#turn.uplink.onPong(link, instance);
         return;
       case 'piece':
       case 'hash':
@@ -136,13 +153,13 @@ export class SenderStream implements Owner {
   }
 
   #onStatus(link: LossyLink, reported: number, { horizon, asks }: Status, echoedTick: number): void {
-    const { now, settings } = this.#turn;
+    const { now, settings, uplink } = this.#turn;
     const { bases, horizons } = this.delivered;
-    const { peer } = link;
+    const { peer, wishes } = link;
     const known = bases.of(peer);
     if (asks) link.asked();
     horizons.raise(peer, horizon);
-    if (reported === 1 && known === 1 && this.spoken === 0) return;
+    if (reported === 1 && known === 1 && this.spoken === 0 && !asks && !this.#rounds[peer]) return;
     const rounds = this.#rounds[peer] ?? new Rounds();
     this.#rounds[peer] = rounds;
     if (reported > known) rounds.rose();
@@ -154,15 +171,38 @@ export class SenderStream implements Owner {
       this.#takesUntil[peer] = until;
       this.#sendOwed(link, Math.max(base, before), until - 1, false);
     }
-    if (link.allowance.isSpent) return;
-    this.#sendOwed(link, base, rounds.end(base, Math.min(this.spoken, until - 1), echoedTick, now), true);
+    this.#watch(link, asks);
+    if (wishes.allowance.isSpent || wishes.repeats(this.sender)) return;
+    const last = rounds.end(base, Math.min(this.spoken, until - 1), echoedTick, now);
+    if (last === 0) return;
+    const serve = (): void => {
+      rounds.repeated(this.#turn.now);
+      this.#sendOwed(link, bases.of(peer), last, true);
+    };
+    wishes.repeat({ sender: this.sender, serve });
+    uplink.wished();
+  }
+
+  /** Asks for a flush if the stream stands still on this link. `asks`: whether the peer says that one end lags. */
+  #watch(link: LossyLink, asks: boolean): void {
+    const { now, settings } = this.#turn;
+    const { bases } = this.delivered;
+    const { peer } = link;
+    const standstill = this.#standstills[peer] ?? new Standstill();
+    this.#standstills[peer] = standstill;
+    if (!standstill.isDue(Math.min(bases.of(peer), this.base), asks || this.differsFrom(peer), now)) return;
+    const serve = (): void => {
+      const base = bases.of(peer);
+      this.#sendOwed(link, base, Math.min(standstill.flushed(base), base + settings.window - 1), true);
+    };
+    link.wishes.repeatInFlush({ sender: this.sender, serve });
   }
 
   /** Sends this member's part in these instances. A peer fetches those that are settled. Only a repetition is charged to it. */
   #sendOwed(link: LossyLink, from: number, to: number, isRepetition: boolean): void {
     const last = Math.min(to, this.spoken);
     if (from > last) return;
-    const { peer, allowance } = link;
+    const [{ peer }, { allowance }] = [link, link.wishes];
     const { messages, settled } = this.delivered;
     const isOwn = this.sender === this.#turn.settings.self;
     for (
@@ -170,17 +210,18 @@ export class SenderStream implements Owner {
       instance <= last;
       instance += 1
     ) {
-      if (isRepetition && allowance.isSpent) return;
+      if (isRepetition && (allowance.isSpent || allowance.share <= 0)) return;
       const entry = messages.entry(instance);
       const owed = entry ? this.delivered.owedTo(peer, instance, entry) : this.open.owedTo(peer, instance);
-      let bytes = 0;
+      let [sentBytes, readBytes] = [0, entry?.payload.length ?? 0];
       for (const body of owed) {
         const message = { sender: this.sender, instance, body };
         // For a shard of an own message, all of the payload was encoded.
-        bytes += isOwn && body.kind === 'shard' ? body.length : messageBytes(message);
-        this.#turn.post(link, message);
+        if (isOwn && body.kind === 'shard') readBytes = body.length;
+        sentBytes += messageBytes(message);
+        this.#turn.uplink.post(link, message);
       }
-      if (isRepetition && bytes > 0) allowance.charge(Math.max(bytes, entry?.payload.length ?? 0));
+      if (isRepetition && sentBytes > 0) allowance.charge(sentBytes, readBytes);
     }
   }
 
@@ -191,8 +232,8 @@ export class SenderStream implements Owner {
       body = instance < base ? delivered.answerPull(instance) : this.open.answer(instance, request.digest);
     else if (instance + request.count <= base) [body, readBytes] = delivered.answerFetch(instance, request);
     const message = body && { sender, instance, body };
-    link.allowance.charge(Math.max(readBytes, message ? messageBytes(message) : 0));
-    if (message) this.#turn.post(link, message);
+    link.wishes.allowance.charge(message ? messageBytes(message) : 0, readBytes);
+    if (message) this.#turn.uplink.post(link, message);
   }
 
   /** Delivers all that is next in order. */

@@ -42,8 +42,8 @@ export class Span {
   readonly #source: SpanSource;
   /** By peer: the tick of the last request, until the hash that it has given replaces that. */
   readonly #asked: (number | string | undefined)[] = [];
-  /** The peers that were asked for the bytes. */
-  readonly #pulled: LossyLink[] = [];
+  /** The peers that were asked for the bytes, in the order of their last requests. */
+  readonly #pulled = new Set<LossyLink>();
   readonly #name: string;
   /** The tick of the first request, and until then that at which the span was made. */
   #sinceTick: number;
@@ -71,11 +71,12 @@ export class Span {
     const chosen = this.piece === undefined ? this.#choose() : undefined;
     if (chosen !== undefined) {
       if (this.#asked.length === 0) this.#sinceTick = now;
-      if (!this.#pulled.includes(chosen)) this.#pulled.push(chosen);
+      this.#pulled.delete(chosen);
+      this.#pulled.add(chosen);
       chosen.requests.open(this.#name, now);
       this.#ask(chosen, true);
     }
-    if (this.#pulled.length === 0) return false;
+    if (this.#pulled.size === 0) return false;
     for (const link of this.confirmed === undefined ? links : []) {
       const asked = this.#asked[link.peer] ?? Number.NEGATIVE_INFINITY;
       if (typeof asked === 'number' && link.echoedTick > asked && this.#isAt(link)) this.#ask(link, false);
@@ -89,19 +90,18 @@ export class Span {
    */
   #choose(): LossyLink | undefined {
     const { turn, liars } = this.#source;
-    const open = this.#pulled.filter(({ requests }) => requests.has(this.#name)).length;
-    let [best, least]: [LossyLink | undefined, number] = [undefined, Number.POSITIVE_INFINITY];
-    for (const link of turn.links) {
+    const pulled = [...this.#pulled];
+    const open = pulled.filter(({ requests }) => requests.has(this.#name)).length;
+    const mayAsk = (link: LossyLink): boolean => {
       const { requests, peer } = link;
-      if (!requests.hasRoom || requests.has(this.#name) || liars.has(peer) || !this.#isAt(link)) continue;
-      if (this.ageTicks < open * requests.patienceTicks) continue;
-      // Peers that have failed to send these bytes come last, and take turns.
-      const failed = this.#pulled.indexOf(link);
-      const load = failed < 0 ? requests.size - Number.MAX_SAFE_INTEGER : failed;
-      if (load < least) [best, least] = [link, load];
-    }
-    if (best !== undefined && least >= 0) this.#pulled.splice(least, 1);
-    return best;
+      const isFree = requests.hasRoom && !requests.has(this.#name);
+      return isFree && !liars.has(peer) && this.#isAt(link) && this.ageTicks >= open * requests.patienceTicks;
+    };
+    const [leastBusy] = turn.links
+      .filter((link) => mayAsk(link) && !this.#pulled.has(link))
+      .sort((a, b) => a.requests.size - b.requests.size);
+    // Peers that have failed to send these bytes come last, and take turns.
+    return leastBusy ?? pulled.find(mayAsk);
   }
 
   #isAt({ peer }: LossyLink): boolean {
@@ -111,7 +111,11 @@ export class Span {
   #ask(link: LossyLink, wantsBytes: boolean): void {
     const { turn, sender } = this.#source;
     if (typeof this.#asked[link.peer] !== 'string') this.#asked[link.peer] = turn.now;
-    turn.post(link, { sender, instance: this.from, body: { kind: 'fetch', count: this.count, wantsBytes } });
+    turn.uplink.post(link, {
+      sender,
+      instance: this.from,
+      body: { kind: 'fetch', count: this.count, wantsBytes },
+    });
   }
 
   /** Ignores what it has not requested. `hasRoom`: whether a piece may be stored. */
@@ -120,7 +124,7 @@ export class Span {
     if (this.#asked[peer] === undefined || this.isComplete) return;
     if (answer.kind === 'gone') this.gone.add(peer);
     else if (answer.kind === 'hash') this.#count(peer, toByteString(answer.hash));
-    else if (this.#pulled.includes(link)) {
+    else if (this.#pulled.has(link)) {
       const hash = toByteString(this.#source.turn.settings.hashing.sha256(answer.bytes));
       this.#count(peer, hash);
       this.#checkPiece();

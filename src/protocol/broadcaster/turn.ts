@@ -1,8 +1,8 @@
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { FaultCode } from '../protocol.ts';
 import type { LossyLink } from './lossy-link.ts';
-import type { Message } from './messages.ts';
 import type { Settings } from './settings.ts';
+import type { Uplink } from './uplink.ts';
 
 /** What the driver offers to the streams. Packets leave, and the program's callbacks run, when the turn ends. */
 export interface Turn {
@@ -12,7 +12,7 @@ export interface Turn {
   /** One for each peer. */
   readonly links: readonly LossyLink[];
   linkTo(peer: NodeId): LossyLink;
-  post(link: LossyLink, message: Message): void;
+  readonly uplink: Uplink;
   accuse(accused: NodeId, code: FaultCode): void;
   /** The payload then belongs to the program. */
   deliver(sender: NodeId, seq: number, payload: Uint8Array): void;

@@ -54,6 +54,8 @@ test.each([
   ['09', { kind: 'piece', count: 3, bytes: filled(2, 9) }, '0003 00000002 0909'],
   ['0a', { kind: 'hash', count: 3, hash: filled(32, 7) }, `0003 ${'07'.repeat(32)}`],
   ['0b', { kind: 'gone', count: 3 }, '0003'],
+  ['0c', { kind: 'ping' }, ''],
+  ['0d', { kind: 'pong' }, ''],
 ])('the bytes of a message with the tag %s', (tag, body, fields) => {
   const wire = wireOf({ committee: new Committee(7, 2), payloadBytes: 70_000 });
   const messages = [{ sender: 6, instance: 2 ** 40 + 5, body }];

@@ -108,13 +108,19 @@ test.each([4, 256].flatMap((n) => ['pull', 'bytes', 'hash'].map((kind) => ({ n, 
     const body =
       kind === 'pull' ? { kind, digest } : { kind: 'fetch', count: 1, wantsBytes: kind === 'bytes' };
     const requests = range(800).map((at) => ({ sender: 1, instance: 1 + (at % 100), body }));
-    scene.onSend = (to, { length }) => (worked += to === n - 1 ? length : 0);
+    let pings = 0;
+    scene.onSend = (to, bytes) => {
+      if (to === n - 1) worked += bytes.length;
+      if (to === 1 && bytes.length < 40) pings = scene.wire.decode(bytes).messages[0].instance;
+    };
     worked = 0;
     const growth = growthIn(() => {
       for (let tick = 0; tick < 40; tick += 1) {
-        scene.member.tick();
         const before = worked;
+        scene.member.tick();
         scene.tell(n - 1, requests);
+        const pong = { sender: 0, instance: pings, body: { kind: 'pong' } };
+        for (const witness of pings > 0 ? scene.witnesses : []) scene.tell(witness, [pong]);
         most = Math.max(most, worked - before);
       }
     });
@@ -124,6 +130,18 @@ test.each([4, 256].flatMap((n) => ['pull', 'bytes', 'hash'].map((kind) => ({ n, 
     expect(growth).toBeLessThan(2 * MIB);
   },
 );
+
+test.each([4, 256])('the requests of liars among %i that wait for a burst take under 10 MB', (n) => {
+  const scene = alone(n);
+  scene.spread(1, new Uint8Array(60_000));
+  const request = { sender: 1, instance: 1, body: { kind: 'pull', digest: new Uint8Array(32) } };
+  const growth = growthIn(() => {
+    for (const liar of scene.liars) scene.tell(liar, new Array(Math.ceil(200_000 / n)).fill(request));
+  });
+  expect(growth).toBeGreaterThan(2e6);
+  expect(growth).toBeLessThan(10e6);
+  expect(scene.member.broadcast('still there')).toBe(1);
+});
 
 test('a liar that asks for repetitions makes a sender encode no more than it may be sent', () => {
   let hashed = 0;

@@ -1,11 +1,8 @@
 // How fast a sender goes: its window, distant members, short queues, and the brake.
 import { expect, test } from 'vitest';
-import { HASHING } from '../../../src/host/platform/node-crypto.ts';
-import { MemberDriver, TICK_MS } from '../../../src/protocol/broadcaster/member-driver.ts';
-import { Committee, faultyMax, Prng } from '../../../src/protocols.ts';
-import { Lines } from './campaign/lines.ts';
+import { membersOn } from './members-on-lines.ts';
 import { Network } from './network.ts';
-import { BASE } from './wire.ts';
+import { statusOf } from './wire.ts';
 
 /** Broadcasts as many messages at once, and returns how many of them member 1 is sent before any packet returns. */
 function inFlight(network, count, text = 'm') {
@@ -25,24 +22,6 @@ test('1,024 short messages are in flight, and fewer among many members or if the
   expect(inFlight(new Network(), 100, ' '.repeat(20_000))).toBe(52);
   expect(inFlight(new Network({ keepBytes: 2 ** 20 }), 100, ' '.repeat(20_000))).toBe(13);
 });
-
-/** Correct members on lines in milliseconds. Returns how many messages each has delivered, and what they have reported. */
-function membersOn(plan) {
-  const lines = new Lines({ liars: [], jitterMs: 0, lostPercent: 0, outages: [], ...plan }, new Prng(1));
-  const committee = new Committee(plan.distancesMs.length, faultyMax(plan.distancesMs.length));
-  const [counts, reports] = [committee.ids.map(() => 0), []];
-  const members = committee.ids.map((self) => {
-    lines.every(TICK_MS, () => members[self].tick());
-    const callbacks = {
-      send: (to, bytes) => lines.carry(self, to, bytes.length, () => members[to].receive(self, bytes)),
-      onDeliver: () => (counts[self] += 1),
-      onGap: (gap) => reports.push(gap),
-      onFault: (fault) => reports.push(fault),
-    };
-    return new MemberDriver({ ...BASE, committee, self, ...callbacks }, HASHING);
-  });
-  return { lines, members, counts, reports };
-}
 
 test('a member 150 ms away keeps up with 6,000 messages a second among near ones', () => {
   const { lines, members, counts, reports } = membersOn({ distancesMs: [2, 2, 2, 150] });
@@ -123,6 +102,24 @@ test.each([
     expect(share).toBeLessThan(0.95);
   },
 );
+
+test('a liar that keeps calling for flushes leaves a sender nine tenths', () => {
+  const free = deliveredIn(new Network(BRAKED), 1_200);
+  const network = new Network(BRAKED);
+  const flushes = new Set();
+  network.alter = (from, _to, messages) => {
+    for (const { body, instance } of messages) if (from === 0 && body.kind === 'ping') flushes.add(instance);
+    if (from !== 3) return undefined;
+    // It says of the three idle streams that they stand still, and lets each recover in turn.
+    const claims = [1, 2, 3].map((sender) => {
+      const { body, ...about } = statusOf(sender, 1);
+      return { ...about, body: { ...body, asks: (network.tick + 30 * sender) % 90 > 2 } };
+    });
+    return [...messages.filter(({ sender, body }) => sender === 0 || body.kind !== 'status'), ...claims];
+  };
+  expect(deliveredIn(network, 1_200) / free).toBeGreaterThan(0.9);
+  expect(flushes.size).toBeGreaterThan(15);
+});
 
 test('a sender slows down for a member that is away for seconds, although a liar has spent its own budget', () => {
   const network = new Network({ n: 7, f: 2, ...BRAKED });

@@ -129,7 +129,12 @@ test('shards that do not decode are an empty message for all, also for a member 
 test('members that reach only one of them while a liar sends bad shards catch up, although liars call those gone', () => {
   const network = networkOf();
   network.cutOff = new Set([5, 6]);
-  network.alter = (from, to) => (from === 0 || to === 0 ? undefined : []);
+  network.alter = (from, to, messages) => {
+    // The liars keep the members answering.
+    for (const { body, ...about } of to >= 5 ? messages : [])
+      if (body.kind === 'ping') network.tell(to, from, [{ ...about, body: { kind: 'pong' } }]);
+    return from === 0 || to === 0 ? undefined : [];
+  };
   for (let instance = 1; instance <= 260; instance += 1) {
     disperse(network, [instance], true, [0, 1, 2], String);
     const body = {

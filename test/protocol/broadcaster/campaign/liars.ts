@@ -8,6 +8,7 @@ const withBody = (message, fields) => [{ ...message, body: { ...message.body, ..
 const spoiled = (bytes) => (bytes.length === 0 ? Uint8Array.of(1) : bytes.with(-1, bytes.at(-1) ^ 1));
 const onStatus = (change) => (message, scene) =>
   message.body.kind === 'status' ? change(message, scene) : [message];
+const isOfStream = ({ sender, body }, liar) => sender === liar && !['ping', 'pong'].includes(body.kind);
 const isAnswer = ({ body }) => ['payload', 'shard', 'piece', 'hash'].includes(body.kind);
 
 /** Each returns what to send in place of a message. */
@@ -38,6 +39,7 @@ export const TACTICS = {
     ['echo', 'ready', 'done'].includes(message.body.kind) && !isFavoured
       ? withBody(message, { digest: spoiled(message.body.digest) })
       : [message],
+  'ignore pings': (message) => (message.body.kind === 'pong' ? [] : [message]),
   'ask for everything': onStatus((message, { prng }) => {
     const instance = 1 + prng.below(message.instance);
     const body = { kind: 'fetch', count: 1 + prng.below(300), wantsBytes: true };
@@ -65,7 +67,7 @@ export class Liars {
     const { liars } = this.#plan;
     const packet = this.#wire.decode(bytes);
     // The members of liars never hear of the first liar's stream.
-    const own = packet.messages.filter(({ sender }) => sender !== liars[0]);
+    const own = packet.messages.filter((message) => !isOfStream(message, liars[0]));
     const messages = this.#changed(own, to);
     this.#say(from, to, { ...packet, messages });
   }
@@ -73,7 +75,7 @@ export class Liars {
   /** Whether a liar's member gets this packet, and if so with which bytes. */
   heard(bytes) {
     const packet = this.#wire.decode(bytes);
-    const messages = packet.messages.filter(({ sender }) => sender !== this.#plan.liars[0]);
+    const messages = packet.messages.filter((message) => !isOfStream(message, this.#plan.liars[0]));
     return messages.length === packet.messages.length ? [bytes] : this.#wire.encode({ ...packet, messages });
   }
 
@@ -120,6 +122,18 @@ export class Liars {
     const status = statusOf(liars[0], tactics.includes('pose as slow') ? 1 : this.sent + 1);
     for (const to of correct) {
       const messages = this.#changed([status], to);
+      for (const liar of liars) this.#say(liar, to, { messages });
+    }
+  }
+
+  /** All liars ask each correct member for the last messages that it has of one sender. `positions` are by member and sender. */
+  nag(positions) {
+    const { liars, correct, senders } = this.#plan;
+    const sender = this.#prng.pick(senders);
+    for (const to of correct) {
+      const count = Math.max(1, Math.min(positions[to][sender], 20));
+      const instance = Math.max(1, positions[to][sender] + 1 - count);
+      const messages = [{ sender, instance, body: { kind: 'fetch', count, wantsBytes: true } }];
       for (const liar of liars) this.#say(liar, to, { messages });
     }
   }

@@ -3,6 +3,8 @@ export class Lines {
   nowMs = 0;
   /** The packets that a full queue has dropped. */
   overflows = 0;
+  /** Runs first in each millisecond, and so gets the places that have become free in the queues. */
+  first = () => undefined;
   #plan;
   #prng;
   #due = new Map();
@@ -33,6 +35,7 @@ export class Lines {
     for (const endMs = this.nowMs + ms; this.nowMs < endMs; ) {
       if (this.nowMs % 50 === 0 && holds()) return true;
       this.nowMs += 1;
+      this.first();
       for (const run of this.#due.get(this.nowMs) ?? []) run();
       this.#due.delete(this.nowMs);
     }
@@ -52,7 +55,7 @@ export class Lines {
   /** Returns the time in the queue, or undefined if that is full. */
   #enqueue(from, to, bytes) {
     const { queue } = this.#plan;
-    if (!queue) return 0;
+    if (!queue || queue.of?.includes(from) === false) return 0;
     const name = queue.isShared ? from : `${from} ${to}`;
     const waiting = this.#queues.get(name) ?? [];
     this.#queues.set(name, waiting);

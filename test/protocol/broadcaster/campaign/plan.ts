@@ -52,6 +52,14 @@ const STRESSES = {
     tactics: ['pose as slow', 'call messages gone'],
     outages: (correct, untilMs) => [{ fromMs: 0, untilMs, hub: prng.pick(correct) }],
   }),
+  narrow: (prng) => ({
+    n: prng.pick([4, 4, 5, 6, 7, 10]),
+    share: 0.02,
+    workShare: 0.1,
+    lostPercent: prng.pick([0, 3]),
+    nagMs: prng.pick([1, 7]),
+    queue: { isShared: true, places: prng.pick([3, 10, 64]), bytesPerMs: prng.pick([125, 1_250]) },
+  }),
   latecomer: () => ({
     n: 40,
     liarCount: 13,
@@ -83,6 +91,8 @@ export function planOf(prng) {
     'partition',
     'partition',
     'latecomer',
+    'narrow',
+    'narrow',
   ]);
   const fixed = STRESSES[stress]?.(prng) ?? {};
   const { n = prng.pick(prng.chance(1, 6) ? [16, 22, 31, 40] : [4, 4, 4, 5, 6, 7, 7, 7, 8, 9, 10, 11, 12]) } =
@@ -93,6 +103,7 @@ export function planOf(prng) {
     payloadBytes = n >= 7 && prng.chance(2, 3) ? SHARDED_BYTES : prng.pick([64, 2_000, 65_536]),
     stormMs = prng.pick([3_000, 8_000]),
     share = liarCount > 0 ? prng.pick([0.02, 0.5, 0.98]) : 1,
+    workShare = 1,
     hasLong = prng.chance(1, 2),
     senderCount = prng.pick([1, 1, 3]),
     farMs = prng.pick([40, 150, 400]),
@@ -116,7 +127,7 @@ export function planOf(prng) {
   const drawnKeepBytes = prng.chance(1, 2)
     ? Math.max(4_096, 8 * payloadBytes) * prng.pick([1, 1, 3])
     : KEEP_BYTES;
-  const count = (VOTES / n ** 2) * (hasLong ? Math.min(1, 1_000 / payloadBytes + 0.03) : 1);
+  const count = workShare * (VOTES / n ** 2) * (hasLong ? Math.min(1, 1_000 / payloadBytes + 0.03) : 1);
   const far = correct.slice(0, 1 + prng.below(f));
   return {
     stress,
@@ -139,6 +150,8 @@ export function planOf(prng) {
     queue,
     outages: outages(correct, stormMs),
     tactics,
+    /** At this interval the liars ask each correct member for a message again, or never. */
+    nagMs: fixed.nagMs,
     /** The correct members that the liars treat differently. */
     favoured: shuffled(prng, correct).slice(0, prng.pick([1, 1, f, n - 2 * f])),
     /** The horizon that liars report to those. */

@@ -66,6 +66,7 @@ export function runCampaign(seed, release = THIS_RELEASE) {
   });
   if (liars.length > 0) {
     lines.every(200, () => plot.report());
+    if (plan.nagMs !== undefined) lines.every(plan.nagMs, () => plot.nag(judge.positions));
     lines.every(1_000, () => plot.repeatAfter(judge.furthest()[liars[0]]));
   }
 

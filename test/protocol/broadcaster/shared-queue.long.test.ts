@@ -1,0 +1,132 @@
+// Liars that fill the one narrow send queue of a correct member with what they make it send.
+import { expect, test } from 'vitest';
+import { variants } from '../../kit/runs.ts';
+import { membersOn } from './members-on-lines.ts';
+import { statusOf } from './wire.ts';
+
+const range = (length, from = 0) => Array.from({ length }, (_, at) => from + at);
+
+/** The last f members lie, and answer each PING at once. Those in `of`, or all, have a queue at 1 Mbit/s. */
+function narrow({ n, places, of = undefined, heard = undefined }) {
+  const f = Math.floor((n - 1) / 3);
+  const liars = range(f, n - f);
+  const scene = membersOn({
+    liars,
+    distancesMs: new Array(n).fill(10),
+    queue: { isShared: true, places, bytesPerMs: 125, of },
+    heard(from, to, { messages }) {
+      for (const message of messages) {
+        if (message.body.kind === 'ping') scene.tell(to, from, [{ ...message, body: { kind: 'pong' } }]);
+        heard?.(from, message);
+      }
+    },
+  });
+  /** Returns how long the next message of this sender takes to reach all. */
+  const msFor = (sender, payload = 'next') => {
+    scene.lines.pass(350);
+    const [before, startMs] = [scene.counts[0], scene.lines.nowMs];
+    scene.members[sender].broadcast(payload);
+    scene.lines.pass(120_000, () => scene.counts.every((count) => count === before + 1));
+    return scene.lines.nowMs - startMs;
+  };
+  return { ...scene, liars, msFor, correct: range(n - f) };
+}
+
+const WISHES = {
+  fetch: () => ({ sender: 0, instance: 1, body: { kind: 'fetch', count: 1, wantsBytes: true } }),
+  pull: () => ({ sender: 0, instance: 1, body: { kind: 'pull', digest: new Uint8Array(32) } }),
+  ping: (ms) => ({ sender: 0, instance: ms, body: { kind: 'ping' } }),
+};
+
+test.each(
+  variants(
+    [
+      { n: 4, places: 10, bytes: 1_000, wish: 'fetch', mostMs: 6_000 },
+      { n: 4, places: 100_000, bytes: 60_000, wish: 'pull', mostMs: 6_000 },
+      { n: 4, places: 3, bytes: 16_000, wish: 'fetch', mostMs: 15_000 },
+      { n: 4, places: 10, bytes: 60_000, wish: 'fetch', mostMs: 15_000 },
+      { n: 4, places: 10, bytes: 32, wish: 'ping', mostMs: 200 },
+      { n: 7, places: 10, bytes: 1_000, wish: 'pull', mostMs: 15_000 },
+      { n: 12, places: 30, bytes: 10_000, wish: 'fetch', mostMs: 15_000 },
+    ],
+    3,
+  ),
+)(
+  'liars among $n that keep asking ($wish, $bytes bytes) leave room in a queue of $places packets',
+  ({ n, places, bytes, wish, mostMs }) => {
+    const { lines, tell, liars, correct, msFor, reports } = narrow({ n, places });
+    msFor(0, new Uint8Array(bytes));
+    lines.first = () => {
+      for (const liar of liars) for (const to of correct) tell(liar, to, [WISHES[wish](lines.nowMs)]);
+    };
+    lines.pass(10_000);
+    for (const sender of [0, 1, 0, 1, 0]) expect(msFor(sender)).toBeLessThan(mostMs);
+    expect(reports).toEqual([]);
+  },
+);
+
+test.each(
+  variants([
+    { n: 4, places: 10 },
+    { n: 4, places: 3 },
+    { n: 7, places: 10 },
+  ]),
+)(
+  'liars among $n whose own messages keep a queue of $places packets full of votes stall nobody',
+  ({ n, places }) => {
+    const sender = n - 1;
+    const bases = new Array(n).fill(1);
+    const { lines, tell, wire, liars, correct, msFor, reports } = narrow({
+      n,
+      places,
+      of: [0],
+      heard(from, { sender: about, instance, body }) {
+        if (about === sender && body.kind === 'status') bases[from] = Math.max(bases[from], instance);
+      },
+    });
+    let instance = 0;
+    lines.first = () => {
+      if (instance >= bases[1] + 500) return;
+      instance += 1;
+      const payload = Uint8Array.of(1);
+      const digest = wire.digestOf(sender, instance, payload);
+      const votes = ['echo', 'ready'].map((kind) => ({ sender, instance, body: { kind, digest } }));
+      for (const to of correct) {
+        tell(sender, to, [{ sender, instance, body: { kind: 'initial', payload } }]);
+        for (const liar of liars) tell(liar, to, [...votes, statusOf(sender, instance)]);
+      }
+    };
+    lines.pass(1_000);
+    for (const each of [0, 1, 0]) expect(msFor(each)).toBeLessThan(15_000);
+    expect(bases[1]).toBeGreaterThan(1_000);
+    expect(reports.filter(({ accused }) => accused !== sender)).toEqual([]);
+  },
+);
+
+test.each([
+  { liar: 'is silent', pongMs: undefined },
+  { liar: 'answers each PING late, but before it', pongMs: 600 },
+])(
+  'a member 400 ms away catches up on 7 MB in twelve round trips, although a near peer $liar',
+  ({ pongMs }) => {
+    const { lines, members, counts, reports, tell, wire } = membersOn({
+      liars: [3],
+      distancesMs: [2, 2, 400, 2],
+      outages: [{ fromMs: 0, untilMs: 4_000, cut: [2] }],
+      heard(from, to, { messages }) {
+        for (const { body, ...about } of messages) {
+          if (body.kind === 'ping' && pongMs !== undefined)
+            lines.after(pongMs, () => tell(to, from, [{ ...about, body: { kind: 'pong' } }]));
+          if (body.kind !== 'initial') continue;
+          const digest = wire.digestOf(0, about.instance, body.payload);
+          const votes = ['echo', 'ready'].map((kind) => ({ ...about, body: { kind, digest } }));
+          for (const id of [0, 1]) tell(to, id, [...votes, statusOf(0, about.instance + 1)]);
+        }
+      },
+    });
+    for (let sent = 0; sent < 1_800; sent += 1) members[0].broadcast(new Uint8Array(4_000));
+    expect(lines.pass(4_000, () => counts[1] === 1_800)).toBe(true);
+    const isDone = lines.pass(4_000 + 12 * 800 - lines.nowMs, () => counts[2] === 1_800);
+    expect([isDone, reports]).toEqual([true, []]);
+  },
+);
