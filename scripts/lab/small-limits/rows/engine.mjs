@@ -158,6 +158,11 @@ export const REASONS = {
     ['node/record/', 'CACHED_MAX'],
     ['node/log/memory-payloads.js', 'SHORT_BYTES_MAX'],
   ],
+  'it sets a pace, and nothing is dropped at it': [
+    ['protocol/broadcaster/bursts.js', 'GROWTH_MAX'],
+    ['protocol/broadcaster/bursts.js', 'JUDGING_TICKS_MAX'],
+    ['protocol/broadcaster/uplink.js', 'FLUSH_TICKS_MAX'],
+  ],
   'a deferred request is sent, not dropped': [['node/engine/', 'DEFERRAL_TICKS_MAX']],
   'one proof of a fault is enough, and the first ones stay': [['node/engine/', 'PROOFS_PER_MEMBER']],
 };
