@@ -31,6 +31,8 @@ export interface Epochs<Definition extends EpochDefinition> {
    * by a setting.
    */
   readonly dropsPast: boolean | undefined;
+  /** The first epoch in the data directory; undefined without one. */
+  readonly first: Definition | undefined;
   readonly pastEvidence: { readonly list: readonly Evidence[]; readonly total: number };
   /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
   reading(store: Store, cluster: Definition, notices: StorageNotices): Store;

@@ -1,6 +1,6 @@
 import type { NodeId } from '../base/committee/committee.ts';
 import { Consumers } from './calls/consumers.ts';
-import type { RecoveryMark } from './calls/cursors.ts';
+import type { CursorOwner, RecoveryMark } from './calls/cursors.ts';
 import type { DeliveryLog } from './calls/log.ts';
 import { noOrder } from './calls/publisher.ts';
 import type { EpochDefinition } from './engine/assemble.ts';
@@ -14,10 +14,7 @@ import type { Ports } from './ports.ts';
 /** Options of `Readers`. */
 export interface ReadersOptions {
   readonly cluster: EpochDefinition;
-  /** The name of this member. */
-  readonly member: string;
-  /** The tag in the cursors of a group; undefined in a cluster. */
-  readonly groupTag: string | undefined;
+  readonly owner: CursorOwner;
   /** The logs of all epochs. */
   readonly store: Store;
   /** Undefined if the cluster has no total order. */
@@ -48,14 +45,13 @@ export class Readers {
    * carried over.
    */
   constructor(options: ReadersOptions, earlier?: Readers) {
-    const { cluster, member, store, order, isOrdered, backlogMessages, ports, reporter } = options;
+    const { cluster, owner, store, order, isOrdered, backlogMessages, ports, reporter } = options;
     const { clock, platform } = ports;
     const consumersOf = (log: DeliveryLog, backlog?: number): Consumers =>
       new Consumers({
         log,
         cluster,
-        member,
-        groupTag: options.groupTag,
+        owner,
         platform,
         recoveries: options.recoveries,
         // The order goes on across a recovery, so its first index shows what is gone.

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
 import { describe, expect, test, vi } from 'vitest';
 import { serveHttp } from '../../src/server/serve.ts';
+import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from '../kit/node.ts';
 import { ROOT } from '../kit/tree.ts';
 
@@ -221,7 +222,7 @@ test('consumers can be listed and deleted', async () => {
   await node.broadcastMany(['a', 'b', 'c'], { waitFor: 'delivered' });
   const reader = node.deliveries({ consumer: 'ledger' });
   await (await reader.next()).value.ack();
-  expect(node.consumers()).toEqual([{ name: 'ledger', cursor: 'd1', lag: 2, reading: true }]);
+  expect(node.consumers()).toEqual([{ name: 'ledger', cursor: cursorAt('d1'), lag: 2, reading: true }]);
   expect(await errorOf(() => node.deleteConsumer('ledger'))).toMatchObject({ code: 'ERR_CONSUMER_BUSY' });
   await reader.return?.();
   expect(await node.deleteConsumer('ledger')).toBe(true);

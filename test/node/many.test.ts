@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import type { DeliveryBatch } from '../../src/host/options/api.ts';
+import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, take } from '../kit/node.ts';
 
 const numbers = (from: number, to: number): string[] =>
@@ -154,7 +155,7 @@ describe('reading by the batch', () => {
       senderName: node.name,
       firstSeq: 101,
       count: 200,
-      cursor: 'd300',
+      cursor: cursorAt('d300'),
     });
     expect(batch.payloads.length).toBe(200);
     expect(batch.payloads).toBe(batch.payloads);

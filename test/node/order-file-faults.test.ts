@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { QuorumcastNode } from '../../src/host/options/api.ts';
 import { DISK } from '../../src/host/storage/disk.ts';
+import { cursorAt } from '../kit/cursors.ts';
 import { TestCluster } from '../kit/node.ts';
 
 /** A single member with one ordered message. */
@@ -89,11 +90,11 @@ async function withoutFile() {
 test('a consumer whose position was lost still holds back the log, and reads from the oldest message', async () => {
   const node = await withoutFile();
   expect(node.store.consumers().size).toBe(1);
-  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: 'o0' }]);
+  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: cursorAt('o0') }]);
   const { value: first } = await node.ordered({ consumer: 'billing' }).next();
   expect(first.text()).toBe('one');
   await first.ack();
-  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: 'o1' }]);
+  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: cursorAt('o1') }]);
 });
 
 test('a consumer whose position was lost can be deleted', async () => {

@@ -5,6 +5,7 @@ import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
 import type { OrderedDelivery } from '../../src/host/options/api.ts';
+import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, until, withOrderVersion } from '../kit/node.ts';
 
 /** The order as a node has it: "7 p1#3 text". */
@@ -163,8 +164,8 @@ test('an ordered consumer continues where it acknowledged, also after a restart,
     cursor = delivery.cursor;
     break;
   }
-  expect(cursor).toBe('o4');
-  expect(node.consumers()).toEqual([{ name: 'ledger', cursor: 'o4', lag: 6, reading: false }]);
+  expect(cursor).toEqual(cursorAt('o4'));
+  expect(node.consumers()).toEqual([{ name: 'ledger', cursor: cursorAt('o4'), lag: 6, reading: false }]);
   await node.close();
   const again = await stage.start(0, { dataDir });
   expect(await orderOf(again, 2, { consumer: 'ledger' })).toEqual(['5 p0#5 p0-4', '6 p0#6 p0-5']);

@@ -56,9 +56,9 @@ test.each(['deliveries', 'ordered'])(
     expect(code).toBe('ERR_RETENTION');
     expectProblem(await ask(port, `/v1/${read}?consumer=books`), 410, 'ERR_RETENTION');
     const ack = (cursor) => ask(port, `/v1/consumers/books/ack?cursor=${cursor}`, { method: 'POST' });
-    const [, letter, number] = /consumers ack books ([do])(\d+)`/.exec(hint);
+    const [, letter, rest] = /consumers ack books ([do])(\d+g[\w-]+)`/.exec(hint);
     expectProblem(await ack(`${letter}0`), 410, 'ERR_RETENTION');
-    expect((await ack(letter + number)).status).toBe(200);
+    expect((await ack(letter + rest)).status).toBe(200);
     const oldest = (await node[read]({ from: 'start' }).next()).value;
     await deliver(node, 20);
     expect((await node[read]({ consumer: 'books' }).next()).value.seq).toBe(oldest.seq);

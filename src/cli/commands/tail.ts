@@ -2,14 +2,8 @@ import { visible } from '../../base/visible.ts';
 import { pause } from '../../client/requests/pause.ts';
 import type { NodeStatus } from '../../host/options/api.ts';
 import { isHousekeeping } from '../../machine/executor/describe.ts';
-import {
-  BATCH,
-  DeliveryClient,
-  type DeliveryLine,
-  type GapLine,
-  numberOf,
-  preview,
-} from '../http/delivery-log.ts';
+import { numberInOwn } from '../../node/calls/cursors.ts';
+import { BATCH, DeliveryClient, type DeliveryLine, type GapLine, preview } from '../http/delivery-log.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
@@ -196,7 +190,7 @@ class Tail {
           seen = line.cursor;
           if (this.#isWanted(line)) this.#left -= 1;
           else this.#hasSkipped = true;
-          if (numberOf(line.cursor) >= this.#end) this.#left = 0;
+          if (numberInOwn(line.cursor) >= this.#end) this.#left = 0;
         }
         if (this.#left === 0) break;
         if (bytes >= WRITE_BYTES && !(await flush())) return;

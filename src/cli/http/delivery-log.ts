@@ -1,7 +1,7 @@
 import { visible } from '../../base/visible.ts';
 import type { NodeStatus } from '../../host/options/api.ts';
 import { describeMessage } from '../../machine/executor/describe.ts';
-import { cursorOf } from '../../node/calls/cursors.ts';
+import { cursorOf, numberInOwn } from '../../node/calls/cursors.ts';
 import { formatBytes } from '../shell/terminal.ts';
 import type { NodeClient } from './http-client.ts';
 
@@ -108,10 +108,10 @@ export class DeliveryClient {
         const lines = await this.read({ from: this.cursorOf(at), limit: String(Math.min(end - at, BATCH)) });
         const parsed = lines.map((line) => JSON.parse(line) as DeliveryLine | GapLine);
         const deliveries = parsed.filter((line): line is DeliveryLine => 'cursor' in line);
-        for (const line of deliveries) if (wanted(line)) found.push(numberOf(line.cursor));
+        for (const line of deliveries) if (wanted(line)) found.push(numberInOwn(line.cursor));
         const reached = deliveries.at(-1)?.cursor;
         if (reached === undefined) break;
-        at = numberOf(reached);
+        at = numberInOwn(reached);
       }
       const begin = found.at(-left);
       if (begin !== undefined) return begin - 1;
@@ -120,11 +120,6 @@ export class DeliveryClient {
     }
     return first;
   }
-}
-
-/** The number in a cursor: 17 for `d17-acme` and `o17`. */
-export function numberOf(cursor: string): number {
-  return Number.parseInt(cursor.slice(1), 10);
 }
 
 /** A message in one line: complete in a pipe, shortened on a terminal. */

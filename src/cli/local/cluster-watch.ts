@@ -1,7 +1,8 @@
 import { visible } from '../../base/visible.ts';
 import { pause } from '../../client/requests/pause.ts';
+import { numberInOwn } from '../../node/calls/cursors.ts';
 import { RESERVED_PREFIX } from '../../node/calls/reserved.ts';
-import { DeliveryClient, type DeliveryLine, type GapLine, numberOf, preview } from '../http/delivery-log.ts';
+import { DeliveryClient, type DeliveryLine, type GapLine, preview } from '../http/delivery-log.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { aborted } from '../shell/interrupt.ts';
@@ -83,7 +84,7 @@ export class ClusterWatch {
       for (const text of await log.read(query, LONG_POLL_MS)) {
         const line = JSON.parse(text) as DeliveryLine | GapLine;
         if (!('cursor' in line)) continue;
-        place = numberOf(line.cursor);
+        place = numberInOwn(line.cursor);
         await this.#showDelivery(line);
       }
       await pause(SHOWN_EVERY_MS, this.#signal);

@@ -242,6 +242,11 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     return this.#options.recordKeys.keys;
   }
 
+  get first(): ClusterDefinition | undefined {
+    const { directory } = this.#options;
+    return directory?.inEpoch(directory.oldest)[0]?.cluster;
+  }
+
   chain(): readonly EpochLink<ClusterDefinition>[] {
     const { links } = this.#options.recordSync;
     return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];

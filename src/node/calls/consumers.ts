@@ -18,7 +18,7 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
-import { cursorOf, groupCursor, type RecoveryMark } from './cursors.ts';
+import { type CursorOwner, cursorOf, ownCursor, type RecoveryMark, taggedCursor } from './cursors.ts';
 import {
   type AnyReader,
   BatchReader,
@@ -47,10 +47,7 @@ import { Condition } from './wait.ts';
 export interface ConsumersOptions {
   readonly log: DeliveryLog;
   readonly cluster: Members;
-  /** The name of this member. */
-  readonly member: string;
-  /** See `DeliverySource`. */
-  readonly groupTag?: string | undefined;
+  readonly owner: CursorOwner;
   readonly platform: Platform;
   /** The recoveries of the cluster, the oldest first. Default: none. */
   readonly recoveries?: (() => readonly RecoveryMark[]) | undefined;
@@ -95,8 +92,7 @@ export class Consumers {
     this.#source = {
       log,
       platform,
-      member: options.member,
-      groupTag: options.groupTag,
+      owner: options.owner,
       cursorAt: (number) => this.cursorAt(number),
       recoveries: options.recoveries ?? (() => []),
       beganAtRecovery: options.beganAtRecovery ?? (() => false),
@@ -166,9 +162,13 @@ export class Consumers {
    * The cursor that points after the delivery with this number, in the numbering since the latest disaster recovery.
    */
   cursorAt(number: number): string {
-    const { groupTag, member, recoveries } = this.#source;
-    const cursor = cursorOf(number, this.#log.cursorLetter, recoveries());
-    return groupTag === undefined ? cursor : groupCursor(cursor, groupTag, member);
+    const { owner, recoveries } = this.#source;
+    return taggedCursor(cursorOf(number, this.#log.cursorLetter, recoveries()), owner);
+  }
+
+  /** Strips the tag and the member from a cursor. @throws QuorumcastError ERR_CURSOR if they are another's */
+  untagged(cursor: string): string {
+    return ownCursor(cursor, this.#source.owner);
   }
 
   /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_RETENTION, ERR_USAGE */

@@ -1,5 +1,8 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 
+/** A cursor's position, its tag and its member. */
+const TAGGED = /^([do][0-9]+(?:r[0-9a-f]{8})?)(?:g([0-9a-f]{8}))?(?:-(.+))?$/;
+
 /** Identifies one disaster recovery in a cluster's history. */
 export interface RecoveryMark {
   /** The epoch that the recovery started. */
@@ -53,7 +56,12 @@ function numberIn(cursor: string, letter: string): number {
   return digits === undefined || cursor[0] !== letter ? Number.NaN : Number(digits);
 }
 
-/** The number in a cursor. @throws QuorumcastError ERR_CURSOR if this node cannot have issued it. */
+/** The number in a cursor that a node has given out. */
+export function numberInOwn(cursor: string): number {
+  return Number.parseInt(cursor.slice(1), 10);
+}
+
+/** The number in a cursor without a tag. @throws QuorumcastError ERR_CURSOR if this node cannot have issued it. */
 export function numberOf(cursor: string, last: number, letter = 'd'): number {
   const number = numberIn(cursor, letter);
   if (Number.isSafeInteger(number) && number <= last) return number;
@@ -101,46 +109,34 @@ function voidCursor(
   );
 }
 
-/** Adds the tag of a group to a cursor, and to one of deliveries also the member: `o17g9e32dc09`, `d17g9e32dc09-anna`. */
-export function groupCursor(cursor: string, group: string, member: string): string {
-  return namedCursor(`${cursor}g${group}`, member);
+/** Whose cursors a reader gives out and accepts. */
+export interface CursorOwner {
+  readonly kind: 'group' | 'cluster';
+  readonly member: string;
+  /** Eight hexadecimal digits each. New cursors get the first; the others are those of earlier epochs. */
+  readonly tags: (letter: string) => readonly string[];
+}
+
+/** Adds the tag to a cursor, and to one of deliveries also the member: `o17g9e32dc09`, `d17g9e32dc09-anna`. */
+export function taggedCursor(cursor: string, { member, tags }: CursorOwner): string {
+  const letter = cursor.charAt(0);
+  return `${cursor}g${tags(letter)[0]}${letter === 'd' ? `-${member}` : ''}`;
 }
 
 /**
- * Strips what `groupCursor` has added. A cursor without a tag is assumed to be of this group.
- * @throws QuorumcastError ERR_CURSOR for a cursor of another group or member
+ * Strips what `taggedCursor` has added. What a cursor does not name is assumed to be the owner's.
+ * @throws QuorumcastError ERR_CURSOR for a cursor of another group, cluster or member
  */
-export function untaggedCursor(given: string, group: string | undefined, member: string): string {
-  const [, cursor, tag, name = member] = /^([do][0-9]+)g([0-9a-f]{8})(?:-(.+))?$/.exec(given) ?? [];
+export function ownCursor(given: string, { kind, member, tags }: CursorOwner): string {
+  const [, cursor, tag, name = member] = TAGGED.exec(given) ?? [];
   if (cursor === undefined) return given;
-  if (tag !== group)
-    throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of another group`, {
-      hint: "save a cursor for each group, for example under the group's `digest`. In a new group, begin without `from`",
+  // A member without a record has a tag of its own, so the name is the better explanation.
+  if (name !== member)
+    throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of ${name}, and this is ${member}`, {
+      hint: `members deliver in different orders, so each needs its own cursor${kind === 'group' ? '' : `: connect to ${name} directly, not through a load balancer`}. Only cursors of the order are valid at every member`,
     });
-  if (name === member) return cursor;
-  throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of ${name}, and this is ${member}`, {
-    hint: 'members deliver in different orders, so each needs its own cursor. Only cursors of `ordered` are valid at every member',
-  });
-}
-
-// Delivery numbers differ between members, and consecutive HTTP requests may reach different members. Over
-// HTTP a delivery cursor therefore includes its member's name: `d17-acme`. Cursors of the total order are
-// valid at every member, and have no name.
-
-/** Appends the member's name to a delivery cursor, for HTTP clients. */
-export function namedCursor(cursor: string, member: string): string {
-  return cursor.startsWith('d') ? `${cursor}-${member}` : cursor;
-}
-
-/**
- * Strips the member's name from a client's cursor. A cursor without a name is assumed to be this member's.
- * @throws QuorumcastError ERR_CURSOR for a cursor of another member
- */
-export function ownCursor(given: string, member: string): string {
-  const [, cursor, name] = /^(d[0-9]+(?:r[0-9a-f]{8})?)-(.+)$/.exec(given) ?? [];
-  if (cursor === undefined) return given;
-  if (name === member) return cursor;
-  throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of ${name}, and this is ${member}`, {
-    hint: `connect to ${name} directly, not through a load balancer: members deliver in different orders. Only cursors of the order are valid at every member`,
+  if (tag === undefined || tags(cursor.charAt(0)).includes(tag)) return cursor;
+  throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of another ${kind}`, {
+    hint: `save a cursor for each ${kind}${kind === 'group' ? ', for example under its `digest`' : ''}. In a new ${kind}, begin without \`from\``,
   });
 }

@@ -27,8 +27,6 @@ export interface EarlierUse {
 /** What a group adds to the rules of its node. A member of a cluster has no policy. */
 export interface NodePolicy {
   readonly agreements: Pick<AgreementsOptions, 'ownMax' | 'ownValuesMax' | 'wasDecided'>;
-  /** Eight hexadecimal digits, by which a cursor names its group. */
-  readonly cursorTag: string;
   /** Whether requests for payloads leave without waiting for their sender's frames, with which it could delay them. */
   readonly pullsAtOnce: boolean;
   /** The additional rules of the order. Each call gives them a new state. */

@@ -48,7 +48,7 @@ const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/), v.description('SHA-
 const cursor = v.pipe(
   v.string(),
   v.description(
-    'where to continue: d17-NAME at the member of that name, or o17 in the one order at any member; longer after a recovery',
+    'where to continue, as text to be stored unchanged. It names the cluster, and unless it is of the one order also the member',
   ),
 );
 const nodeState = v.picklist(['joining', 'ready', 'degraded', 'draining', 'closed']);

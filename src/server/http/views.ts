@@ -1,17 +1,15 @@
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../host/options/api.ts';
 import { notBegun } from '../../host/platform/errors.ts';
-import { namedCursor } from '../../node/calls/cursors.ts';
 import { sharedPayload } from '../../node/calls/deliveries.ts';
 import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
 
 /** A delivery as JSON: its payload in base64, and as text if it is valid UTF-8. */
-export function deliveryView(delivery: Delivery, member: string): JsonOf<'Delivery'> {
-  const { sender, senderName, seq, digest } = delivery;
+export function deliveryView(delivery: Delivery): JsonOf<'Delivery'> {
+  const { sender, senderName, seq, digest, cursor } = delivery;
   const payload = sharedPayload(delivery);
-  const cursor = namedCursor(delivery.cursor, member);
   const base64 = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).toString('base64');
   const text = requireUtf8(payload);
   const at = delivery.deliveredAt?.toISOString();
@@ -21,8 +19,8 @@ export function deliveryView(delivery: Delivery, member: string): JsonOf<'Delive
 }
 
 /** Like `deliveryView`, with its index in the total order. */
-export function orderedView(delivery: OrderedDelivery, member: string): JsonOf<'OrderedDelivery'> {
-  return { index: delivery.index, ...deliveryView(delivery, member) };
+export function orderedView(delivery: OrderedDelivery): JsonOf<'OrderedDelivery'> {
+  return { index: delivery.index, ...deliveryView(delivery) };
 }
 
 /**

@@ -46,9 +46,7 @@ test('after a recovery all that was kept can be read, and cursors of what was lo
     await first(next, next.node('p0').deliveries()),
   ];
   expect([ordered.text(), delivered.text()]).toEqual(['new', 'new']);
-  expect((await first(next, next.node('p0').deliveries({ from: `${delivered.cursor}-p0` }))).text()).toBe(
-    'newer',
-  );
+  expect((await first(next, next.node('p0').deliveries({ from: delivered.cursor }))).text()).toBe('newer');
 
   // A named consumer has lost its position, and gets a new one only if it says where to begin.
   for (const read of ['ordered', 'deliveries']) {

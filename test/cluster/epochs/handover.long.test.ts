@@ -6,6 +6,7 @@ import type { ClusterDefinition } from '../../../src/host/membership/definition/
 import type { Delivery } from '../../../src/host/options/api.ts';
 import { DISK, type Disk } from '../../../src/host/storage/disk.ts';
 import { Condition } from '../../../src/node/calls/wait.ts';
+import { cursorAt } from '../../kit/cursors.ts';
 import { EpochCluster, freePorts, moved, NAMES } from '../../kit/epochs.ts';
 import { until } from '../../kit/node.ts';
 import { serveOpen } from '../../kit/open-http.ts';
@@ -101,7 +102,7 @@ test('a consumer that is deleted between epochs or later stays deleted after a r
   for (const consumer of ['later', 'anew']) await node.deleteConsumer(consumer);
   await acknowledge(node, 'anew');
   await node.close();
-  expect(cursorsOf(await stage.start('p4'))).toEqual({ anew: 'd1', kept: 'd2' });
+  expect(cursorsOf(await stage.start('p4'))).toEqual({ anew: cursorAt('d1'), kept: cursorAt('d2') });
 });
 
 test.each(['by itself', 'at a restart'])('consumers work on until a blocked epoch begins %s', async (how) => {
@@ -121,7 +122,7 @@ test.each(['by itself', 'at a restart'])('consumers work on until a blocked epoc
   const running = how === 'at a restart' ? await stage.start('p4') : node;
   await running.whenReady();
   expect(running.cluster.epoch).toBe(2);
-  expect(cursorsOf(running)).toEqual({ new: 'd1' });
+  expect(cursorsOf(running)).toEqual({ new: cursorAt('d1') });
 });
 
 test('an open agreement ends with its epoch, and one that is asked between epochs runs in the next', async () => {

@@ -5,6 +5,7 @@ import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts'
 import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
 import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
 import type { NodeOptions } from '../../../src/host/options/api.ts';
+import { cursorAt, positionIn } from '../../kit/cursors.ts';
 import { addressesOf, EpochCluster, freePorts } from '../../kit/epochs.ts';
 import { until } from '../../kit/node.ts';
 
@@ -41,7 +42,7 @@ async function scene(
 async function read(node: ClusterNode, how: 'deliveries' | 'ordered'): Promise<readonly string[]> {
   const lines: string[] = [];
   for await (const delivery of node[how]()) {
-    lines.push(`${delivery.cursor} ${delivery.senderName}#${delivery.seq} ${delivery.text()}`);
+    lines.push(`${positionIn(delivery.cursor)} ${delivery.senderName}#${delivery.seq} ${delivery.text()}`);
     if (lines.length === 13) break;
   }
   return lines;
@@ -126,14 +127,14 @@ test('an epoch that no member has any more is reported, and the others are read'
   for await (const { senderName, seq, cursor } of joiner.deliveries({
     onGap: (gap) => gaps.push(`${gap.senderName}#${gap.from} to #${gap.to}`),
   })) {
-    lines.push(`${cursor} ${senderName}#${seq}`);
+    lines.push(`${positionIn(cursor)} ${senderName}#${seq}`);
     if (lines.length === 9) break;
   }
   expect(gaps.toSorted()).toEqual(['p0#2 to #2', 'p1#2 to #2', 'p2#2 to #2', 'p3#2 to #2']);
   expect(lines.at(-1)).toBe('d9 p0#4');
   // Places in the one order are those of the others.
   for await (const { cursor, text } of joiner.ordered()) {
-    expect(cursor).toBe('o9');
+    expect(cursor).toEqual(cursorAt('o9'));
     expect(text()).toMatch(/in 3$/);
     break;
   }

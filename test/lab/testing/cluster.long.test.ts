@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { QuorumcastNode } from '../../../src/host/options/api.ts';
 import { createTestCluster, QuorumcastError, type TestNode } from '../../../src/testing.ts';
+import { cursorAt } from '../../kit/cursors.ts';
 
 /** Compiles as long as a test node can stand wherever a node is expected. */
 const asNode = (node: TestNode): QuorumcastNode => node;
@@ -102,7 +103,7 @@ describe('a cluster in virtual time', () => {
     const cluster = await createTestCluster();
     const broadcast = await cluster.nodes[0].broadcast('{"amount": "12 €"}');
     const delivery = await broadcast.delivered();
-    expect(delivery).toMatchObject({ sender: 0, seq: 1, senderName: 'p0', cursor: 'd1' });
+    expect(delivery).toMatchObject({ sender: 0, seq: 1, senderName: 'p0', cursor: cursorAt('d1') });
     expect(delivery.text()).toBe('{"amount": "12 €"}');
     expect(delivery.json()).toEqual({ amount: '12 €' });
     expect(delivery.digest).toBe(broadcast.digest);

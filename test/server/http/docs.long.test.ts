@@ -17,20 +17,22 @@ interface Example {
   readonly stop: readonly string[];
 }
 
-function examples(): Example[] {
-  return [...document.matchAll(/^```console(?: stop=(\S+))?\n([\s\S]*?)^```$/gm)].flatMap(
-    ([, stop, block = '']) =>
-      block
-        .split(/^\$ /m)
-        .slice(1)
-        .map((text, index) => {
-          const [command = '', ...output] = text.trimEnd().split('\n');
-          return {
-            command,
-            output: output.join('\n'),
-            stop: index === 0 && stop !== undefined ? stop.split(',') : [],
-          };
-        }),
+/** `tag` replaces the one in the document's cursors. */
+function examples(tag = ''): Example[] {
+  return [
+    ...document.replaceAll('g9e32dc09', `g${tag}`).matchAll(/^```console(?: stop=(\S+))?\n([\s\S]*?)^```$/gm),
+  ].flatMap(([, stop, block = '']) =>
+    block
+      .split(/^\$ /m)
+      .slice(1)
+      .map((text, index) => {
+        const [command = '', ...output] = text.trimEnd().split('\n');
+        return {
+          command,
+          output: output.join('\n'),
+          stop: index === 0 && stop !== undefined ? stop.split(',') : [],
+        };
+      }),
   );
 }
 
@@ -186,7 +188,7 @@ describe('docs/reference/http.md', () => {
       await Promise.all(found.map((node: QuorumcastNode | undefined) => node?.close()));
       await until(() => names.every((name) => p0.status().peers.missing.includes(name)));
     };
-    const all = examples();
+    const all = examples(p0.cluster.digest.slice(0, 8));
     expect(all.length).toBeGreaterThan(25);
     for (const example of all) {
       const curl = parseCurl(example.command);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { cursorAt } from '../../kit/cursors.ts';
 import { ask, expectProblem, openEvents, serve, stand } from '../../kit/http.ts';
 import { TestCluster } from '../../kit/node.ts';
 
@@ -18,9 +19,9 @@ test('the total order can be read like deliveries: from a place, by a consumer, 
 
   const all = await ask(port, '/v1/ordered');
   expect(linesOf(all.text)).toMatchObject([
-    { index: 1, cursor: 'o1', text: 'one' },
-    { index: 2, cursor: 'o2', text: 'two' },
-    { index: 3, cursor: 'o3', text: 'three' },
+    { index: 1, cursor: cursorAt('o1'), text: 'one' },
+    { index: 2, cursor: cursorAt('o2'), text: 'two' },
+    { index: 3, cursor: cursorAt('o3'), text: 'three' },
   ]);
   expect(linesOf((await ask(port, '/v1/ordered?from=o1&limit=1')).text)).toMatchObject([{ index: 2 }]);
 
@@ -31,10 +32,12 @@ test('the total order can be read like deliveries: from a place, by a consumer, 
   expect((await ack('cursor=o2')).status).toBe(200);
   expect(linesOf((await ask(port, '/v1/ordered?consumer=ledger')).text)).toMatchObject([{ index: 3 }]);
   const consumers = JSON.parse((await ask(port, '/v1/consumers')).text);
-  expect(consumers).toEqual({ consumers: [{ name: 'ledger', cursor: 'o2', lag: 1, reading: false }] });
+  expect(consumers).toEqual({
+    consumers: [{ name: 'ledger', cursor: cursorAt('o2'), lag: 1, reading: false }],
+  });
 
   const events = await openEvents(port, '/v1/ordered/stream?from=o2');
-  expect(await events.next()).toMatchObject({ event: 'delivery', id: 'o3' });
+  expect(await events.next()).toMatchObject({ event: 'delivery', id: cursorAt('o3') });
   events.close();
   expectProblem(await ask(port, '/v1/ordered?from=d1'), 400, 'ERR_CURSOR');
 
@@ -42,7 +45,7 @@ test('the total order can be read like deliveries: from a place, by a consumer, 
   expect((await ask(port, '/v1/ordered?from=o4')).text).toBe('');
   const ahead = await openEvents(port, '/v1/ordered/stream?from=o4');
   await node.broadcastMany(['four', 'five'], { waitFor: 'ordered' });
-  expect(await ahead.next()).toMatchObject({ event: 'delivery', id: 'o5' });
+  expect(await ahead.next()).toMatchObject({ event: 'delivery', id: cursorAt('o5') });
   ahead.close();
   const beyond = await ask(port, '/v1/consumers/ledger/ack?cursor=o9', { method: 'POST' });
   expectProblem(beyond, 400, 'ERR_CURSOR');

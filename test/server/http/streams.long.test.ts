@@ -3,6 +3,7 @@ import { type IncomingMessage, request } from 'node:http';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import { SCHEMAS } from '../../../src/server/http/schemas.ts';
+import { cursorAt } from '../../kit/cursors.ts';
 import {
   afterwards,
   ask,
@@ -72,7 +73,9 @@ describe('deliveries as lines', () => {
     // Its key is known all the same.
     const again = await ask(port, '/v1/broadcasts', order);
     expect(again.json()).toMatchObject({ seq: 1, duplicate: true, delivered: true });
-    expect(lines((await ask(port, '/v1/deliveries')).text)[0]).toMatchObject({ cursor: `d${first}-p0` });
+    expect(lines((await ask(port, '/v1/deliveries')).text)[0]).toMatchObject({
+      cursor: cursorAt(`d${first}`),
+    });
   });
 
   test('are returned in base64 only if they are not text', async () => {
@@ -171,7 +174,7 @@ describe('deliveries as events', () => {
         const event = await events.next();
         expect(event?.event).toBe('delivery');
         const delivery = v.parse(SCHEMAS.Delivery, event?.data);
-        expect(`${event?.id}-p0`).toBe(delivery.cursor);
+        expect(event?.id).toBe(delivery.cursor);
         last = delivery.cursor;
         seen.push(delivery.text);
       }
@@ -186,11 +189,11 @@ describe('deliveries as events', () => {
     await broadcastAll(node, numbers(3));
     const before = await openEvents(port, '/v1/deliveries/stream?from=now');
     await broadcastAll(node, ['m4']);
-    expect(await before.next()).toMatchObject({ id: 'd4' });
-    expect(before.raw()).toMatch(/^retry: 1000\nid: d3-p0\n\n/);
+    expect(await before.next()).toMatchObject({ id: cursorAt('d4') });
+    expect(before.raw()).toMatch(/^retry: 1000\nid: d3g\w{8}-p0\n\n/);
     before.close();
     const after = await openEvents(port, '/v1/deliveries/stream?from=now', { 'Last-Event-ID': 'd3' });
-    expect(await after.next()).toMatchObject({ id: 'd4', data: { text: 'm4' } });
+    expect(await after.next()).toMatchObject({ id: cursorAt('d4'), data: { text: 'm4' } });
   });
 
   test('carry a heartbeat while nothing happens', async () => {
@@ -262,7 +265,7 @@ describe('a slow reader', () => {
       const blocks = (rest + String(chunk)).split('\n\n');
       rest = blocks.pop() ?? '';
       for (const block of blocks) {
-        const id = /^id: (d\d+)\ndata: /m.exec(block)?.[1];
+        const id = /^id: (d\d+)g.+\ndata: /m.exec(block)?.[1];
         if (id !== undefined) seen.push(id);
       }
       if (seen.length === count) break;

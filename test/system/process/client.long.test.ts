@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ClusterFolder, makeClusterFolder } from '../../../src/cli/local/cluster-folder.ts';
 import { ClusterProcesses } from '../../../src/cli/local/cluster-processes.ts';
 import { begin, jsonLines, spawned, temporaryFolder, until } from '../../kit/cli.ts';
+import { cursorAt } from '../../kit/cursors.ts';
 
 const dir = temporaryFolder();
 let folder: ClusterFolder;
@@ -218,10 +219,13 @@ describe('tail', () => {
     const first = jsonLines((await read()).stdout);
     expect(jsonLines((await read()).stdout)).toEqual(first);
     const acked = await to('p0', 'consumers', 'ack', 'careful', String(first[0]?.['cursor']));
-    expect(acked).toMatchObject({ code: 0, stdout: 'careful is past d1-p0\n' });
+    expect(acked).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^careful is past d1g\w{8}-p0\n$/),
+    });
     expect(jsonLines((await read()).stdout)[0]).toEqual(first[1]);
     const listed = jsonLines((await to('p0', 'consumers', '--json')).stdout);
-    expect(listed).toContainEqual(expect.objectContaining({ name: 'careful', cursor: 'd1-p0' }));
+    expect(listed).toContainEqual(expect.objectContaining({ name: 'careful', cursor: cursorAt('d1') }));
     expect((await to('p0', 'consumers', 'delete', 'careful')).code).toBe(0);
     expect((await to('p0', 'consumers')).stdout).not.toContain('careful');
   });

@@ -130,7 +130,7 @@ test('web-service: a message posted to one member can be read at another', async
   });
   const events = await fetch(`http://127.0.0.1:${port + 6}/order`);
   const { value } = (await events.body?.getReader().read()) ?? {};
-  expect(Buffer.from(value ?? []).toString()).toBe('id: o1\ndata: 1 acme: hello <b>you</b>\n\n');
+  expect(Buffer.from(value ?? []).toString()).toMatch(/^id: o1g\w{8}\ndata: 1 acme: hello <b>you<\/b>\n\n$/);
   // What a stranger sends is refused, and costs nobody else anything.
   const order = `http://127.0.0.1:${port + 5}/order`;
   expect((await fetch(order, { headers: { 'last-event-id': 'x' } })).status).toBe(400);

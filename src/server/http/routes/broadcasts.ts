@@ -3,7 +3,6 @@ import type { Broadcast, BroadcastRange, Delivery } from '../../../host/options/
 import { monotonicMs } from '../../../host/platform/clock.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { messageDigest } from '../../../host/platform/sha256.ts';
-import { namedCursor } from '../../../node/calls/cursors.ts';
 import { noOrder } from '../../../node/calls/publisher.ts';
 import { INVALID_BODY, parseJson, readBody, readJson } from '../body.ts';
 import { Deadline } from '../deadline.ts';
@@ -278,9 +277,7 @@ function answerTo(
   const base = { sender, senderName, seq, digest, duplicate, delivered: delivery !== undefined, certified };
   const place = index === undefined ? {} : { index };
   const view: JsonOf<'Broadcast'> =
-    delivery?.cursor === undefined
-      ? base
-      : { ...base, cursor: namedCursor(delivery.cursor, senderName), ...place };
+    delivery?.cursor === undefined ? base : { ...base, cursor: delivery.cursor, ...place };
   return respond('Broadcast', view, duplicate || view.delivered ? 200 : 202, {
     Location: `/v1/broadcasts/${senderName}/${seq}`,
   });
@@ -383,13 +380,7 @@ export const message = route({
       });
     }
     if (delivery !== undefined)
-      return respond(
-        'Message',
-        { delivered: true, message: deliveryView(delivery, node.name) },
-        200,
-        {},
-        share,
-      );
+      return respond('Message', { delivered: true, message: deliveryView(delivery) }, 200, {}, share);
     const ref = refNow();
     const trace = node.inspect(ref);
     if (trace === undefined) throw unknownMessage(node.status(), ref.sender, path.seq);

@@ -1,4 +1,3 @@
-import { namedCursor } from '../../../node/calls/cursors.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, respond, route } from '../route.ts';
 import { CONSUMER } from './deliveries.ts';
@@ -9,10 +8,7 @@ export const consumers = route({
   operationId: 'getConsumers',
   summary: 'Named consumers and their positions',
   answers: { 200: jsonResponse('Consumers', 'All consumers that have acknowledged a message') },
-  handle: ({ api: { node } }) =>
-    respond('Consumers', {
-      consumers: node.consumers().map((each) => ({ ...each, cursor: namedCursor(each.cursor, node.name) })),
-    }),
+  handle: ({ api: { node } }) => respond('Consumers', { consumers: [...node.consumers()] }),
 });
 
 export const deleteConsumer = route({

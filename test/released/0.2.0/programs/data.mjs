@@ -24,20 +24,21 @@ async function alone(folder, name, file, look) {
   await look(node);
   await node.close({ timeoutMs: 100 });
 }
+const untagged = (cursor) => cursor.replace(/g.*/, '');
 const line = ({ senderName, seq, digest, payload: bytes }) => `${senderName}#${seq} ${digest} ${sha256(bytes)}`;
 /** The order up to the place `last`. */
 async function orderOf(node, last, from = 'start') {
   const found = [];
   for await (const message of node.ordered({ from })) {
-    found.push(`${message.index} ${message.cursor} ${line(message)}`);
+    found.push(`${message.index} ${untagged(message.cursor)} ${line(message)}`);
     if (message.index >= last) break;
   }
   return `${found[0].split(' ')[0]} to ${last}, ${found.length} messages, ${hashOf(found)}`;
 }
-const placeOf = ({ cursor, senderName, seq }) => `${cursor} ${senderName}#${seq}`;
+const placeOf = ({ cursor, senderName, seq }) => `${untagged(cursor)} ${senderName}#${seq}`;
 const next = async (reader) => placeOf((await take(reader, 1))[0]);
 /** The consumers of the program; `replicate` may have its own. */
-const consumers = (node) => node.consumers().filter(({ name }) => !name.startsWith('state')).map(({ name, cursor }) => `${name} ${cursor}`).sort();
+const consumers = (node) => node.consumers().filter(({ name }) => !name.startsWith('state')).map(({ name, cursor }) => `${name} ${untagged(cursor)}`).sort();
 /** The definition that follows, with new members, signed and approved. */
 async function joinedBy(folder, file, addresses) {
   const before = await loadClusterDefinition(at(`${folder}/${file}`));
@@ -184,7 +185,7 @@ await alone('shared', 'dan', 'cluster.json', async (node) => {
     const [found, gaps, times] = [[], [], []];
     const missing = new Set(NAMES);
     for await (const message of node.deliveries({ from: node.name === 'dan' ? 'start' : 'd34', onGap: ({ senderName, from, to }) => gaps.push(`${senderName}#${from}-${to}`) })) {
-      found.push(`${message.cursor} ${line(message)}`);
+      found.push(`${untagged(message.cursor)} ${line(message)}`);
       times.push(message.deliveredAt?.toISOString().slice(0, 19));
       if (message.seq === SENT[message.senderName]) missing.delete(message.senderName);
       if (missing.size === 0) break;
