@@ -13,12 +13,18 @@ const LENGTH_BYTES = 4;
 /** Bytes of a batch in addition to its messages and their lengths. */
 export const BATCH_OVERHEAD_BYTES = COUNT_BYTES + SIGNATURE_BYTES;
 
+/** The limits of a group. */
+export interface BatchLimits extends Limits {
+  /** A batch may have this length even if `payloadBytes` is lower, so that more short messages share their votes. */
+  readonly batchBytes?: number;
+}
+
 /**
- * The longest encoded batch that `limits` allow: one message of full length, or, if that is longer, an END (a
+ * The longest encoded batch that `limits` allow: one message of full length, or, if that is longer, `batchBytes` or an END (a
  * stream's last instance) that evicts no members.
  */
-export function batchBytesMax(limits: Limits): number {
-  return Math.max(BATCH_OVERHEAD_BYTES + LENGTH_BYTES + limits.payloadBytes, END_BYTES);
+export function batchBytesMax({ payloadBytes, batchBytes = 0 }: BatchLimits): number {
+  return Math.max(BATCH_OVERHEAD_BYTES + LENGTH_BYTES + payloadBytes, batchBytes, END_BYTES);
 }
 
 /** Bytes that `message` adds to a batch. */

@@ -29,6 +29,9 @@ import type { OrderLog } from './ordering/order-log.ts';
 import { Orderer, type OrdererOptions } from './ordering/orderer.ts';
 import { OwnStream } from './own-stream.ts';
 import { PeerLogs } from './peer-logs.ts';
+import { SpareReadies } from './spare-readies.ts';
+
+const THRIFTY_REPORT_TICKS = 5;
 
 /** The part of a cluster definition that an engine needs. */
 export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVersion' | 'changes'> {
@@ -99,7 +102,7 @@ export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOpti
 export interface EngineOptions
   extends Pick<
     DriverOptions,
-    'keyRecords' | 'isBraking' | 'onDurable' | 'onFile' | 'onHistory' | 'onChannel'
+    'keyRecords' | 'isBraking' | 'onDurable' | 'onDeferred' | 'onFile' | 'onHistory' | 'onChannel'
   > {
   readonly cluster: EpochDefinition;
   readonly self: NodeId;
@@ -151,7 +154,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   const { cluster, self, sha256, checks, clock, links, store, memory, order, observer, hooks } = options;
   const { committee, form, limits, epoch } = cluster;
   const { policy } = options;
-  const { hasAgreements, mayMissRounds } = thresholdsOf(committee);
+  const { hasAgreements, mayMissRounds, echoesToDeliver } = thresholdsOf(committee);
   const send = (peer: NodeId, frames: Uint8Array): void => void links.send(peer, frames);
   const validator = new Validator(checks.validate, observer.misused);
   const values = new ValueCheck(checks.validateValue, observer.misused);
@@ -159,7 +162,10 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   const about: MemberOptions = { ...options.member, committee, self, form, limits, ...check };
   const lacksHash = (sender: NodeId): boolean => store.runningHash?.(sender) === undefined;
   const sinceEnd: MemberOptions['sinceEnd'] = (sender) => loggedSinceEnd(store, memory, sender);
-  const member = new Member({ ...about, lacksHash, sinceEnd }, memory);
+  // No round of an order waits for its READYs and reports, so such a group can save packets at the cost of their speed.
+  const isThrifty = policy !== undefined && !cluster.ordered;
+  const reporting = isThrifty && { reportTicks: THRIFTY_REPORT_TICKS };
+  const member = new Member({ ...about, ...reporting, lacksHash, sinceEnd }, memory);
   const participant = hooks.participant?.(member) ?? hooks.recorder?.(member) ?? member;
 
   // The orderer replays the log before the driver exists. A wake-up missed now is harmless, because the
@@ -249,6 +255,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   driver = new Driver(
     {
       readiesCanWait: deliversWithoutReady(committee, form),
+      ...(isThrifty && echoesToDeliver !== undefined && { spare: new SpareReadies(echoesToDeliver, member) }),
       clock,
       self,
       own: hooks.participant === undefined ? new OwnStream(self, memory) : undefined,
@@ -268,6 +275,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       observer,
       keyRecords,
       isBraking: options.isBraking,
+      onDeferred: options.onDeferred,
       ...(onDurable && { onDurable }),
       ...(onFile && { onFile }),
       ...(onHistory && { onHistory }),
