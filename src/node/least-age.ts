@@ -6,7 +6,8 @@
  *
  * Invariant: age is never counted too high. A crash loses what was not saved, and a missing or damaged file makes everything young.
  *
- * Limits: a run loses at most a tenth of its time, or a few ticks; one that rests, a second. There are at most `STAMPS` + 2 stamps.
+ * Limits: a run loses at most a tenth of its time, or a few ticks; one that rests, a second. The time of a start is saved before
+ * the log can grow, and grows with the log. So even the shortest runs make messages old. There are at most `STAMPS` + 2 stamps.
  */
 
 import { toHex } from '../base/bytes.ts';
@@ -22,6 +23,8 @@ const SAVE_MS_MIN = 100;
 
 /** `position` is the log's last record, or 0 if the stamp is from the log of an earlier epoch. */
 type Stamp = readonly [ageMs: number, deliveredCount: number, position: number];
+
+type LogPosition = Pick<Store, 'deliveredCount' | 'position'>;
 
 interface Saved {
   /** The digest of the epoch to which the positions and the accounts belong. */
@@ -47,7 +50,8 @@ export class LeastAge {
   /** The age at this start, and now. */
   readonly #startedAtMs: number;
   #ageMs: number;
-  #tickedMs: number | undefined;
+  #tickedMs: number;
+  #hasTicked = false;
   #writing: Promise<void> | undefined;
 
   private constructor(options: LeastAgeOptions, saved: Saved) {
@@ -55,6 +59,7 @@ export class LeastAge {
     this.#saved = saved;
     this.#startedAtMs = saved.ageMs;
     this.#ageMs = saved.ageMs;
+    this.#tickedMs = options.nowMs();
   }
 
   static async open(options: LeastAgeOptions): Promise<LeastAge> {
@@ -81,22 +86,35 @@ export class LeastAge {
     return this.#saved.stamps.findLast(([ageMs]) => this.#ageMs - ageMs >= this.#options.keepMs);
   }
 
-  /** Counts the time since the last call, and saves if that is due. */
-  tick(
-    digest: Uint8Array,
-    store: Pick<Store, 'deliveredCount' | 'position'>,
-    quota: { readonly saved: SavedAccount[] },
-  ): void {
-    const { keepMs, files, nowMs, onError } = this.#options;
-    const stampMs = keepMs / STAMPS;
-    const [beforeMs, atMs] = [this.#tickedMs, nowMs()];
-    this.#tickedMs = atMs;
-    // On some systems the monotonic clock goes on while the machine sleeps.
-    this.#ageMs += Math.min(stampMs, atMs - (beforeMs ?? atMs));
-    const pauseMs = Math.min(stampMs, Math.max(SAVE_MS_MIN, (this.#ageMs - this.#startedAtMs) / 10));
-    if (this.#writing !== undefined || (beforeMs !== undefined && this.#ageMs - this.#saved.ageMs < pauseMs))
-      return;
+  /** Counts and saves the time so far. Call it once, when the first log is open. */
+  async begin(digest: Uint8Array, store: LogPosition): Promise<void> {
+    this.#count();
+    this.#save(digest, store, this.accountsIn(digest) ?? []);
+    await this.idle();
+  }
 
+  /** Counts the time since the last call, and saves if that is due. */
+  tick(digest: Uint8Array, store: LogPosition, quota: { readonly saved: SavedAccount[] }): void {
+    this.#count();
+    const pauseMs = Math.min(this.#stampMs, Math.max(SAVE_MS_MIN, (this.#ageMs - this.#startedAtMs) / 10));
+    if (this.#writing !== undefined || (this.#hasTicked && this.#ageMs - this.#saved.ageMs < pauseMs)) return;
+    this.#hasTicked = true;
+    this.#save(digest, store, quota.saved);
+  }
+
+  get #stampMs(): number {
+    return this.#options.keepMs / STAMPS;
+  }
+
+  #count(): void {
+    const atMs = this.#options.nowMs();
+    // On some systems the monotonic clock goes on while the machine sleeps.
+    this.#ageMs += Math.min(this.#stampMs, atMs - this.#tickedMs);
+    this.#tickedMs = atMs;
+  }
+
+  #save(digest: Uint8Array, store: LogPosition, accounts: readonly SavedAccount[]): void {
+    const { files, onError } = this.#options;
     const [epoch, ageMs] = [toHex(digest), Math.floor(this.#ageMs)];
     const fromMs = this.#lastOld?.[0] ?? 0;
     const stamps = this.#saved.stamps
@@ -104,9 +122,9 @@ export class LeastAge {
       // A recovery begins the delivery numbers anew.
       .filter(([at, count]) => at >= fromMs && count <= store.deliveredCount);
     const last = stamps.at(-1);
-    if (last === undefined || ageMs - last[0] >= stampMs)
+    if (last === undefined || ageMs - last[0] >= this.#stampMs)
       stamps.push([ageMs, store.deliveredCount, store.position]);
-    this.#saved = { epoch, ageMs, stamps, accounts: quota.saved };
+    this.#saved = { epoch, ageMs, stamps, accounts };
     this.#writing = files
       .write(FILE, checkedText(FILE, JSON.stringify(this.#saved)))
       .catch(onError)

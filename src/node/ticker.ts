@@ -5,8 +5,8 @@ import type { Cancel, NodeClock } from './clock.ts';
 
 /** How many ticks one stands for during a rest. Rests begin at multiples of this, so chores at such multiples are never skipped. */
 const REST_TICKS = 20;
-/** A rest begins after this many ticks without activity. */
-const QUIET_TICKS = 2 * REST_TICKS;
+/** A rest begins after this many ticks without activity. A stalled stream has asked its peers by then. */
+const QUIET_TICKS = 24;
 
 /** Tells whether a member has anything to do. */
 export interface Activity {

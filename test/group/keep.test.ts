@@ -78,7 +78,7 @@ test('messages age in a crash loop, and are young again if the file of ages is d
     expect(member.hasDropped()).toBe(false);
     if (isLost) await member.world.wait(member.parts.node.ports.storage.files.write('ages', 'damaged'));
     await member.crash();
-    await member.world.pass(11_000);
+    await member.world.pass(21_000);
     expect(member.hasDropped()).toBe(!isLost);
   }
 });

@@ -26,12 +26,12 @@ import {
   encodeAsk,
 } from '../../protocol/ask/codec.ts';
 import { FIELD_BYTES } from '../../protocol/rounds/codec.ts';
+import type { BookFile } from '../books/book-file.ts';
 import { CatchUp } from '../books/catch-up.ts';
 import { compute } from '../books/key-exchange.ts';
 import { type FollowerOptions, OrderFollower } from '../books/order-follower.ts';
 import { broadcastOfRound, isTemporary, RETRY_MS, unorderedMessages } from '../books/own-messages.ts';
 import type { QuotaReserve } from '../books/quota-reserve.ts';
-import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { GroupPlatform } from '../platforms/platform.ts';
 import type { AskNotes } from './ask-notes.ts';
 import { decodePromise, encodePromise } from './promise-message.ts';
@@ -47,8 +47,7 @@ export interface AskRunnerOptions extends FollowerOptions {
   /** This member's secret key for private messages. */
   readonly secret: Uint8Array;
   readonly platform: Pick<GroupPlatform, 'exchange' | 'clock'>;
-  /** The content of the file `asks`, if there is one. */
-  readonly saved: string | undefined;
+  readonly file: BookFile<AsksSnapshot>;
   readonly notes: AskNotes;
   readonly reserve: QuotaReserve;
 }
@@ -102,12 +101,11 @@ export class AskRunner {
   #noting = 0;
 
   constructor(options: AskRunnerOptions, listener: AskListener) {
-    const { plan, node, secret, notes } = options;
+    const { plan, node, file, secret, notes } = options;
     const { committee, digest } = plan.cluster;
     this.#options = options;
     this.#listener = listener;
-    const saved =
-      options.saved === undefined ? undefined : parseRounds<AsksSnapshot & { index: number }>(options.saved);
+    const saved = file.takeSaved();
     this.book = new AskBook(
       {
         committee,
@@ -116,6 +114,7 @@ export class AskRunner {
         sha256: node.ports.platform.sha256,
         secret,
         hasQuota: plan.quotaBytes !== undefined,
+        isFiled: file.isFiled,
         savedTexts: (id) => notes.textsOf(id),
         onFinished: (id, outcome) => this.#onFinished(id, outcome),
       },
@@ -123,17 +122,18 @@ export class AskRunner {
     );
     this.follower = new OrderFollower(options, {
       marker: ASK_MARKER,
-      file: ASKS_FILE,
+      file,
       results: 'answered in calls of ask',
       savedIndex: saved?.index,
       take: (index, sender, seq, body) => {
         this.#unordered.ordered(sender, seq);
         if (this.book.ordered(index, sender, body)) this.step();
       },
-      text: (index) => {
+      snapshot: () => {
         notes.dropTexts((id) => this.book.isFinished(id));
-        return roundsText({ index, ...this.book.snapshot() });
+        return this.book.snapshot();
       },
+      release: (ids) => this.book.release(ids),
       onRestored: () => this.step(),
       onStopped: () => this.#step(),
     });

@@ -7,22 +7,30 @@
 
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { visible } from '../../base/visible.ts';
+import { RESULTS_MAX } from '../../protocol/rounds/kept-results.ts';
 import type { GroupReporter } from '../member/warnings.ts';
 
 const REPEATS_TO_WARN = 100;
 /** The counts begin anew after this many different topics. */
 const TOPICS_MAX = 4_096;
+/**
+ * After so many later results, a book without a quota has forgotten one, and refuses its topic itself. As many kept results can be
+ * older as newer, and the rest is for those of open rounds.
+ */
+const RETURNED_MAX = 3 * RESULTS_MAX;
 
 export class RepeatedTopics {
   readonly #reporter: GroupReporter;
   readonly #nextTask: () => Promise<void>;
+  readonly #returnedMax: number;
   /** The topics whose result a call has returned since this start. */
   readonly #returned = { ask: new Set<string>(), random: new Set<string>() };
   /** How many results each pair of a function and a topic has had. */
   readonly #counts = new Map<string, number>();
 
   /** A repeated call settles after `nextTask`, since a loop of promises alone would freeze the page. */
-  constructor(reporter: GroupReporter, nextTask: () => Promise<void>) {
+  constructor(reporter: GroupReporter, nextTask: () => Promise<void>, hasQuota: boolean) {
+    this.#returnedMax = hasQuota ? Number.POSITIVE_INFINITY : RETURNED_MAX;
     this.#reporter = reporter;
     this.#nextTask = nextTask;
   }
@@ -36,7 +44,11 @@ export class RepeatedTopics {
       });
     }
     const result = await call();
-    this.#returned[kind].add(topic);
+    const returned = this.#returned[kind].add(topic);
+    for (const oldest of returned) {
+      if (returned.size <= this.#returnedMax) break;
+      returned.delete(oldest);
+    }
     return result;
   }
 

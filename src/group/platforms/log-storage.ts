@@ -2,6 +2,7 @@
 
 import { storeRetention } from '../../host/options/store-notices.ts';
 import type { Disk, HeldDirectory } from '../../host/storage/disk.ts';
+import { DroppedKeys } from '../../host/storage/dropped-keys.ts';
 import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../host/storage/file-store.ts';
 import { filesIn } from '../../host/storage/files.ts';
 import { newLogIdentity, type StoreNotice } from '../../host/storage/open-log.ts';
@@ -68,6 +69,7 @@ export function logStorage(options: LogStorageOptions): GroupStorage {
         onNotice: (notice) => passNotice(notice, notices),
       });
     },
+    openRuns: (runs) => DroppedKeys.open({ ...runs, dir, disk }),
     openOrder: (cluster, _, { self, log }) =>
       openOrderLog(dir, { cluster, member: cluster.member(self).name, logId: log.logId }, { disk }),
     disown: (_, error) => markStaleLog(dir, error, disk, clock.wallMs()),

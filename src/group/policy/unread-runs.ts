@@ -41,7 +41,7 @@ export class UnreadRuns {
   readonly #kinds: Record<ReaderKind, Examined>;
   /** The last delivery number and the last index that the file covers. */
   #saved: readonly [number, number];
-  #isExamining = false;
+  #examining: Promise<void> | undefined;
 
   private constructor(
     node: Node,
@@ -73,28 +73,25 @@ export class UnreadRuns {
     );
   }
 
-  /** Examines the new messages, unless that is under way. */
-  examine(): void {
-    if (this.#isExamining) return;
-    this.#isExamining = true;
+  /** Examines the new messages, unless that is under way. Never rejects. */
+  examine(): Promise<void> {
     const { store, order } = this.#node.readers;
-    void this.#examine(store, ['deliveries', 'privateMessages'])
+    this.#examining ??= this.#examine(store, ['deliveries', 'privateMessages'])
       .then(() => order && this.#examine(order.store, ['ordered']))
       .catch((error: unknown) => {
         if (this.#node.state !== 'closed' && !isDropped(error)) this.#node.fail(error);
       })
       .finally(() => {
-        this.#isExamining = false;
+        this.#examining = undefined;
       });
+    return this.#examining;
   }
 
   /** Lets the log drop what has been examined. */
-  save(): void {
+  async save(): Promise<void> {
     const examined = this.#examined;
     if (!this.#files.isDurable || examined.every((last, at) => last === this.#saved[at])) return;
-    void this.#files.write(FILE, JSON.stringify(this.#kinds)).then((isDurable) => {
-      if (isDurable) this.#saved = examined;
-    });
+    if (await this.#files.write(FILE, JSON.stringify(this.#kinds))) this.#saved = examined;
   }
 
   get #examined(): readonly [number, number] {

@@ -28,6 +28,8 @@ export interface UsedNamesOptions {
   readonly details?: number;
   /** Reads exactly so many files, all of which must be there. Default: up to the first that is missing. */
   readonly fileCount?: number;
+  /** Keeps only the names of so many of the last files in memory. Older ones still count in `sum` and `size`. Default: all. */
+  readonly recentFiles?: number;
   readonly files: MemberFiles;
   /** The digest of the group. */
   readonly digest: Uint8Array;
@@ -43,7 +45,7 @@ export class UsedNames {
   readonly #options: UsedNamesOptions;
   /** The length of a row. */
   readonly #width: number;
-  /** The rows of the full files, as runs of falling length that are sorted by hash. */
+  /** The rows of the full files, as runs that are sorted by hash. */
   readonly #runs: Float64Array[] = [];
   /** The rows of the last file, by hash. */
   readonly #recent = new Map<number, Row>();
@@ -131,13 +133,15 @@ export class UsedNames {
     this.sum = (this.sum + hash) % HASH_RANGE;
   }
 
-  /** Runs of equal length are joined, so there are only logarithmically many. */
+  /** Runs of equal length are joined, so there are only logarithmically many. With `recentFiles` each stays one file. */
   #sortRecent(): void {
     const rows = [...this.#recent.values()].sort(([one], [other]) => one - other);
     let run: Float64Array = Float64Array.from(rows.flat());
+    const { recentFiles } = this.#options;
+    if (this.#runs.length === recentFiles) this.#runs.shift();
     for (
       let last = this.#runs.at(-1);
-      last !== undefined && last.length <= run.length;
+      recentFiles === undefined && last !== undefined && last.length <= run.length;
       last = this.#runs.at(-1)
     ) {
       run = merged(last, run, this.#width);

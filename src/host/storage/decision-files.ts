@@ -50,7 +50,12 @@ export class DecisionFiles {
   /** Loads the files that the log's last summary counts. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_STORAGE_FAILED */
   async load(state: LogSummary['archive']): Promise<void> {
     const pages: Uint8Array[] = [];
-    while (this.count < (state?.pages ?? 0)) pages.push(await this.#readNextRows());
+    const { index } = this.#archive;
+    while (this.count < (state?.pages ?? 0)) {
+      const rows = await this.#readNextRows();
+      if (index === undefined) pages.push(rows);
+      else if (index.pages < this.count) await index.add(rows);
+    }
     if (state !== undefined && !bytesEqual(this.checksum, state.checksum))
       throw damaged(join(this.#dir, 'decisions-*.qcd'), 'includes a file of another log');
     this.#archive.load(pages, this.#readValue);

@@ -1,8 +1,9 @@
 /**
- * The idempotency keys of the messages that a group's log has dropped. They never expire.
+ * The idempotency keys of the messages that a group's log has dropped. They never expire. Decided topics and finished rounds are
+ * kept in the same way, each under a list of its own.
  *
  * Each trimming adds a sorted run, and runs of similar length are merged in the background. So there are only logarithmically many.
- * The file `keys` lists them. On a file system they take no memory. On other disks, which cannot be read at once, they are loaded.
+ * One file lists them. On a file system they take no memory. On other disks, which cannot be read at once, they are loaded.
  *
  * Invariants:
  * - A run is durable before it is listed, and is removed only once it is no longer listed.
@@ -17,7 +18,6 @@ import { codeOf } from '../../base/realm.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { EarlierUse } from '../../node/calls/policy.ts';
 import { checkedContent, checkedText } from '../../node/checked-text.ts';
-import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
 import { closedError } from '../../node/log/indexed-store.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { Disk } from './disk.ts';
@@ -35,9 +35,12 @@ import {
   runName,
 } from './key-pages.ts';
 
-const LIST = 'keys';
 /** How many pages are written at a time. Other work runs in between. */
 const WRITTEN_PAGES = 128;
+const NO_DIGEST = new Uint8Array(0);
+
+/** A key, the number of its message or whatever else grows with each `add`, and the digest of that message. */
+type Entry = readonly [key: string, use: { readonly seq: number; readonly digest?: Uint8Array }];
 
 interface OpenRun extends Run {
   close(): void;
@@ -54,6 +57,8 @@ interface List {
 export interface DroppedKeysOptions {
   readonly dir: string;
   readonly disk: Disk;
+  /** The name of the file that lists the runs. Default: `keys`. */
+  readonly list?: string;
   /** The digest of the group. */
   readonly digest: Uint8Array;
   /** Called if a merge has failed. It is tried again after the next `add`. */
@@ -62,6 +67,7 @@ export interface DroppedKeysOptions {
 
 export class DroppedKeys {
   readonly #options: DroppedKeysOptions;
+  readonly #name: string;
   #runs: readonly OpenRun[] = [];
   #lastSeq = 0;
   #lastId = 0;
@@ -72,6 +78,12 @@ export class DroppedKeys {
 
   private constructor(options: DroppedKeysOptions) {
     this.#options = options;
+    this.#name = options.list ?? 'keys';
+  }
+
+  /** The highest `seq` among the keys; 0 if there are none. */
+  get lastSeq(): number {
+    return this.#lastSeq;
   }
 
   /** @throws QuorumcastError ERR_STORAGE_CORRUPT */
@@ -89,25 +101,26 @@ export class DroppedKeys {
   async #load(): Promise<void> {
     const { dir, disk } = this.#options;
     const names = await disk.list(dir);
-    const stored = names.filter((name) => /^keys-\d+\.qck/.test(name));
-    if (stored.length === 0 && !names.includes(LIST)) return;
-    const content = checkedContent(LIST, await filesIn(dir, disk).read(LIST));
-    if (content === undefined) throw damagedKeys(LIST);
+    const stored = names.filter((name) => /^(.+)-\d+\.qck/.exec(name)?.[1] === this.#name);
+    if (stored.length === 0 && !names.includes(this.#name)) return;
+    const content = checkedContent(this.#name, await filesIn(dir, disk).read(this.#name));
+    if (content === undefined) throw damagedKeys(this.#name);
     const { lastSeq, runs }: List = JSON.parse(content);
     for (const [id, rows, pages] of runs)
-      this.#runs = [...this.#runs, await this.#openRun({ id, rows }, pages)];
+      this.#runs = [...this.#runs, await this.#openRun({ list: this.#name, id, rows }, pages)];
     this.#lastSeq = lastSeq;
     this.#lastId = Math.max(0, ...runs.map(([id]) => id));
     this.#hasList = true;
     // The last process may have ended before this list was durable.
     await disk.syncDirectory(dir);
     for (const name of stored)
-      if (!runs.some(([id]) => name === runName(id))) await disk.remove(join(dir, name));
+      if (!this.#runs.some((run) => name === runName(run))) await disk.remove(join(dir, name));
   }
 
-  /** @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  /** @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_CLOSED */
   find(key: string): EarlierUse | undefined {
     if (this.#runs.length === 0) return undefined;
+    if (this.#isClosed) throw closedError();
     const hash = this.#hashOf(key);
     for (const run of this.#runs) {
       const found = findIn(run, hash);
@@ -117,12 +130,12 @@ export class DroppedKeys {
   }
 
   /** Resolves once the keys are durable. They must include all that are new, up to the last message among them. One call at a time. */
-  async add(keys: readonly (readonly [string, KeyedMessage])[]): Promise<void> {
+  async add(keys: readonly Entry[]): Promise<void> {
     const fresh = keys.filter(([, { seq }]) => seq > this.#lastSeq);
     if (fresh.length === 0) return;
     // So a run without a list is damage.
     if (!this.#hasList) await this.#list((runs) => runs);
-    const rows = fresh.map(([key, { seq, digest }]) => rowOf(this.#hashOf(key), seq, digest));
+    const rows = fresh.map(([key, { seq, digest = NO_DIGEST }]) => rowOf(this.#hashOf(key), seq, digest));
     const run = await this.#write(rows.length, rows.sort(compareHashes));
     if (run === undefined) throw closedError();
     await this.#list(
@@ -172,7 +185,7 @@ export class DroppedKeys {
         throw error;
       });
       for (const run of [older, newer]) run.close();
-      for (const { id } of [older, newer]) await disk.remove(join(dir, runName(id)));
+      for (const run of [older, newer]) await disk.remove(join(dir, runName(run)));
     }
   }
 
@@ -182,7 +195,7 @@ export class DroppedKeys {
     const listed = this.#listing.then(async () => {
       const [runs, lastSeq] = [change(this.#runs), Math.max(this.#lastSeq, seq)];
       const list: List = { lastSeq, runs: runs.map(({ id, rows, pages }) => [id, rows, pages]) };
-      await filesIn(dir, disk).write(LIST, checkedText(LIST, JSON.stringify(list)));
+      await filesIn(dir, disk).write(this.#name, checkedText(this.#name, JSON.stringify(list)));
       [this.#runs, this.#lastSeq, this.#hasList] = [runs, lastSeq, true];
     });
     this.#listing = listed.catch(() => undefined);
@@ -193,8 +206,8 @@ export class DroppedKeys {
   async #write(count: number, rows: Iterable<Uint8Array>): Promise<OpenRun | undefined> {
     const { dir, disk } = this.#options;
     this.#lastId += 1;
-    const shape = { id: this.#lastId, rows: count };
-    const path = join(dir, runName(shape.id));
+    const shape = { list: this.#name, id: this.#lastId, rows: count };
+    const path = join(dir, runName(shape));
     const pages = pagesOf(shape, rows);
     if (disk.openNow === undefined) {
       const all = [...pages];
@@ -233,7 +246,7 @@ export class DroppedKeys {
 
   async #openRun(shape: RunShape, pages: number): Promise<OpenRun> {
     const { dir, disk } = this.#options;
-    const path = join(dir, runName(shape.id));
+    const path = join(dir, runName(shape));
     try {
       if (disk.openNow === undefined) return loadedRun(shape, pages, await disk.read(path));
       const file = disk.openNow(path);
@@ -245,7 +258,7 @@ export class DroppedKeys {
         page: (number) => buffer.subarray(0, file.read(buffer, number * PAGE_BYTES)),
       };
     } catch (error) {
-      throw codeOf(error) === 'ENOENT' ? damagedKeys(runName(shape.id)) : error;
+      throw codeOf(error) === 'ENOENT' ? damagedKeys(runName(shape)) : error;
     }
   }
 }

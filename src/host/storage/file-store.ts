@@ -36,6 +36,7 @@ import { payloadOffset, type RecordFormat } from './record.ts';
 import { KEEP_ALL, type Retention } from './retention.ts';
 import { newSalt } from './salt.ts';
 import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment, segmentName } from './segment.ts';
+import { TOPIC_INDEX, topicIndexIn } from './topic-index.ts';
 import { agreementBytesIn } from './topics.ts';
 import { Trimmer } from './trimmer.ts';
 
@@ -76,7 +77,7 @@ export interface FileStoreOptions {
   readonly countGapFiles?: (kept: readonly Subject[]) => Promise<number>;
   /** Stores idempotency keys durably, before the log drops their messages. Without it, the log keeps only the newest ones. */
   readonly keepKeys?: KeepKeys | undefined;
-  /** Whether the log stores those keys itself, for `droppedKey`. Default false. */
+  /** Whether the log stores those keys itself, for `droppedKey`. Without decisions, it then indexes its topics too. Default false. */
   readonly keepsKeys?: boolean;
   /** Whether the caller already holds the lock of the data directory, so that the store need not take it. */
   readonly isLocked?: boolean;
@@ -167,6 +168,7 @@ export class FileStore extends IndexedStore implements Store {
   /** The keys of own messages below this number have been passed to `keepKeys`. */
   #keptBelow = 0;
   #droppedKeys: DroppedKeys | undefined;
+  #topicRuns: DroppedKeys | undefined;
 
   private constructor(parts: Parts, recovered: OpenedLog['recovered'], segment: Segment) {
     const { logIndex } = parts;
@@ -266,11 +268,16 @@ export class FileStore extends IndexedStore implements Store {
         keepKeys: options.keepKeys,
       };
       store = new FileStore(parts, recovered, segment);
-      if (!isOver) await store.#openArchive(recovered.summary, options.countGapFiles);
       if (options.keepsKeys === true) {
         const onError = (error: unknown): void => onNotice({ kind: 'not-removed', reason: reasonOf(error) });
         store.#droppedKeys = await DroppedKeys.open({ dir, disk, digest: cluster, onError });
+        // Other disks would load the runs, which are no smaller than the rows.
+        if (options.keepsDecisions === false && disk.openNow !== undefined) {
+          store.#topicRuns = await DroppedKeys.open({ dir, disk, digest: cluster, onError, list: TOPIC_INDEX });
+          logIndex.archive.index = topicIndexIn(store.#topicRuns);
+        }
       }
+      if (!isOver) await store.#openArchive(recovered.summary, options.countGapFiles);
       await store.#finishRecovery();
       store.#isOpen = true;
       return store;
@@ -390,6 +397,7 @@ export class FileStore extends IndexedStore implements Store {
   async #releaseResources(): Promise<void> {
     try {
       await this.#droppedKeys?.close();
+      await this.#topicRuns?.close();
       await this.#decisions.close();
       await this.#reader.close();
       await this.#segment.close();

@@ -21,6 +21,8 @@ const VERSION = 1;
 
 /** A run, as the list of runs names it. */
 export interface RunShape {
+  /** The name of the list. */
+  readonly list: string;
   readonly id: number;
   readonly rows: number;
 }
@@ -109,15 +111,15 @@ function* rowsOf(run: Run): Generator<Uint8Array> {
   }
 }
 
-export function runName(id: number): string {
-  return `keys-${id}.qck`;
+export function runName({ list, id }: Pick<RunShape, 'list' | 'id'>): string {
+  return `${list}-${id}.qck`;
 }
 
 /** `name` is that of a file. */
 export function damagedKeys(name: string): QuorumcastError {
   return new QuorumcastError(
     'ERR_STORAGE_CORRUPT',
-    `the file "${name}" of used idempotency keys is missing, damaged, or of a later version`,
+    `the file "${name}" of used keys or topics is missing, damaged, or of a later version`,
   );
 }
 
@@ -129,7 +131,7 @@ function checkedPage(run: Run, number: number): Uint8Array {
     readU32(page, CHECKSUM_AT) === checksumOf(page, run, number)
   )
     return page;
-  throw damagedKeys(runName(run.id));
+  throw damagedKeys(runName(run));
 }
 
 function homeOf(hash: Uint8Array, { rows }: RunShape): number {

@@ -37,6 +37,8 @@ export interface NodePolicy {
   checkNew(messages: readonly Uint8Array[]): void;
   /** The message that was sent under an idempotency key which the log has forgotten. @throws QuorumcastError if that is unknown */
   earlierUse(key: string): EarlierUse | undefined;
+  /** Called at each tick, with the ticks since the start. A member that rests has only every twentieth. */
+  onTick(ticks: number): void;
   /** Called when an instance is delivered durably. */
   onDelivered(): void;
   /** Called when a peer requests this member's messages about the agreement on a topic. */

@@ -3,7 +3,7 @@
  * the decisions, and a group's only the topics.
  *
  * The newest entries are the *tail*, which the log itself keeps. A full tail becomes a *page*, which a store on a disk writes to
- * a file. Rows stay in memory, so only the reading of a value waits.
+ * a file. Rows stay in memory, so only the reading of a value waits. An archive without decisions can hand them to a `PageIndex`.
  *
  * Invariants:
  * - Pages and tail together have every `settled` and `closed` record, unless `hasGap`.
@@ -59,13 +59,25 @@ export type ValueReader = (
   isIntact: (bytes: Uint8Array) => boolean,
 ) => Promise<Uint8Array>;
 
+/** Looks up the rows of the first pages outside the memory. */
+export interface PageIndex {
+  readonly pages: number;
+  formsOf(key: Uint8Array): readonly AgreementForm[];
+  /** Adds the next page. */
+  add(rows: Uint8Array): Promise<void>;
+}
+
 export class DecisionArchive implements EndedAgreements {
   hasGap = false;
   gapFiles = 0;
+  /** Set it before `load`, and only if the archive keeps no decisions. */
+  index: PageIndex | undefined;
   readonly #options: ArchiveOptions;
   #rows: DecisionRows;
   /** The number of pages before those of `#rows`, until `load` supplies them. */
   #unloaded = 0;
+  /** The number of pages before those of `#rows` that only `index` has. */
+  #indexed = 0;
   readonly #tail = new Map<string, Ended>();
   /** Full tails. They become pages only when one is needed, since a start replaces most of them by files. */
   #full: Ended[][] = [];
@@ -81,7 +93,7 @@ export class DecisionArchive implements EndedAgreements {
   }
 
   get pageCount(): number {
-    return this.#unloaded + this.#rows.pages.length + this.#full.length;
+    return this.#unloaded + this.#indexed + this.#rows.pages.length + this.#full.length;
   }
 
   get mayHaveForgotten(): boolean {
@@ -103,8 +115,9 @@ export class DecisionArchive implements EndedAgreements {
   formsOf(topic: string): readonly AgreementForm[] {
     const recent = AGREEMENT_FORMS.filter((form) => this.#tail.has(keyOf({ topic, form })));
     if (this.pageCount === 0) return recent;
-    const rows = this.#allRows().find(this.#keyOf(topic));
-    return [...recent, ...rows.map(({ form }) => form)];
+    const key = this.#keyOf(topic);
+    const rows = this.#allRows().find(key);
+    return [...recent, ...rows.map(({ form }) => form), ...(this.index?.formsOf(key) ?? [])];
   }
 
   #keyOf(topic: string): Uint8Array {
@@ -146,7 +159,7 @@ export class DecisionArchive implements EndedAgreements {
     assert(this.#unloaded === 0, 'an archive must be loaded before it is used');
     for (const ended of this.#full.splice(0)) {
       const { rows, values } = encodePage(this.#options.sha256, ended);
-      this.#unsaved.set(this.#rows.pages.length, values);
+      this.#unsaved.set(this.#indexed + this.#rows.pages.length, values);
       this.#rows.add([rows]);
     }
     return this.#rows;
@@ -169,25 +182,33 @@ export class DecisionArchive implements EndedAgreements {
     for (const one of [...settled.slice(settled.length - state.decided), ...state.closed]) this.add(one);
   }
 
-  /** Takes the rows of the pages that the last summary has counted. */
+  /** Takes the rows of the pages that the last summary has counted; none if `index` has them. */
   load(pages: readonly Uint8Array[], readValue: ValueReader): void {
-    assert(pages.length === this.#unloaded, 'all pages of the summary must be loaded');
+    this.#indexed = this.#unloaded - pages.length;
+    assert(this.#indexed <= (this.index?.pages ?? 0), 'all pages of the summary must be loaded');
     this.#rows.add(pages);
     this.#unloaded = 0;
     this.#readValue = readValue;
   }
 
-  /** Has a page written to its file, and then drops its values from memory. */
+  /** Has a page written to its file, and then drops its values from memory. With `index` its rows follow. */
   async save(page: number, write: (content: Page) => Promise<void>): Promise<void> {
-    const [rows, values] = [this.#allRows().rowsOf(page), this.#unsaved.get(page)];
+    const [rows, values] = [this.#allRows().rowsOf(page - this.#indexed), this.#unsaved.get(page)];
     assert(values !== undefined, 'a page must be saved only once');
     await write({ rows, values });
     this.#unsaved.delete(page);
+    if (this.index === undefined) return;
+    if (this.index.pages === page) await this.index.add(rows);
+    const later = this.#rows.pages.slice(1);
+    this.#rows = new DecisionRows(this.#options.salt);
+    this.#rows.add(later);
+    this.#indexed += 1;
   }
 
   clear(): void {
     this.#rows = new DecisionRows(this.#options.salt);
     this.#unloaded = 0;
+    this.#indexed = 0;
     this.#tail.clear();
     this.#full = [];
     this.#unsaved.clear();

@@ -69,6 +69,11 @@ export function topicKeysIn(rows: Uint8Array): Uint8Array[] {
   return Array.from({ length: PAGE_ROWS }, (_, at) => rows.subarray(at * ROW_BYTES, at * ROW_BYTES + FORM));
 }
 
+/** The form of the row with this index in a page. */
+export function formIn(rows: Uint8Array, index: number): AgreementForm {
+  return formAt(rows, index * ROW_BYTES);
+}
+
 /** The bytes that the first `count` rows of a page have among its values. */
 export function valueBytesOf(rows: Uint8Array, count = PAGE_ROWS): number {
   const view = viewOf(rows);

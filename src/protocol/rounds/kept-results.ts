@@ -2,8 +2,9 @@
 
 import type { Outcome } from './round.ts';
 
+export const RESULTS_MAX = 4_096;
 /** The oldest results are forgotten beyond this number, and beyond this many bytes of values. */
-const LIMITS = { count: 4_096, bytes: 4_194_304 };
+const LIMITS = { count: RESULTS_MAX, bytes: 4_194_304 };
 /**
  * A quota bounds the number of rounds by itself, and an application that replays its rounds needs them all. The limit on bytes only
  * keeps the saved book writable.
@@ -15,8 +16,15 @@ const ENTRY_BYTES = 64;
 export interface ResultsSnapshot<Result> {
   /** By id, the oldest first. */
   readonly results: readonly (readonly [string, Result])[];
-  /** The ids of the other finished rounds. */
+  /** The ids of the other finished rounds, apart from released ones. */
   readonly forgotten: readonly string[];
+}
+
+export interface KeptResultsOptions {
+  /** Whether a quota for the group's life bounds the number of rounds. */
+  readonly hasQuota?: boolean;
+  /** Looks up the ids that were passed to `release`. */
+  readonly isFiled?: ((id: string) => boolean) | undefined;
 }
 
 export class KeptResults<Result> {
@@ -26,14 +34,16 @@ export class KeptResults<Result> {
   /** The sum of `#bytesOf` over `#results`. */
   #bytes = 0;
   readonly #forgotten: Set<string>;
+  readonly #isFiled: KeptResultsOptions['isFiled'];
 
   constructor(
     bytesOf: (result: Result) => number,
-    hasQuota: boolean,
+    { hasQuota, isFiled }: KeptResultsOptions,
     snapshot: ResultsSnapshot<Result> | undefined,
   ) {
     this.#bytesOf = bytesOf;
-    this.#limits = hasQuota ? LIMITS_WITH_QUOTA : LIMITS;
+    this.#isFiled = isFiled;
+    this.#limits = hasQuota === true ? LIMITS_WITH_QUOTA : LIMITS;
     this.#forgotten = new Set(snapshot?.forgotten);
     for (const [id, result] of snapshot?.results ?? []) this.add(id, result);
   }
@@ -43,11 +53,16 @@ export class KeptResults<Result> {
   }
 
   isForgotten(id: string): boolean {
-    return this.#forgotten.has(id);
+    return !this.#results.has(id) && (this.#forgotten.has(id) || this.#isFiled?.(id) === true);
   }
 
   isFinished(id: string): boolean {
-    return this.#results.has(id) || this.#forgotten.has(id);
+    return this.#results.has(id) || this.isForgotten(id);
+  }
+
+  /** Frees the memory of forgotten ids that `isFiled` now finds. */
+  release(ids: readonly string[]): void {
+    for (const id of ids) this.#forgotten.delete(id);
   }
 
   add(id: string, result: Result): void {

@@ -59,6 +59,25 @@ test("a group's archive has the topics, and stores no decision", async () => {
   expect(readFileSync(join(dir, FIRST))).toHaveLength(16 + 40 * PAGE + 32);
 });
 
+test("a group's archive looks its pages up on the disk, and builds that index if it is missing", async () => {
+  const group = { keepsDecisions: false, keepsKeys: true };
+  const dir = await filled(group);
+  for (const isMissing of [false, true]) {
+    const index = readdirSync(dir).filter((name) => name.startsWith('decided'));
+    expect(index).toContain('decided');
+    if (isMissing) for (const name of index) rmSync(join(dir, name));
+    const store = await openStore(dir, { ...SHORT_LOG, ...group });
+    const first = (isMissing ? 3 : 2) * PAGE + 5;
+    settle(store, first, PAGE);
+    await store.sync();
+    for (const at of [0, 1, 2, 3, PAGE, 2 * PAGE - 1, 2 * PAGE, first, first + PAGE - 1])
+      expect(store.archive.formsOf(`topic ${at}`)).toEqual([decisionOf(at).form]);
+    expect(store.archive.formsOf('new')).toEqual([]);
+    expect([...store.archive.topicKeys()].flat().length).toBeLessThan(PAGE);
+    await store.close();
+  }
+});
+
 test('the files, the header and the summary have the documented bytes', async () => {
   const dir = await filled();
   const sha256 = (...parts) => createHash('sha256').update(Buffer.concat(parts)).digest();
