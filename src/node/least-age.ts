@@ -6,8 +6,9 @@
  *
  * Invariant: age is never counted too high. A crash loses what was not saved, and a missing or damaged file makes everything young.
  *
- * Limits: a run loses at most a tenth of its time, or a few ticks; one that rests, a second. The time of a start is saved before
- * the log can grow, and grows with the log. So even the shortest runs make messages old. There are at most `STAMPS` + 2 stamps.
+ * Limits: a run loses at most a tenth of its time, or a few ticks; one whose log stands still, half. The time of a start is saved
+ * before the log can grow, and grows with the log. So even the shortest runs make messages old.
+ * There are at most `STAMPS` + 2 stamps.
  */
 
 import { toHex } from '../base/bytes.ts';
@@ -20,6 +21,8 @@ const FILE = 'ages';
 /** How many stamps there are within `keepMs`. */
 const STAMPS = 32;
 const SAVE_MS_MIN = 100;
+/** A run of this length is no crash loop, and saves less often while its log stands still. */
+const LASTING_MS = 10_000;
 
 /** `position` is the log's last record, or 0 if the stamp is from the log of an earlier epoch. */
 type Stamp = readonly [ageMs: number, deliveredCount: number, position: number];
@@ -52,6 +55,7 @@ export class LeastAge {
   #ageMs: number;
   #tickedMs: number;
   #hasTicked = false;
+  #savedPosition = 0;
   #writing: Promise<void> | undefined;
 
   private constructor(options: LeastAgeOptions, saved: Saved) {
@@ -96,7 +100,9 @@ export class LeastAge {
   /** Counts the time since the last call, and saves if that is due. */
   tick(digest: Uint8Array, store: LogPosition, quota: { readonly saved: SavedAccount[] }): void {
     this.#count();
-    const pauseMs = Math.min(this.#stampMs, Math.max(SAVE_MS_MIN, (this.#ageMs - this.#startedAtMs) / 10));
+    const runMs = this.#ageMs - this.#startedAtMs;
+    const isIdle = runMs > LASTING_MS && store.position === this.#savedPosition;
+    const pauseMs = Math.min(this.#stampMs, Math.max(SAVE_MS_MIN, runMs / (isIdle ? 2 : 10)));
     if (this.#writing !== undefined || (this.#hasTicked && this.#ageMs - this.#saved.ageMs < pauseMs)) return;
     this.#hasTicked = true;
     this.#save(digest, store, quota.saved);
@@ -124,6 +130,7 @@ export class LeastAge {
     const last = stamps.at(-1);
     if (last === undefined || ageMs - last[0] >= this.#stampMs)
       stamps.push([ageMs, store.deliveredCount, store.position]);
+    this.#savedPosition = store.position;
     this.#saved = { epoch, ageMs, stamps, accounts };
     this.#writing = files
       .write(FILE, checkedText(FILE, JSON.stringify(this.#saved)))

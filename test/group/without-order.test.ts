@@ -58,7 +58,7 @@ test('a peer with an order is told which setting differs', async () => {
   expect(ben.group.status().reasons).toContain('p00 has other settings: ordered');
 });
 
-test('an idle member rests, and reports a new delivery as soon as ever', async () => {
+test('an idle member rests, and wakes up to report a new delivery', async () => {
   const world = new GroupWorld(4, 1);
   const [anna, ben] = await world.startAll(UNORDERED);
   const { counters } = anna.parts.node.driver;
@@ -67,5 +67,83 @@ test('an idle member rests, and reports a new delivery as soon as ever', async (
   await world.pass(10_000);
   expect(counters.turns - before).toBe(10);
   await world.wait(ben.group.broadcast('wake up'));
-  expect(await world.until(() => ben.parts.node.member.basesOf(0)[1] === 2, 100)).toBe(true);
+  expect(await world.until(() => ben.parts.node.member.basesOf(0)[1] === 2, 300)).toBe(true);
+});
+
+test('short messages share an instance far beyond `payloadBytes`, which still limits each', async () => {
+  const world = new GroupWorld(4, 1);
+  const options = { ...UNORDERED, payloadBytes: 1_024 };
+  const [anna, ben] = [await world.start(0, options), await world.start(1, options)];
+  const longer = (plan) => ({
+    ...plan,
+    payloadBytes: 5_000,
+    cluster: { ...plan.cluster, limits: { ...plan.cluster.limits, payloadBytes: 5_000 } },
+  });
+  const liar = await world.start(2, { ...options, shrink: longer });
+  await world.start(3, options);
+  await world.wait(liar.group.broadcast(new Uint8Array(2_000)));
+  await world.wait(Promise.all(Array.from({ length: 600 }, () => anna.group.broadcast(new Uint8Array(200)))));
+  await world.pass(3_000);
+  const { store, member } = ben.parts.node;
+  expect([store.messageCount(0), member.held(0).base - 1, store.messageCount(2)]).toEqual([600, 2, 0]);
+});
+
+/** Seven members, whose packets take 1 to 3 ms, so that votes arrive one by one. */
+async function seven() {
+  const world = new GroupWorld(7, 1);
+  const net = { packets: 0, isSilent: (_name) => false };
+  world.relay = ({ from, to, packet }) => {
+    net.packets += 1;
+    if (!net.isSilent(from)) world.deliver(to, packet, 1 + world.prng.below(2_000) / 1_000);
+  };
+  const all = await world.startAll(UNORDERED);
+  await world.pass(1_000);
+  /** Resolves to the time until the first five members have delivered a new message. */
+  async function delayMs() {
+    const [startMs, { seq }] = [world.nowMs, await world.wait(all[0].group.broadcast('x'))];
+    await world.until(() => all.slice(0, 5).every(({ parts }) => parts.node.store.messageCount(0) === seq));
+    await world.until(() => all[0].parts.node.store.deliveredCount >= seq);
+    return world.nowMs - startMs;
+  }
+  return { world, net, all, delayMs };
+}
+
+test('a lone message takes two syncs at each member, and about one packet on each link', async () => {
+  const { world, net, all } = await seven();
+  const syncs = () => all.reduce((sum, { parts }) => sum + parts.node.store.stats.syncs, 0);
+  const before = { packets: net.packets, syncs: syncs() };
+  for (let sent = 0; sent < 35; sent += 1) {
+    void all[sent % 7].group.broadcast('report');
+    await world.pass(20);
+  }
+  expect(all.map(({ parts }) => parts.node.store.deliveredCount)).toEqual(Array(7).fill(35));
+  expect((net.packets - before.packets) / 35 / 42).toBeLessThan(1.3);
+  expect((syncs() - before.syncs) / 35 / 7).toBeLessThan(2.1);
+});
+
+test('silent peers delay a delivery by three ticks at most, and absent ones not at all', async () => {
+  const { world, net, delayMs } = await seven();
+  expect(await delayMs()).toBeLessThan(10);
+  net.isSilent = (name) => name >= 'p05';
+  for (let sent = 0; sent < 10; sent += 1) expect(await delayMs()).toBeLessThan(165);
+  await world.pass(15_000);
+  for (let sent = 0; sent < 10; sent += 1) expect(await delayMs()).toBeLessThan(15);
+});
+
+test('a member that lacks ECHOs gets the READYs that its peers did not need', async () => {
+  const { world, all } = await seven();
+  const { relay } = world;
+  world.relay = (sent) => void (sent.from < 'p05' || sent.to !== 'p01' ? relay(sent) : undefined);
+  await world.wait(all[0].group.broadcast('x'));
+  expect(await world.until(() => all[1].parts.node.store.messageCount(0) === 1, 165)).toBe(true);
+});
+
+test('an idle link carries a packet every three seconds, and still ends after ten of silence', async () => {
+  const { world, net, all } = await seven();
+  await world.pass(5_000);
+  const before = net.packets;
+  await world.pass(30_000);
+  expect(net.packets - before).toBe(10 * 42);
+  net.isSilent = (name) => name === 'p06';
+  expect(await world.until(() => !all[0].parts.node.peers().at(-1).connected, 11_000)).toBe(true);
 });

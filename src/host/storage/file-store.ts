@@ -273,7 +273,13 @@ export class FileStore extends IndexedStore implements Store {
         store.#droppedKeys = await DroppedKeys.open({ dir, disk, digest: cluster, onError });
         // Other disks would load the runs, which are no smaller than the rows.
         if (options.keepsDecisions === false && disk.openNow !== undefined) {
-          store.#topicRuns = await DroppedKeys.open({ dir, disk, digest: cluster, onError, list: TOPIC_INDEX });
+          store.#topicRuns = await DroppedKeys.open({
+            dir,
+            disk,
+            digest: cluster,
+            onError,
+            list: TOPIC_INDEX,
+          });
           logIndex.archive.index = topicIndexIn(store.#topicRuns);
         }
       }
