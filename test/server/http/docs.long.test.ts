@@ -188,7 +188,7 @@ describe('docs/reference/http.md', () => {
       await Promise.all(found.map((node: QuorumcastNode | undefined) => node?.close()));
       await until(() => names.every((name) => p0.status().peers.missing.includes(name)));
     };
-    const all = examples(p0.cluster.digest.slice(0, 8));
+    const all = examples(Buffer.from(p0.current.definition.digest).toString('hex', 0, 4));
     expect(all.length).toBeGreaterThan(25);
     for (const example of all) {
       const curl = parseCurl(example.command);
