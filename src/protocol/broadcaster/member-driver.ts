@@ -121,7 +121,7 @@ export class MemberDriver implements Broadcaster, Turn {
     this.#deliveredBytes = deliveredBytes;
     for (const stream of streams) stream.tick(fetching + Number(!stream.lookahead.isActive));
     this.#backlog.tick();
-    for (const link of this.uplink.isHolding ? [] : this.links) {
+    for (const link of this.links) {
       const differs = (): boolean => streams.some((stream) => stream.differsFrom(link.peer));
       if (link.isStatusDue(this.now, differs) || endsFlush)
         for (const stream of streams) stream.sendStatus(link, stream.differsFrom(link.peer));

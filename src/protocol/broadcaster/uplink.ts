@@ -54,14 +54,13 @@ export class Uplink {
   }
 
   /** Whether messages wait for the queue to empty. */
-  get isHolding(): boolean {
+  get #isHolding(): boolean {
     return this.#flushTick !== undefined && this.#ping !== undefined;
   }
 
   post(link: LossyLink, message: Message): void {
-    if (!this.isHolding) this.#put(link, message);
-    // Forwarded shards would take much memory. A peer that needs one requests it.
-    else if (message.body.kind !== 'shard' || message.sender === this.#settings.self) link.held.push(message);
+    if (!this.#isHolding) this.#put(link, message);
+    else if (this.#isWorthHolding(message)) link.held.push(message);
   }
 
   /** Call it after adding to a link's `wishes`. */
@@ -85,7 +84,7 @@ export class Uplink {
     const lateTicks = this.#ping?.lateTicks;
     this.#now = now;
     if (lateTicks !== undefined) {
-      this.#bursts.left(this.isHolding ? undefined : this.#ping);
+      this.#bursts.left(this.#isHolding ? undefined : this.#ping);
       this.#ping = undefined;
     }
     this.#bursts.tick(now);
@@ -93,7 +92,7 @@ export class Uplink {
       this.#release(now - this.#flushTick - lateTicks);
       return true;
     }
-    const mayFlush = !this.isHolding && now >= this.#nextFlushTick;
+    const mayFlush = !this.#isHolding && now >= this.#nextFlushTick;
     if (mayFlush && this.#links.some(({ wishes }) => wishes.needFlush)) {
       this.#flushTick = now;
       this.#beginPing();
@@ -109,6 +108,11 @@ export class Uplink {
       if (this.#bursts.needPing) this.#beginPing();
     }
     if (this.#hasPosted) this.#sendPackets();
+  }
+
+  /** A flush can last long, and ends with a new STATUS. A peer that needs a forwarded shard requests it. */
+  #isWorthHolding({ sender, body }: Message): boolean {
+    return body.kind !== 'status' && (body.kind !== 'shard' || sender === this.#settings.self);
   }
 
   #put(link: LossyLink, message: Message): void {

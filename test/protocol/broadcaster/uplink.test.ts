@@ -104,6 +104,19 @@ test('a flush holds no forwarded shards', () => {
   expect(withKind('shard')).not.toEqual([]);
 });
 
+test('a long flush gathers no STATUS, although the member goes on skipping', () => {
+  const { member, packets, tell, pong } = inFlush();
+  for (let base = 2; base < 50; base += 1) {
+    for (const peer of [1, 2, 3, 4, 5]) tell(peer, [statusOf(1, base, base)]);
+    member.tick();
+  }
+  pong(1, 2, 3);
+  const { messages } = packets.findLast(({ to }) => to === 2);
+  expect(messages.filter(({ sender }) => sender === 1)).toMatchObject([
+    { instance: 49, body: { kind: 'status' } },
+  ]);
+});
+
 test('a peer gets one PONG in a tick', () => {
   const { member, tell, withKind } = alone();
   for (const instance of [1, 2, 3, 4]) {
