@@ -68,7 +68,8 @@ export function verdictOf(
 
   const leaversBy = (word: number | undefined): number | undefined => {
     if (word === SAYS.fresh) return 0;
-    if (word === undefined || word >= SAYS.holds) return undefined;
+    // With an f of 0, no leaver has lied.
+    if (word === undefined || word >= (fBefore === 0 ? LISTED : SAYS.holds)) return undefined;
     return (word & LEAVERS_MAX) === LEAVERS_MAX ? leavers.length : word & LEAVERS_MAX;
   };
   const denials = heard.flatMap((word) => leaversBy(word) ?? []).sort((a, b) => a - b);

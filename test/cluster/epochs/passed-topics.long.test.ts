@@ -226,15 +226,36 @@ test('a member that has handed over its topics decides no more, also after a res
   }
 });
 
-test('changes by file wait for the copy', async () => {
+test('a founder that is slow to answer, and leaves by file, still hands its topics over', async () => {
   const stage = await decided(1);
-  bendAnswers(stage, 'p0', () => undefined);
+  bendAnswers(stage, 'p0', (body) => (Buffer.from(body).includes('"members"') ? body : undefined));
   await stage.propose({ cards: [stage.card('q0')] });
   await stage.run(['q0']);
   await stage.ready();
-  stage.clock.after(3_000, () => stage.tamper.clear());
+  stage.clock.after(20_000, () => stage.tamper.clear());
   await stage.propose({ without: ['p0'] }, 'q0');
   await stage.ready();
   stage.kill('p0');
   expect(await agree(stage, 'refund', false)).toEqual(['ERR_RETENTION']);
+});
+
+test('the only member that stays waits for the topics of the others, however long they take', async () => {
+  const stage = await missedByOne('all');
+  const leavers = ['p0', 'p1', 'p2'];
+  for (const name of leavers) bendAnswers(stage, name, () => undefined);
+  stage.clock.after(20_000, () => stage.tamper.clear());
+  await stage.propose({ without: leavers }, 'p3');
+  await stage.ready();
+  expect(await agree(stage, 'refund', false)).toEqual(['ERR_RETENTION']);
+});
+
+test('a witness that falls silent after a lost member was replaced can be evicted', async () => {
+  const stage = await decided(4, 'quorum');
+  stage.kill('p0');
+  bendAnswers(stage, 'p1', () => undefined);
+  await elect(stage, { cards: [stage.card('q0')], givenUp: ['p0'] });
+  stage.kill('p1');
+  await elect(stage, { cards: [stage.card('q1')], givenUp: ['p1'] });
+  expect(await agree(stage, 'refund', false)).toEqual(Array(4).fill('ERR_RETENTION'));
+  expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
 });
