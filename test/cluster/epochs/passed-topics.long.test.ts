@@ -6,7 +6,7 @@ import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts
 import { SAYS } from '../../../src/cluster/sync/topic-verdict.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect } from '../../kit/votes.ts';
+import { elect, inForce, knock, vote } from '../../kit/votes.ts';
 
 const HEAD_BYTES = 18;
 const hashOf = (topic: string) => nativeSha256(Buffer.from(topic));
@@ -258,4 +258,20 @@ test('a witness that falls silent after a lost member was replaced can be evicte
   await elect(stage, { cards: [stage.card('q1')], givenUp: ['p1'] });
   expect(await agree(stage, 'refund', false)).toEqual(Array(4).fill('ERR_RETENTION'));
   expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
+});
+
+test('a quorum waits for a slow leaver, without whose list a liar could block topics', async () => {
+  const stage = await decided(4, 'quorum');
+  bendAnswers(stage, 'p0', () => undefined);
+  bendAnswers(stage, 'p2', INVENTS);
+  const { digest } = await stage.settle(
+    stage.node('p1').propose({ cards: [stage.card('q0')], without: ['p0'] }),
+  );
+  const admitted = knock(stage, 'p1', { digest, identity: stage.key('q0') });
+  await vote(stage, ['p2', 'p3'], digest);
+  stage.clock.after(3_000, () => stage.tamper.delete('p0'));
+  await stage.settle(admitted);
+  await inForce(stage, ['p1', 'p2', 'p3'], digest);
+  await stage.run(['q0']);
+  expect(await agree(stage, 'fresh', false, ['p1', 'p3', 'q0'])).toEqual([0, 0, 0]);
 });
