@@ -110,6 +110,16 @@ test.each([
   },
 );
 
+test('the runs have the idempotency key of every dropped message, also of the last in each file', async () => {
+  const member = await alone();
+  let seq = 0;
+  await member.fill(20, () => member.send(LONG, { idempotencyKey: `key ${++seq}` }));
+  const { store } = member.parts.node;
+  const dropped = Array.from({ length: store.firstNumber - 1 }, (_, at) => at + 1);
+  expect(dropped.length).toBeGreaterThan(10);
+  expect(dropped.map((one) => store.droppedKey(`key ${one}`)?.seq)).toEqual(dropped);
+});
+
 test('the topics that the log has are known as used after a crash', async () => {
   const member = await alone();
   await member.world.wait(member.group.agree('start', true));
