@@ -31,6 +31,10 @@ export class Backlog {
     this.#sentBefore = new Float64Array(settings.window);
   }
 
+  get hasWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** Queues a copy, and returns its number. */
   add(message: Uint8Array): number {
     const { payloadBytes } = this.#settings;

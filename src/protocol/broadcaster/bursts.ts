@@ -11,42 +11,53 @@ const GROWTH_MAX = 4;
 const QUEUE_TICKS = 10;
 /** The PONGs of distant peers are awaited for so many ticks at most. */
 const JUDGING_TICKS_MAX = 120;
+/** A peer has a share of the line for so many ticks after it was served much. No pause for a share is longer. */
+const SHARING_TICKS = 400;
+/** While a sender waits for the line, the wishes together get one of so many parts of its time. */
+const BUSY_PARTS = 4;
 
-/** A burst that has left the queue, and the bytes of the other packets that were sent meanwhile. */
-interface Sent {
-  readonly ping: Ping;
-  readonly servedBytes: number;
-  readonly laterBytes: number;
+/** The bytes that were served before one PING, by peer and in all. */
+interface Served {
+  readonly byLink: Map<LossyLink, number>;
+  bytes: number;
 }
 
-/** How much of the peers' wishes enters the send queue at once. */
+/** How much of the peers' wishes enters the send queue at once, and how the peers share the line. */
 export class Bursts {
-  /** The bytes of the packets since the last burst. */
-  laterBytes = 0;
   readonly #links: readonly LossyLink[];
   #size = SIZE_FIRST;
-  /** Since the last PING ended. */
-  #servedBytes = 0;
+  #served: Served = { byLink: new Map(), bytes: 0 };
   /** A near liar can end a PING with a late PONG, before the prompt one of a distant peer arrives. So these wait for their judgement. */
-  readonly #unjudged: Sent[] = [];
+  readonly #unjudged: (Served & { readonly ping: Ping })[] = [];
+  /** By peer, when it was last served much. */
+  readonly #sharers = new Map<LossyLink, number>();
+  #lateTick = Number.NEGATIVE_INFINITY;
 
   constructor(links: readonly LossyLink[]) {
     this.#links = links;
   }
 
   get needPing(): boolean {
-    return this.#servedBytes >= UNCHECKED_BYTES;
+    return this.#served.bytes >= UNCHECKED_BYTES;
   }
 
-  /** Each peer gets an equal share, and what one leaves goes to the others. */
-  serve(): void {
-    let waiting = this.#links.filter(({ wishes }) => wishes.canBeServed);
+  /** Whether a burst has lately taken so long that it limits their size. */
+  wasLate(now: number): boolean {
+    return now - this.#lateTick < SHARING_TICKS;
+  }
+
+  /** Each of these peers gets an equal share, and what one leaves goes to the others. */
+  serve(links: readonly LossyLink[], now: number): void {
+    const served = this.#served;
+    let waiting = links.filter(({ wishes }) => wishes.canBeServed);
     for (let left = this.#size; left > 0 && waiting.length > 0; ) {
       const share = left / waiting.length;
-      for (const { wishes } of waiting) {
-        const bytes = wishes.serve(share);
+      for (const link of waiting) {
+        const bytes = link.wishes.serve(share);
         left -= bytes;
-        this.#servedBytes += bytes;
+        served.bytes += bytes;
+        served.byLink.set(link, (served.byLink.get(link) ?? 0) + bytes);
+        if (bytes >= UNCHECKED_BYTES) this.#sharers.set(link, now);
       }
       waiting = waiting.filter(({ wishes }) => wishes.canBeServed);
     }
@@ -54,25 +65,38 @@ export class Bursts {
 
   /** All that was served has left the queue. `ping`: the one that has shown that, if it followed the burst at once. */
   left(ping: Ping | undefined): void {
-    if (ping) this.#unjudged.push({ ping, servedBytes: this.#servedBytes, laterBytes: this.laterBytes });
-    this.#servedBytes = 0;
+    if (ping) this.#unjudged.push({ ...this.#served, ping });
+    this.#served = { byLink: new Map(), bytes: 0 };
   }
 
   onPong(link: LossyLink, number: number, now: number): void {
-    for (const { ping } of this.#unjudged) ping.answered(link, number, now);
+    for (const { ping } of this.#unjudged) ping.onPong(link, number, now);
   }
 
-  /** Adapts the size. A queue that other packets keep long leaves the bursts as many bytes as those have. */
-  tick(now: number): void {
-    for (let sent = this.#unjudged[0]; sent !== undefined; sent = this.#unjudged[0]) {
-      const { ping, servedBytes, laterBytes } = sent;
-      const growth = Math.min(GROWTH_MAX, QUEUE_TICKS / (ping.lateTicks ?? 0));
-      const age = now - ping.sinceTick;
+  /** `isBusy`: whether a sender waits for this member's line. */
+  tick(now: number, isBusy: boolean): void {
+    for (const { ping, byLink, bytes } of this.#unjudged) {
+      const sharers = [...this.#sharers.values()].filter((tick) => now - tick < SHARING_TICKS).length;
+      // One long answer exceeds any share, so each peer pauses until the others could have had as much time. Without a lead, a
+      // long delay may be that of other packets.
+      const ticks = Math.min(ping.lateTicks ?? 0, ping.lead ? SHARING_TICKS : QUEUE_TICKS);
+      const cycleTicks = ticks * sharers * (isBusy ? BUSY_PARTS : 1);
+      for (const [{ wishes }, own] of byLink)
+        wishes.fromTick = ping.sinceTick + Math.min(SHARING_TICKS, (cycleTicks * own) / bytes);
+    }
+    this.#resize(now);
+  }
+
+  #resize(now: number): void {
+    for (let first = this.#unjudged[0]; first !== undefined; first = this.#unjudged[0]) {
+      const growth = Math.min(GROWTH_MAX, QUEUE_TICKS / (first.ping.lateTicks ?? 0));
+      if (growth < 2) this.#lateTick = now;
+      const age = now - first.ping.sinceTick;
       const mayStillAnswer = ({ idleTicks }: LossyLink): boolean =>
         Number.isFinite(idleTicks) && age < Math.min(2 * idleTicks, JUDGING_TICKS_MAX);
       if (growth < GROWTH_MAX && this.#links.some(mayStillAnswer)) return;
       this.#unjudged.shift();
-      const fitting = Math.max(growth * servedBytes, growth < 1 ? laterBytes : this.#size);
+      const fitting = Math.max(growth * first.bytes, growth < 1 ? 0 : this.#size);
       this.#size = Math.max(SIZE_MIN, Math.min(SIZE_MAX, fitting));
     }
   }

@@ -23,8 +23,8 @@ export class LossyLink {
   outbox: Message[] | undefined;
   /** Those that wait for the end of a flush. */
   readonly held: Message[] = [];
-  /** The local tick of the last PONG. A peer gets one in each. */
-  pongTick = -1;
+  /** How many PONGs the peer has got in this tick. */
+  pongs = 0;
   /** The tick to echo: the highest in the peer's packets. */
   peerTick = 0;
   /** The highest local tick that the peer has echoed. */

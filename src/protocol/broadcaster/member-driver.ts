@@ -105,7 +105,10 @@ export class MemberDriver implements Broadcaster, Turn {
     if (this.#isClosed) return;
     this.now += 1;
     this.#blame.tick(this.now);
-    const endsFlush = this.uplink.tick(this.now);
+    const endsFlush = this.uplink.tick(
+      this.now,
+      this.#backlog.hasWaiting || this.#streams.some(({ isBusy }) => isBusy),
+    );
     const first = this.#prng.below(this.#streams.length);
     const streams = [...this.#streams.slice(first), ...this.#streams.slice(0, first)];
     let [deliveredBytes, keptBytes, fetching] = [0, 0, 0];

@@ -62,6 +62,11 @@ export class SenderStream implements Owner {
     return Math.max(this.open.spoken, this.base - 1);
   }
 
+  /** Whether the sender has so much in flight that any delay of votes may slow it down. */
+  get isBusy(): boolean {
+    return 4 * (this.spoken - this.base) >= this.#turn.settings.window;
+  }
+
   /** Whether the peer or this member lags behind the other. */
   differsFrom(peer: NodeId): boolean {
     return this.delivered.bases.of(peer) !== this.spoken + 1;
@@ -129,13 +134,14 @@ export class SenderStream implements Owner {
 
   /** `streams`: how many are catching up. */
   tick(streams: number): void {
-    const { settings, links } = this.#turn;
+    const { settings, links, uplink } = this.#turn;
     const { messages, bases } = this.delivered;
     this.delivered.trim();
-    this.lookahead.tick(streams);
+    // Requests would pile up during a flush.
+    if (!uplink.isHolding) this.lookahead.tick(streams);
     this.open.tick();
     this.#advance();
-    this.#skip();
+    if (!uplink.isHolding) this.#skip();
     this.#farBelow = messages.firstWithin(2 * settings.flightBytes);
     for (const { peer } of links)
       if (bases.of(peer) < this.#farBelow)
@@ -193,7 +199,8 @@ export class SenderStream implements Owner {
     if (!standstill.isDue(Math.min(bases.of(peer), this.base), asks || this.differsFrom(peer), now)) return;
     const serve = (): void => {
       const base = bases.of(peer);
-      this.#sendOwed(link, base, Math.min(standstill.flushed(base), base + settings.window - 1), true);
+      const last = standstill.flushed(base, link.echoedTick, this.#turn.now);
+      this.#sendOwed(link, base, Math.min(last, base + settings.window - 1), true);
     };
     link.wishes.repeatInFlush({ sender: this.sender, serve });
   }

@@ -5,6 +5,9 @@ import type { SpanAnswer } from './messages.ts';
 import type { Ranking } from './ranking.ts';
 import type { Turn } from './turn.ts';
 
+/** The longest pause before a lost request for a hash is repeated. */
+const PAUSE_TICKS_MAX = 40;
+
 /** The stream of which a span is a part. */
 export interface SpanSource {
   readonly turn: Turn;
@@ -79,7 +82,9 @@ export class Span {
     if (this.#pulled.size === 0) return false;
     for (const link of this.confirmed === undefined ? links : []) {
       const asked = this.#asked[link.peer] ?? Number.NEGATIVE_INFINITY;
-      if (typeof asked === 'number' && link.echoedTick > asked && this.#isAt(link)) this.#ask(link, false);
+      if (typeof asked !== 'number' || link.echoedTick <= asked || !this.#isAt(link)) continue;
+      // A liar can echo each tick at once, so the pauses grow.
+      if (now - asked >= Math.min(this.ageTicks / 2, PAUSE_TICKS_MAX)) this.#ask(link, false);
     }
     return true;
   }

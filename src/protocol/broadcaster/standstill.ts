@@ -10,6 +10,8 @@ export class Standstill {
   #lowerBase = 0;
   #reportTick = 0;
   #ticks = 0;
+  /** When the standstill began, or the last repetition left. */
+  #sinceTick = 0;
   #flushes = 0;
   #flushedBase = Number.POSITIVE_INFINITY;
 
@@ -19,6 +21,7 @@ export class Standstill {
       this.#ticks += Math.min(now - this.#reportTick, PAUSE_TICKS_MAX);
     else {
       this.#ticks = 0;
+      this.#sinceTick = now;
       this.#flushes = 0;
     }
     this.#lowerBase = lowerBase;
@@ -26,11 +29,16 @@ export class Standstill {
     return this.#ticks >= STILL_TICKS * (1 + this.#flushes);
   }
 
-  /** The flush has come, and the peer is at `base`. Returns the highest instance to repeat. */
-  flushed(base: number): number {
-    const reach = Math.max(1, REACH_FACTOR * (base - this.#flushedBase));
+  /**
+   * The flush has come, and the peer is at `base`. Returns the highest instance to repeat. That is 0 while the peer has not echoed a
+   * later tick than that of the last copy, which may still be on a slow link.
+   */
+  flushed(base: number, echoedTick: number, now: number): number {
     this.#ticks = 0;
     this.#flushes += 1;
+    if (echoedTick <= this.#sinceTick) return 0;
+    const reach = Math.max(1, REACH_FACTOR * (base - this.#flushedBase));
+    this.#sinceTick = now;
     this.#flushedBase = base;
     return base + reach - 1;
   }

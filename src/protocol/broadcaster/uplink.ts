@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - What peers wish for, answers and repetitions, leaves in *bursts*. The next waits until the last has left the queue.
- * - A stream that stands still leads to a *flush*: nothing but PING and PONG is sent until the queue is empty. Then the peer and the
+ * - A stream that stands still leads to a *flush*: nothing but PING and PONG is sent until the queue has room. Then the peer and the
  *   stream that go first are drawn by lot.
  * - A packet never passes an earlier message: it echoes no tick later than that of a waiting request, and has no tick later than that
  *   of a held message.
@@ -14,15 +14,18 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Prng } from '../../base/prng.ts';
 import { Bursts } from './bursts.ts';
 import type { LossyLink } from './lossy-link.ts';
-import type { Message } from './messages.ts';
+import type { Message, Signal } from './messages.ts';
 import { PacketCodec } from './packet.ts';
-import { Ping } from './ping.ts';
+import { type Lead, Ping } from './ping.ts';
 import type { Settings } from './settings.ts';
 
-/** Between two flushes lie so many ticks, and so many times the idle ticks of the last, which count up to `FLUSH_TICKS_MAX`. */
+/** A flush ends after so many ticks even without answers. The queue has room by then, and liars may be crowding out the PONGs. */
+const FLUSH_TICKS_MAX = 80;
+/** Between two flushes lie so many ticks, and for each member so many times the idle ticks of the last, up to a minute. */
 const FLUSH_PAUSE_TICKS = 20;
-const FLUSH_PAUSE_FACTOR = 16;
-const FLUSH_TICKS_MAX = 40;
+const FLUSH_PAUSE_FACTOR = 5;
+const FLUSH_PAUSE_TICKS_MAX = 2_400;
+const PONGS_PER_TICK = 2;
 
 type Emit = (to: NodeId, packet: Uint8Array<ArrayBuffer>) => void;
 
@@ -37,6 +40,7 @@ export class Uplink {
   /** The open one, for which wishes wait. */
   #ping: Ping | undefined;
   #pings = 0;
+  #lead: Lead | undefined;
   #now = 0;
   #hasPosted = false;
   #hasWishes = false;
@@ -54,12 +58,12 @@ export class Uplink {
   }
 
   /** Whether messages wait for the queue to empty. */
-  get #isHolding(): boolean {
+  get isHolding(): boolean {
     return this.#flushTick !== undefined && this.#ping !== undefined;
   }
 
   post(link: LossyLink, message: Message): void {
-    if (!this.#isHolding) this.#put(link, message);
+    if (!this.isHolding) this.#put(link, message);
     else if (this.#isWorthHolding(message)) link.held.push(message);
   }
 
@@ -69,48 +73,50 @@ export class Uplink {
   }
 
   onPing(link: LossyLink, number: number): void {
-    if (link.pongTick === this.#now) return;
-    link.pongTick = this.#now;
-    this.#put(link, { sender: this.#settings.self, instance: number, body: { kind: 'pong' } });
+    if (link.pongs >= PONGS_PER_TICK) return;
+    link.pongs += 1;
+    this.#put(link, this.#signal('pong', number));
   }
 
   onPong(link: LossyLink, number: number): void {
-    this.#ping?.answered(link, number, this.#now);
+    const lead = this.#lead;
+    if (lead?.number === number && !lead.offsets.has(link.peer))
+      lead.offsets.set(link.peer, link.peerTick - lead.tick);
+    this.#ping?.onPong(link, number, this.#now);
     this.#bursts.onPong(link, number, this.#now);
   }
 
-  /** Call it first in each tick. Returns whether a flush ends with this turn. */
-  tick(now: number): boolean {
-    const lateTicks = this.#ping?.lateTicks;
+  /** Call it first in each tick. `isBusy`: whether a sender waits for this member's line. Returns whether a flush ends with this turn. */
+  tick(now: number, isBusy: boolean): boolean {
+    const [ping, flushTick] = [this.#ping, this.#flushTick];
+    const lateTicks = ping && this.#lateTicksOf(ping);
     this.#now = now;
+    for (const link of this.#links) link.pongs = 0;
     if (lateTicks !== undefined) {
-      this.#bursts.left(this.#isHolding ? undefined : this.#ping);
+      this.#bursts.left(flushTick === undefined ? ping : undefined);
       this.#ping = undefined;
     }
-    this.#bursts.tick(now);
-    if (lateTicks !== undefined && this.#flushTick !== undefined) {
-      this.#release(now - this.#flushTick - lateTicks);
+    this.#bursts.tick(now, isBusy);
+    if (flushTick !== undefined && (lateTicks !== undefined || now - flushTick >= FLUSH_TICKS_MAX)) {
+      this.#release(now - flushTick - (lateTicks ?? 0));
       return true;
     }
-    const mayFlush = !this.#isHolding && now >= this.#nextFlushTick;
+    const mayFlush = flushTick === undefined && now >= this.#nextFlushTick;
     if (mayFlush && this.#links.some(({ wishes }) => wishes.needFlush)) {
       this.#flushTick = now;
-      this.#beginPing();
+      this.#beginPing(undefined);
     } else this.#postPings();
+    this.#hasWishes = this.#links.some(({ wishes }) => wishes.isDue(now));
     return false;
   }
 
   /** Call it last in each turn. */
   send(): void {
-    if (this.#hasWishes && this.#ping === undefined) {
-      this.#sendBurst();
-      this.#bursts.laterBytes = 0;
-      if (this.#bursts.needPing) this.#beginPing();
-    }
+    if (this.#hasWishes && this.#ping === undefined) this.#serve();
     if (this.#hasPosted) this.#sendPackets();
   }
 
-  /** A flush can last long, and ends with a new STATUS. A peer that needs a forwarded shard requests it. */
+  /** A flush ends with a new STATUS. A peer that needs a forwarded shard requests it. */
   #isWorthHolding({ sender, body }: Message): boolean {
     return body.kind !== 'status' && (body.kind !== 'shard' || sender === this.#settings.self);
   }
@@ -121,28 +127,54 @@ export class Uplink {
     this.#hasPosted = true;
   }
 
-  #beginPing(): void {
+  #signal(kind: Signal['kind'], instance: number): Message {
+    return { sender: this.#settings.self, instance, body: { kind } };
+  }
+
+  #beginPing(lead: Lead | undefined): void {
     this.#pings += 1;
-    this.#ping = new Ping(this.#pings, this.#settings.committee.quorums.adopt, this.#now);
+    this.#ping = new Ping(this.#pings, this.#settings.committee.quorums.adopt, this.#now, lead);
     this.#postPings();
   }
 
   #postPings(): void {
     const ping = this.#ping;
     if (ping === undefined) return;
-    const message: Message = { sender: this.#settings.self, instance: ping.number, body: { kind: 'ping' } };
+    const message = this.#signal('ping', ping.number);
     for (const link of this.#links) if (ping.isDue(link.peer, this.#now)) this.#put(link, message);
+  }
+
+  /** Any packet that echoes a tick from after the PING answers it too, since a liar can make a peer lose its PONGs. */
+  #lateTicksOf(ping: Ping): number | undefined {
+    const laterTick = this.#flushTick ?? ping.sinceTick + 1;
+    for (const link of this.#links) if (link.echoedTick >= laterTick) ping.answered(link, this.#now);
+    return ping.lateTicks;
   }
 
   /** Ends a flush that has left the line idle for so many ticks. */
   #release(ticks: number): void {
-    this.#nextFlushTick =
-      this.#now + FLUSH_PAUSE_TICKS + FLUSH_PAUSE_FACTOR * Math.min(ticks, FLUSH_TICKS_MAX);
+    this.#ping = undefined;
+    // A sender may need every correct member, so the flushes of all add up.
+    const pauseTicks = FLUSH_PAUSE_TICKS + FLUSH_PAUSE_FACTOR * this.#settings.committee.n * ticks;
+    this.#nextFlushTick = this.#now + Math.min(pauseTicks, FLUSH_PAUSE_TICKS_MAX);
     for (const link of this.#links) {
       for (const message of link.held.splice(0)) this.#put(link, message);
-      link.wishes.flush();
+      link.wishes.flush(this.#now);
     }
     this.#hasWishes = true;
+  }
+
+  /** After late PINGs, a burst gets a `Lead`. That goes a tick earlier, or a short queue would have no place left. */
+  #serve(): void {
+    const lead = this.#lead?.tick === this.#now - 1 ? this.#lead : undefined;
+    if (lead !== undefined || this.#flushTick !== undefined || !this.#bursts.wasLate(this.#now)) {
+      this.#sendBurst();
+      if (this.#bursts.needPing) this.#beginPing(lead);
+    } else if (this.#lead?.tick !== this.#now) {
+      this.#pings += 1;
+      this.#lead = { number: this.#pings, tick: this.#now, offsets: new Map() };
+      for (const link of this.#links) this.#put(link, this.#signal('ping', this.#pings));
+    }
   }
 
   #sendBurst(): void {
@@ -150,11 +182,13 @@ export class Uplink {
     const first = this.#prng.below(n);
     const byLot = (a: { readonly sender: NodeId }, b: { readonly sender: NodeId }): number =>
       ((a.sender + first) % n) - ((b.sender + first) % n);
-    for (const { wishes } of this.#links) wishes.sort(byLot);
-    this.#bursts.serve();
-    if (this.#flushTick !== undefined) for (const { outbox } of this.#links) outbox?.sort(byLot);
+    const isFlush = this.#flushTick !== undefined;
+    const links = this.#links.filter(({ wishes }) => isFlush || wishes.isDue(this.#now));
+    for (const { wishes } of links) wishes.sort(byLot);
+    this.#bursts.serve(links, this.#now);
+    if (isFlush) for (const { outbox } of links) outbox?.sort(byLot);
     this.#sendPackets();
-    for (const { wishes } of this.#links) wishes.clear();
+    for (const { wishes } of links) wishes.clear();
     this.#hasWishes = false;
     this.#flushTick = undefined;
   }
@@ -168,10 +202,8 @@ export class Uplink {
       const { outbox: messages, peer, wishes, peerTick } = link;
       if (messages === undefined) continue;
       link.outbox = undefined;
-      this.#codec.encode({ tick, echoedTick: wishes.requestTick ?? peerTick, messages }, (packet) => {
-        this.#bursts.laterBytes += packet.length;
-        this.#emit(peer, packet);
-      });
+      const echoedTick = wishes.requestTick ?? peerTick;
+      this.#codec.encode({ tick, echoedTick, messages }, (packet) => this.#emit(peer, packet));
     }
     this.#codec.forget();
     this.#hasPosted = false;

@@ -15,6 +15,8 @@ export class Wishes {
   readonly allowance = new Allowance();
   /** The peer's tick at the first waiting request. */
   requestTick: number | undefined;
+  /** Until then the peer has had its share of the line. */
+  fromTick = 0;
   readonly #requestsMax: number;
   #waiting: Wish[] = [];
   #served = 0;
@@ -33,6 +35,10 @@ export class Wishes {
 
   get needFlush(): boolean {
     return this.#still.size > 0;
+  }
+
+  isDue(now: number): boolean {
+    return this.#waiting.length > 0 && now >= this.fromTick;
   }
 
   request(wish: Wish, peerTick: number): void {
@@ -55,8 +61,8 @@ export class Wishes {
   }
 
   /** A flush ends with the next burst. */
-  flush(): void {
-    this.#waiting = [...this.#still.values(), ...this.#waiting];
+  flush(now: number): void {
+    this.#waiting = [...this.#still.values(), ...(now >= this.fromTick ? this.#waiting : [])];
     this.#still.clear();
   }
 
@@ -73,7 +79,6 @@ export class Wishes {
   }
 
   clear(): void {
-    if (this.#waiting.length === 0) return;
     this.#waiting = [];
     this.#served = 0;
     this.#repeated.clear();

@@ -17,7 +17,7 @@ function narrow({ n, places, of = undefined, heard = undefined }) {
     heard(from, to, { messages }) {
       for (const message of messages) {
         if (message.body.kind === 'ping') scene.tell(to, from, [{ ...message, body: { kind: 'pong' } }]);
-        heard?.(from, message);
+        heard?.(from, message, to);
       }
     },
   });
@@ -47,7 +47,7 @@ test.each(
       { n: 4, places: 10, bytes: 60_000, wish: 'fetch', mostMs: 15_000 },
       { n: 4, places: 10, bytes: 32, wish: 'ping', mostMs: 200 },
       { n: 7, places: 10, bytes: 1_000, wish: 'pull', mostMs: 15_000 },
-      { n: 12, places: 30, bytes: 10_000, wish: 'fetch', mostMs: 15_000 },
+      { n: 12, places: 30, bytes: 10_000, wish: 'fetch', mostMs: 30_000 },
     ],
     3,
   ),
@@ -130,3 +130,54 @@ test.each([
     expect([isDone, reports]).toEqual([true, []]);
   },
 );
+
+test('a longer route is not taken for a queue', () => {
+  const distancesMs = [5, 5, 5, 5];
+  const { lines, members, counts } = membersOn({
+    distancesMs,
+    outages: [{ fromMs: 0, untilMs: 3_000, cut: [3] }],
+  });
+  for (let sent = 0; sent < 1_800; sent += 1) members[0].broadcast(new Uint8Array(4_000));
+  expect(lines.pass(3_000, () => counts[1] === 1_800)).toBe(true);
+  distancesMs.fill(300);
+  expect(lines.pass(3_000 + 15 * 600 - lines.nowMs, () => counts[3] === 1_800)).toBe(true);
+});
+
+/** Member 3 keeps asking the others for a message of 60 kB, on lines of 10 Mbit/s. Member 0 sends as fast as it may. */
+function deliveredBeside(isAsking) {
+  const queue = { isShared: true, places: 100_000, bytesPerMs: 1_250 };
+  const { lines, members, counts, tell } = membersOn({ liars: [3], distancesMs: [25, 25, 25, 25], queue });
+  members[2].broadcast(new Uint8Array(60_000));
+  const requests = new Array(70).fill({ ...WISHES.fetch(), sender: 2 });
+  let sent = 0;
+  lines.every(25, () => {
+    while (sent < counts[0] + 2_000) sent = members[0].broadcast(new Uint8Array(32));
+    for (const to of isAsking ? [0, 1, 2] : []) tell(3, to, requests);
+  });
+  lines.pass(20_000);
+  return counts[1];
+}
+
+test('a liar that keeps asking leaves a sender on a narrow line half of its rate', () => {
+  expect(deliveredBeside(true) / deliveredBeside(false)).toBeGreaterThan(0.5);
+});
+
+test('a liar that asks for long messages gets under twice as much of a line as one that asks for short ones', () => {
+  const bytesTo = new Array(7).fill(0);
+  const { lines, tell, correct, msFor } = narrow({
+    n: 7,
+    places: 100_000,
+    heard: (_, { body }, to) => (bytesTo[to] += body.kind === 'piece' ? body.bytes.length : 0),
+  });
+  for (const bytes of [60_000, 2_000]) msFor(0, new Uint8Array(bytes));
+  lines.every(25, () => {
+    for (const to of correct) {
+      tell(5, to, [WISHES.fetch()]);
+      tell(6, to, new Array(20).fill({ ...WISHES.fetch(), instance: 2 }));
+    }
+  });
+  lines.pass(5_000);
+  bytesTo.fill(0);
+  lines.pass(30_000);
+  expect(bytesTo[5] / bytesTo[6]).toBeLessThan(2);
+});

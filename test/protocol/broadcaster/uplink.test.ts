@@ -9,14 +9,15 @@ function alone() {
   const [wire, packets] = [wireOf(options), []];
   const send = (to, bytes) => packets.push({ to, ...wire.decode(bytes) });
   const member = new MemberDriver({ ...BASE, ...options, send });
-  const tell = (from, messages, tick = 1) => {
-    for (const bytes of wire.encode({ messages, tick })) member.receive(from, bytes);
+  const tell = (from, messages, tick = 1, echoedTick = 0) => {
+    for (const bytes of wire.encode({ messages, tick, echoedTick })) member.receive(from, bytes);
   };
   const withKind = (kind) =>
     packets.filter(({ messages }) => messages.some(({ body }) => body.kind === kind));
   const pong = (...peers) => {
-    const { instance } = withKind('ping').at(-1).messages.at(-1);
-    for (const peer of peers) tell(peer, [{ sender: peer, instance, body: { kind: 'pong' } }]);
+    const { tick, messages } = withKind('ping').at(-1);
+    const { instance } = messages.at(-1);
+    for (const peer of peers) tell(peer, [{ sender: peer, instance, body: { kind: 'pong' } }], 1, tick);
     member.tick();
   };
   return { wire, packets, member, tell, withKind, pong };
@@ -90,6 +91,41 @@ test('a flush holds all but PING and PONG, which pass no held message, and ends 
   ]);
 });
 
+test('any packet that echoes the tick of a flush answers its PING', () => {
+  const { member, tell, withKind } = inFlush();
+  for (const peer of [1, 2, 3]) tell(peer, [statusOf(peer, 1)], 1, member.now);
+  member.tick();
+  expect(withKind('status')).toHaveLength(6);
+});
+
+test('a flush that nobody answers ends after two seconds', () => {
+  const { member, withKind } = inFlush();
+  member.broadcast('second');
+  for (let tick = 0; tick < 79; tick += 1) member.tick();
+  expect(withKind('initial')).toHaveLength(0);
+  member.tick();
+  expect(withKind('initial')).toHaveLength(6);
+});
+
+test('a flush repeats nothing that may still be on a slow link', () => {
+  const { withKind, pong } = inFlush();
+  pong(2, 3, 4);
+  expect([withKind('status').length, withKind('initial')]).toEqual([6, []]);
+});
+
+test('a liar that echoes each tick at once is asked for a hash ever more rarely', () => {
+  const { member, packets, tell } = alone();
+  for (const peer of [1, 5, 6]) tell(peer, [statusOf(1, 2)]);
+  for (let tick = 0; tick < 70; tick += 1) {
+    member.tick();
+    for (const liar of [5, 6]) tell(liar, [statusOf(liar, 1)], 1, member.now + 1);
+  }
+  const requests = packets.flatMap(({ to, messages }) => (to === 6 ? messages : []));
+  const hashes = requests.filter(({ body }) => body.kind === 'fetch' && !body.wantsBytes);
+  expect(hashes.length).toBeGreaterThan(0);
+  expect(hashes.length).toBeLessThan(10);
+});
+
 test('a flush holds no forwarded shards', () => {
   const { wire, tell, pong, withKind } = inFlush();
   const shard = (instance) => ({
@@ -104,26 +140,23 @@ test('a flush holds no forwarded shards', () => {
   expect(withKind('shard')).not.toEqual([]);
 });
 
-test('a long flush gathers no STATUS, although the member goes on skipping', () => {
-  const { member, packets, tell, pong } = inFlush();
-  for (let base = 2; base < 50; base += 1) {
-    for (const peer of [1, 2, 3, 4, 5]) tell(peer, [statusOf(1, base, base)]);
-    member.tick();
-  }
+test('a flush gathers no STATUS', () => {
+  const { member, packets, pong } = inFlush();
+  for (let tick = 0; tick < 70; tick += 1) member.tick();
   pong(1, 2, 3);
   const { messages } = packets.findLast(({ to }) => to === 2);
   expect(messages.filter(({ sender }) => sender === 1)).toMatchObject([
-    { instance: 49, body: { kind: 'status' } },
+    { instance: 1, body: { kind: 'status' } },
   ]);
 });
 
-test('a peer gets one PONG in a tick', () => {
+test('a peer gets two PONGs in a tick', () => {
   const { member, tell, withKind } = alone();
   for (const instance of [1, 2, 3, 4]) {
     tell(6, [{ sender: 6, instance, body: { kind: 'ping' } }]);
-    if (instance === 2) member.tick();
+    if (instance === 3) member.tick();
   }
-  expect(withKind('pong').map(({ messages }) => messages[0].instance)).toEqual([1, 3]);
+  expect(withKind('pong').map(({ messages }) => messages[0].instance)).toEqual([1, 2, 4]);
 });
 
 test('each peer is sometimes the first to be sent a packet', () => {
@@ -153,7 +186,7 @@ test('each stream is sometimes the first after a flush', () => {
 test('flushes that a liar calls for keep their distance', () => {
   const { member, packets, tell, pong, withKind } = alone();
   const beginnings = [];
-  for (let tick = 0; tick < 400; tick += 1) {
+  for (let tick = 0; tick < 500; tick += 1) {
     const claims = [1, 2, 3, 4, 5, 6].map((sender) => {
       const { body, ...about } = statusOf(sender, 1);
       return { ...about, body: { ...body, asks: (tick + 15 * sender) % 90 > 0 } };

@@ -161,7 +161,7 @@ export const REASONS = {
   'it sets a pace, and nothing is dropped at it': [
     ['protocol/broadcaster/bursts.js', 'GROWTH_MAX'],
     ['protocol/broadcaster/bursts.js', 'JUDGING_TICKS_MAX'],
-    ['protocol/broadcaster/uplink.js', 'FLUSH_TICKS_MAX'],
+    ['protocol/broadcaster/uplink.js', 'FLUSH_PAUSE_TICKS_MAX'],
   ],
   'a deferred request is sent, not dropped': [['node/engine/', 'DEFERRAL_TICKS_MAX']],
   'one proof of a fault is enough, and the first ones stay': [['node/engine/', 'PROOFS_PER_MEMBER']],
