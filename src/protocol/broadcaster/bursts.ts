@@ -13,7 +13,7 @@ const QUEUE_TICKS = 10;
 const JUDGING_TICKS_MAX = 120;
 /** A peer has a share of the line for so many ticks after it was served much. No pause for a share is longer. */
 const SHARING_TICKS = 400;
-/** While a sender waits for the line, the wishes together get one of so many parts of its time. */
+/** While a sender waits for the line, wishes get one of so many parts of its time, unless f+1 peers need repetitions. */
 const BUSY_PARTS = 4;
 
 /** The bytes that were served before one PING, by peer and in all. */
@@ -25,16 +25,20 @@ interface Served {
 /** How much of the peers' wishes enters the send queue at once, and how the peers share the line. */
 export class Bursts {
   readonly #links: readonly LossyLink[];
+  readonly #f: number;
   #size = SIZE_FIRST;
   #served: Served = { byLink: new Map(), bytes: 0 };
   /** A near liar can end a PING with a late PONG, before the prompt one of a distant peer arrives. So these wait for their judgement. */
   readonly #unjudged: (Served & { readonly ping: Ping })[] = [];
   /** By peer, when it was last served much. */
   readonly #sharers = new Map<LossyLink, number>();
+  /** By peer, when it was last served much with a repetition. */
+  readonly #lacking = new Map<LossyLink, number>();
   #lateTick = Number.NEGATIVE_INFINITY;
 
-  constructor(links: readonly LossyLink[]) {
+  constructor(links: readonly LossyLink[], f: number) {
     this.#links = links;
+    this.#f = f;
   }
 
   get needPing(): boolean {
@@ -57,7 +61,9 @@ export class Bursts {
         left -= bytes;
         served.bytes += bytes;
         served.byLink.set(link, (served.byLink.get(link) ?? 0) + bytes);
-        if (bytes >= UNCHECKED_BYTES) this.#sharers.set(link, now);
+        if (bytes < UNCHECKED_BYTES) continue;
+        this.#sharers.set(link, now);
+        if (link.wishes.hasRepetitions) this.#lacking.set(link, now);
       }
       waiting = waiting.filter(({ wishes }) => wishes.canBeServed);
     }
@@ -76,11 +82,11 @@ export class Bursts {
   /** `isBusy`: whether a sender waits for this member's line. */
   tick(now: number, isBusy: boolean): void {
     for (const { ping, byLink, bytes } of this.#unjudged) {
-      const sharers = [...this.#sharers.values()].filter((tick) => now - tick < SHARING_TICKS).length;
+      const [sharers, lacking] = [recentIn(this.#sharers, now), recentIn(this.#lacking, now)];
       // One long answer exceeds any share, so each peer pauses until the others could have had as much time. Without a lead, a
       // long delay may be that of other packets.
       const ticks = Math.min(ping.lateTicks ?? 0, ping.lead ? SHARING_TICKS : QUEUE_TICKS);
-      const cycleTicks = ticks * sharers * (isBusy ? BUSY_PARTS : 1);
+      const cycleTicks = ticks * sharers * (isBusy && lacking <= this.#f ? BUSY_PARTS : 1);
       for (const [{ wishes }, own] of byLink)
         wishes.fromTick = ping.sinceTick + Math.min(SHARING_TICKS, (cycleTicks * own) / bytes);
     }
@@ -100,4 +106,8 @@ export class Bursts {
       this.#size = Math.max(SIZE_MIN, Math.min(SIZE_MAX, fitting));
     }
   }
+}
+
+function recentIn(ticks: ReadonlyMap<LossyLink, number>, now: number): number {
+  return [...ticks.values()].filter((tick) => now - tick < SHARING_TICKS).length;
 }

@@ -44,9 +44,10 @@ export class Ping {
 
   answered({ peer, peerTick, idleTicks }: LossyLink, now: number): void {
     if (this.#answers.has(peer)) return;
-    // The peer's own ticks leave out the way back, where its PONGs may wait behind its own bursts.
+    // The peer's own ticks leave out the way back, where its PONGs may wait behind its own bursts. A liar's can run ahead.
     const offset = this.lead?.offsets.get(peer);
-    const lateTicks = (offset === undefined ? now - idleTicks : peerTick - offset) - this.sinceTick;
+    const lateTicks =
+      (offset === undefined ? now - idleTicks : Math.min(now, peerTick - offset)) - this.sinceTick;
     // Times are known only to a tick.
     this.#answers.set(peer, Math.max(0, lateTicks - 1));
   }

@@ -22,6 +22,8 @@ import type { Turn } from './turn.ts';
 const REPORTED_AT_ONCE = 16;
 /** The most fetched messages that wait for `onDeliver` at once. Each takes much more memory there than in its piece. */
 const FETCHED_PER_TURN = 4_096;
+/** A stream without a delivery for so many ticks is stuck, and not busy. */
+const BUSY_TICKS = 80;
 
 export class SenderStream implements Owner {
   readonly sender: NodeId;
@@ -38,6 +40,7 @@ export class SenderStream implements Owner {
   /** `base` and `deliveredBytes` at the last report to all peers. */
   #toldBase = 1;
   #toldBytes = 0;
+  #deliveredTick = Number.NEGATIVE_INFINITY;
   /** A peer with a lower base has no room for new payloads. It would drop them, after they have crowded its line. */
   #farBelow = 1;
   /** Whether a later turn will go on delivering. */
@@ -64,7 +67,8 @@ export class SenderStream implements Owner {
 
   /** Whether the sender has so much in flight that any delay of votes may slow it down. */
   get isBusy(): boolean {
-    return 4 * (this.spoken - this.base) >= this.#turn.settings.window;
+    const { now, settings } = this.#turn;
+    return now - this.#deliveredTick < BUSY_TICKS && 4 * (this.spoken - this.base) >= settings.window;
   }
 
   /** Whether the peer or this member lags behind the other. */
@@ -296,6 +300,7 @@ export class SenderStream implements Owner {
     const { base, delivered } = this;
     delivered.add(entry, this.open.get(base));
     this.open.close(base);
+    this.#deliveredTick = this.#turn.now;
     this.deliveredBytes += delivered.messages.costOf(entry.payload.length);
     this.#turn.deliver(this.sender, base, entry.payload);
   }

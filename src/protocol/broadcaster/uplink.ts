@@ -52,7 +52,7 @@ export class Uplink {
     this.#settings = settings;
     this.#links = links;
     this.#codec = new PacketCodec(settings);
-    this.#bursts = new Bursts(links);
+    this.#bursts = new Bursts(links, settings.committee.f);
     this.#prng = prng;
     this.#emit = emit;
   }

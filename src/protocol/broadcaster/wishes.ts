@@ -33,6 +33,10 @@ export class Wishes {
     return this.#served < this.#waiting.length && !this.allowance.isSpent;
   }
 
+  get hasRepetitions(): boolean {
+    return this.#repeated.size > 0;
+  }
+
   get needFlush(): boolean {
     return this.#still.size > 0;
   }

@@ -32,6 +32,14 @@ function narrow({ n, places, of = undefined, heard = undefined }) {
   return { ...scene, liars, msFor, correct: range(n - f) };
 }
 
+/** Member 3 gives members 0 and 1 its votes for an INITIAL, and reports it as delivered. */
+function voteFor({ tell, wire }, { sender, instance, body }) {
+  if (body.kind !== 'initial') return;
+  const digest = wire.digestOf(sender, instance, body.payload);
+  const votes = ['echo', 'ready'].map((kind) => ({ sender, instance, body: { kind, digest } }));
+  for (const id of [0, 1]) tell(3, id, [...votes, statusOf(sender, instance + 1)]);
+}
+
 const WISHES = {
   fetch: () => ({ sender: 0, instance: 1, body: { kind: 'fetch', count: 1, wantsBytes: true } }),
   pull: () => ({ sender: 0, instance: 1, body: { kind: 'pull', digest: new Uint8Array(32) } }),
@@ -117,10 +125,7 @@ test.each([
         for (const { body, ...about } of messages) {
           if (body.kind === 'ping' && pongMs !== undefined)
             lines.after(pongMs, () => tell(to, from, [{ ...about, body: { kind: 'pong' } }]));
-          if (body.kind !== 'initial') continue;
-          const digest = wire.digestOf(0, about.instance, body.payload);
-          const votes = ['echo', 'ready'].map((kind) => ({ ...about, body: { kind, digest } }));
-          for (const id of [0, 1]) tell(to, id, [...votes, statusOf(0, about.instance + 1)]);
+          voteFor({ tell, wire }, { ...about, body });
         }
       },
     });
@@ -180,4 +185,64 @@ test('a liar that asks for long messages gets under twice as much of a line as o
   bytesTo.fill(0);
   lines.pass(30_000);
   expect(bytesTo[5] / bytesTo[6]).toBeLessThan(2);
+});
+
+test('a sender that overflows its own short queue still fills half of its line', () => {
+  const queue = { isShared: true, places: 20, bytesPerMs: 125 };
+  const { lines, members, counts } = membersOn({ distancesMs: [10, 10, 10, 10], queue });
+  let sent = 0;
+  lines.every(25, () => {
+    while (sent < counts[0] + 2_000) sent = members[0].broadcast(new Uint8Array(1_000));
+  });
+  lines.pass(90_000);
+  expect((3 * 1_000 * counts[1]) / (125 * 90_000)).toBeGreaterThan(0.5);
+});
+
+/** Member 2 catches up on 6 MB over links of 10 Mbit/s. Until it returns, the liar has voted properly. Returns the time. */
+function catchUpMs(lie) {
+  const queue = { isShared: false, places: 100_000, bytesPerMs: 1_250, of: [] };
+  const scene = membersOn({
+    liars: [3],
+    distancesMs: [10, 10, 10, 1],
+    queue,
+    outages: [{ fromMs: 0, untilMs: 4_000, cut: [2] }],
+    heard(from, _, { messages }) {
+      for (const message of messages) {
+        lie.heard?.(scene, from, message);
+        if (message.sender === 0) voteFor(scene, message);
+      }
+    },
+  });
+  const { lines, members, counts } = scene;
+  for (let sent = 0; sent < 1_500; sent += 1) members[0].broadcast(new Uint8Array(4_000));
+  lines.pass(4_000);
+  queue.of.push(0, 1, 2);
+  lie.begin?.(scene);
+  lines.pass(120_000, () => counts[2] === 1_500);
+  return lines.nowMs - 4_000;
+}
+
+const leads = new Map();
+test.each([
+  {
+    name: 'a false clock in its PONGs',
+    heard({ members, wire }, from, { body, instance }) {
+      if (body.kind !== 'ping') return;
+      const isAfterLead = leads.get(from) === `${instance - 1} ${members[from].now - 1}`;
+      leads.set(from, `${instance} ${members[from].now}`);
+      for (const number of isAfterLead ? [instance - 1, instance] : []) {
+        const messages = [{ sender: 3, instance: number, body: { kind: 'pong' } }];
+        members[from].receive(3, wire.encode({ tick: 1_000 * number, messages })[0]);
+      }
+    },
+  },
+  {
+    name: 'a message far ahead in its stream',
+    begin({ tell }) {
+      const body = { kind: 'initial', payload: Uint8Array.of(1) };
+      for (const to of [0, 1]) tell(3, to, [{ sender: 3, instance: 600, body }]);
+    },
+  },
+])('$name gains a liar little against a member that catches up', (lie) => {
+  expect(catchUpMs(lie) / catchUpMs({})).toBeLessThan(1.5);
 });
