@@ -13,7 +13,7 @@ import { LeavingTopics } from './leaving-topics.ts';
 import { TopicCopy } from './topic-copy.ts';
 import { TopicExchange } from './topic-exchange.ts';
 import { TopicNotes } from './topic-notes.ts';
-import { requireEnoughWitnesses, successionOf } from './topic-verdict.ts';
+import { requireEnoughUpgraded, requireEnoughWitnesses, successionOf } from './topic-verdict.ts';
 
 /** How long a change waits for this member's copy, before that stops waiting for the members that leave. */
 const PATIENCE_MS = 5_000;
@@ -141,12 +141,15 @@ export class EarlierTopics {
     })();
   }
 
-  /** Refuses a successor that would endanger the topics, if this member has any. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
+  /** Refuses a successor that would endanger the topics. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
   check(next: ClusterDefinition): void {
+    const { cluster } = this.#present.work;
+    const old = cluster.members.map(({ name }) => name).filter((name) => this.#exchange.isOld(name));
+    requireEnoughUpgraded(cluster, next, old);
     const isUsed =
       this.#options.pastLogs.used.topicsAfter(undefined, 1).length > 0 ||
       this.#node.agreements().some(({ state }) => state !== 'heard');
-    if (isUsed) requireEnoughWitnesses(this.#present.work.cluster, next);
+    if (isUsed) requireEnoughWitnesses(cluster, next);
   }
 
   /** Prepares the end of this epoch for `next`. Call it again until it returns undefined: only then may this member help to end it. */

@@ -101,3 +101,25 @@ export function requireEnoughWitnesses(before: ClusterDefinition, next: ClusterD
     { hint: `remove at most ${removable} in this change, and the rest in a later one` },
   );
 }
+
+/**
+ * Refuses a change that removes members while more than f are `old`: of an earlier release, which passes no topics on. Only they know
+ * whether they have any.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ */
+export function requireEnoughUpgraded(
+  before: ClusterDefinition,
+  next: ClusterDefinition,
+  old: readonly string[],
+): void {
+  const { leavers, fBefore } = successionOf(before, next);
+  const counted = old.filter((name) => !next.givenUp.includes(name));
+  if (leavers.length === 0 || counted.length <= fBefore) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${next.shortDigest} removes ${leavers.join(', ')}, but too many members run an earlier release, which cannot pass on the topics of \`agree\``,
+    {
+      hint: `first upgrade ${counted.join(', ')} in place, with the same data directory; give up a lost member with --give-up NAME`,
+    },
+  );
+}

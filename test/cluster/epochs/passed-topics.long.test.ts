@@ -2,9 +2,11 @@
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_ORDER_8 } from '../../../src/base/codec/frame.ts';
 import { SAYS } from '../../../src/cluster/sync/topic-verdict.ts';
+import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
+import { withOrderVersion } from '../../kit/node.ts';
 import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
 import { elect, inForce, knock, vote } from '../../kit/votes.ts';
 
@@ -274,4 +276,32 @@ test('a quorum waits for a slow leaver, without whose list a liar could block to
   await inForce(stage, ['p1', 'p2', 'p3'], digest);
   await stage.run(['q0']);
   expect(await agree(stage, 'fresh', false, ['p1', 'p3', 'q0'])).toEqual([0, 0, 0]);
+});
+
+/** Four members, of which these announce an earlier release, and answer nothing about topics. */
+async function withOld(old: string[], changes: string) {
+  const stage = new VirtualEpochs(4, { changes });
+  const keys = stage.names.map((name) => stage.key(name));
+  stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, 8));
+  for (const name of old) {
+    stage.wireVersions.set(name, WIRE_VERSION_ORDER_8);
+    bendAnswers(stage, name, () => undefined);
+  }
+  await stage.run();
+  return stage;
+}
+
+test.each(['all', 'quorum'])('nobody leaves until at most f run an earlier release (%s)', async (changes) => {
+  const stage = await withOld(['p1', 'p2'], changes);
+  const change = { cards: [stage.card('q0')], without: ['p1'] };
+  const refusal = { code: 'ERR_CLUSTER_MISMATCH', hint: expect.stringContaining('upgrade p1, p2 in place') };
+  await expect(stage.settle(stage.node('p0').propose(change))).rejects.toMatchObject(refusal);
+  await expect(stage.settle(stage.node('p0').changeEpoch(stage.signed(change)))).rejects.toMatchObject(
+    refusal,
+  );
+  stage.wireVersions.clear();
+  stage.tamper.clear();
+  for (const name of ['p1', 'p2']) stage.kill(name);
+  await stage.run(['p1', 'p2']);
+  await replace(stage, 'p1', 'q0');
 });
