@@ -70,10 +70,13 @@ export class LeavingTopics {
     );
   }
 
-  /** Whether all correct holders of a topic could be among the leavers whose lists this member lacks. */
+  /** Whether all correct holders of a topic could be among the leavers whose lists this member lacks. Earlier releases count as faulty. */
   get #dependsOnLeavers(): boolean {
     const { leavers = [], fBefore = 0 } = this.#succession ?? {};
-    return leavers.filter((name) => !this.#notes.saved.lists.has(name)).length > fBefore;
+    const lacking = leavers.filter(
+      (name) => !this.#notes.saved.lists.has(name) && !this.#exchange.isOld(name),
+    );
+    return lacking.length > fBefore;
   }
 
   async #ownTopics(): Promise<Set<string>> {

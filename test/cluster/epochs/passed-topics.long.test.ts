@@ -305,3 +305,14 @@ test.each(['all', 'quorum'])('nobody leaves until at most f run an earlier relea
   await stage.run(['p1', 'p2']);
   await replace(stage, 'p1', 'q0');
 });
+
+test('one vote replaces a dead member and one of an earlier release', async () => {
+  const stage = await withOld(['p1'], 'quorum');
+  stage.kill('p2');
+  await elect(stage, { cards: [stage.card('q0'), stage.card('q1')], without: ['p1', 'p2'] }, [
+    'p0',
+    'p3',
+    'p1',
+  ]);
+  expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
+});
