@@ -17,6 +17,8 @@ import { requireEnoughUpgraded, requireEnoughWitnesses, successionOf } from './t
 
 /** How long a change waits for this member's copy, before that stops waiting for the members that leave. */
 const PATIENCE_MS = 5_000;
+/** How long a change that removes nobody waits for a copy that makes no progress even then. */
+const GIVE_UP_MS = 15_000;
 /** How often a wait for the copy notices what sends no message, such as a peer of an earlier release. */
 const POLL_MS = 1_000;
 const FRESH_MAX = 4_096;
@@ -162,11 +164,9 @@ export class EarlierTopics {
       const nowMs = this.#node.ports.clock.nowMs();
       const { keptCount } = copy;
       if (epoch.stalled?.keptCount !== keptCount) epoch.stalled = { sinceMs: nowMs, keptCount };
-      if (nowMs - epoch.stalled.sinceMs < PATIENCE_MS) return copying(epoch);
-      if (leavers.length > 0 || !copy.hasJudgedLeavers) {
-        copy.excuse(leavers);
-        return copying(epoch);
-      }
+      const stalledMs = nowMs - epoch.stalled.sinceMs;
+      if (stalledMs >= PATIENCE_MS) copy.excuse(leavers);
+      if (stalledMs < GIVE_UP_MS || leavers.length > 0 || !copy.hasJudgedLeavers) return copying(epoch);
     }
     const members = leavers.length === 0 ? [] : leaving.awaited(succession, next.givenUp);
     if (members.length === 0) return undefined;

@@ -316,3 +316,25 @@ test('one vote replaces a dead member and one of an earlier release', async () =
   ]);
   expect(await agree(stage, 'fresh', false)).toEqual([0, 0, 0, 0]);
 });
+
+test('a member can be added while a witness of the last change is down', async () => {
+  const stage = await missedByOne('quorum');
+  stage.kill('p0');
+  for (const [joining, without, voters] of [
+    ['q0', ['p1'], ['p2', 'p3', 'p1']],
+    ['q1', [], ['p2', 'p3', 'q0']],
+  ] as const) {
+    const [proposer, ...others] = voters;
+    const { digest } = await stage.settle(
+      stage.node(proposer).propose({ cards: [stage.card(joining)], without }),
+    );
+    const admitted = knock(stage, proposer, { digest, identity: stage.key(joining) });
+    await vote(stage, others, digest);
+    await stage.settle(admitted);
+    await inForce(stage, ['p2', 'p3'], digest);
+    await stage.run([joining]);
+  }
+  const running = ['p2', 'p3', 'q0', 'q1'];
+  expect(await agree(stage, 'fresh', false, running)).toEqual([0, 0, 0, 0]);
+  expect(await agree(stage, 'refund', false, running)).toEqual(Array(4).fill('ERR_RETENTION'));
+});
