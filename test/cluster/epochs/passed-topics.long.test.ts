@@ -338,3 +338,12 @@ test('a member can be added while a witness of the last change is down', async (
   expect(await agree(stage, 'fresh', false, running)).toEqual([0, 0, 0, 0]);
   expect(await agree(stage, 'refund', false, running)).toEqual(Array(4).fill('ERR_RETENTION'));
 });
+
+test('a quorum that keeps too few members is told to take smaller steps', async () => {
+  const stage = new VirtualEpochs(4, { changes: 'quorum' });
+  await stage.run();
+  const change = { cards: ['q0', 'q1', 'q2'].map((name) => stage.card(name)), without: ['p1', 'p2', 'p3'] };
+  await expect(stage.settle(stage.node('p0').propose(change))).rejects.toMatchObject({
+    hint: expect.stringContaining('in a later change'),
+  });
+});

@@ -78,10 +78,19 @@ export function requireSuccessor(before: ClusterDefinition, next: ClusterDefinit
  */
 export function requireFollows(before: ClusterDefinition, next: ClusterDefinition): void {
   const wrong = whyNot(before, next);
-  if (wrong === undefined) return;
-  throw new QuorumcastError('ERR_CLUSTER_MISMATCH', wrong, {
-    hint: 'make the next definition with `quorumcast cluster next` from the one that is in force',
-  });
+  if (wrong !== undefined)
+    throw new QuorumcastError('ERR_CLUSTER_MISMATCH', wrong, {
+      hint: 'make the next definition with `quorumcast cluster next` from the one that is in force',
+    });
+  const { f } = before.committee;
+  const staying = before.members.filter(({ name }) => !isRemovedBy(next, name)).length;
+  // One correct member must stay, so that it can give the record and the states to the new ones.
+  if (before.changes !== 'quorum' || staying > f) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `the definition of epoch ${next.epoch} (${next.shortDigest}) keeps ${staying} of the present members, and must keep ${f + 1}`,
+    { hint: 'keep more of the present members, and remove them in a later change' },
+  );
 }
 
 /**
@@ -121,11 +130,6 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   if (without !== undefined) return `${about} is invalid: ${without.why}`;
   if (before.ordered && !next.ordered)
     return `${about} removes the order of all messages, which needs a pause: docs/guides/every-member.md`;
-  const { f } = before.committee;
-  const staying = before.members.filter(({ name }) => !isRemovedBy(next, name)).length;
-  // One correct member must stay, so that it can give the record and the states to the new ones.
-  if (before.changes === 'quorum' && staying <= f)
-    return `${about} keeps ${staying} of the present members, and must keep ${f + 1}: replace the others in a later change`;
   const broken = whyNotNext(before, next) ?? whyNotTheseRules(before, next);
   return broken && `${about} ${broken}`;
 }
