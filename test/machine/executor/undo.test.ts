@@ -460,3 +460,23 @@ test.each([
   expect(order.submit('look').result).toBe(true);
   expect(order.machine.unsavable.message).toContain('loaded as another state');
 });
+
+test.each([
+  ['sorts a list', (state) => ({ ...state, list: state.list.sort() })],
+  ['counts its calls', (state) => Object.assign(state, { calls: state.list.length && state.calls + 1 })],
+  ['sets a date', (state) => ({ ...state, at: new Date(state.at.setTime(state.list.length)) })],
+  ['empties a list and throws', (state) => (state.list.splice(0).length > 0 ? state.no.field : state)],
+])('under version 9 a `save` that %s in the state changes no result', async (_, save) => {
+  const rules = {
+    initial: () => ({ list: [], calls: 0, at: new Date(0) }),
+    save,
+    apply: ({ list, calls, at }, letter) => `${list.push(letter)} ${list.join('')} ${calls} ${at.getTime()}`,
+  };
+  const order = orderOf(rules, 9);
+  for (const letter of 'zm') order.submit(letter);
+  order.machine.save();
+  expect(order.machine.state).toEqual(order.members[1].machine.state);
+  expect(order.machine.unsavable.message).toContain('`save` changes the state');
+  await order.seal();
+  expect(order.submit('c').result).toBe('3 zmc 0 0');
+});

@@ -83,11 +83,28 @@ export function hasSameShape(first: unknown, second: unknown): boolean {
   const others = [...theirs.keys()];
   return (
     ours.size === theirs.size &&
-    [...ours].every(([object, number]) => {
-      const [a, b] = [shapeOf(object, ours), shapeOf(others[number] ?? {}, theirs)];
-      return a.length === b.length && a.every((part, at) => Object.is(part, b[at]));
-    })
+    [...ours].every(([object, number]) =>
+      isSameList(shapeOf(object, ours), shapeOf(others[number] ?? {}, theirs)),
+    )
   );
+}
+
+/** Returns a function that tells whether the value has changed since this call. It cannot see private fields or closures. */
+export function watchChanges(value: unknown): () => boolean {
+  const numbers = objectsIn(value);
+  const partsOf = (object: object): unknown[] => {
+    if (ArrayBuffer.isView(object))
+      return [...new Uint8Array(object.buffer, object.byteOffset, object.byteLength)];
+    const parts = shapeOf(object, numbers);
+    if (classOf(object) === 'Date') parts.push((object as Date).getTime());
+    return parts;
+  };
+  const before = [...numbers.keys()].map((object) => [object, partsOf(object)] as const);
+  return () => before.some(([object, parts]) => !isSameList(parts, partsOf(object)));
+}
+
+function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
+  return a.length === b.length && a.every((part, at) => Object.is(part, b[at]));
 }
 
 function shapeOf(object: object, numbers: ReadonlyMap<object, number>): unknown[] {

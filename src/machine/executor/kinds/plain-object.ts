@@ -5,12 +5,12 @@ import { sortedJson } from '../../../proof/outcome.ts';
 import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
 import { accessorOf, classOf } from '../json/json-losses.ts';
-import { mendFields } from '../json/shapes.ts';
+import { mendFields, watchChanges } from '../json/shapes.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from '../rules/check-rules.ts';
-import { faithfulFields } from '../rules/faithful.ts';
+import { changingSaveError, faithfulFields } from '../rules/faithful.ts';
 import { detached, resultText, type SavedText, stateText, type Warn } from '../rules/plain-values.ts';
 import type { CommandContext } from '../rules/rules.ts';
 import type { Head, UndoCost } from '../state/head.ts';
@@ -177,6 +177,16 @@ export class PlainObject {
     if (saved.text === undefined) throw saved.error;
   }
 
+  /** Checks the text that `write` makes of the object. Members save at different times, so what `save` changes is taken back. */
+  #checked(write: () => SavedText): Saved {
+    if (this.#head.isFaithful !== true) return write();
+    const hasChanged = this.#rules.save && watchChanges(this.state);
+    const saved = this.#faithful(this.state, write());
+    if (hasChanged?.() !== true) return saved;
+    this.#rebuild(true);
+    return { length: saved.length, error: changingSaveError(this.#parts.name) };
+  }
+
   #faithful(state: unknown, saved: SavedText): Saved {
     if (saved.text === undefined) return saved;
     const fields = faithfulFields(this.#parts.name, this.#rules, state, saved.text);
@@ -243,8 +253,9 @@ export class PlainObject {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, warn } = this.#parts;
     const isExact = this.#head.undo !== undefined;
-    const written = stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial);
-    const saved: Saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
+    const saved = this.#checked(() =>
+      stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial),
+    );
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;
@@ -286,9 +297,19 @@ export class PlainObject {
    * @throws QuorumcastError ERR_USAGE
    */
   #undo({ base, redo }: UndoCost, hasEnded: boolean): number {
+    this.#rebuild(hasEnded);
+    if (redo < base) return base + redo;
+    // A new base now costs less than applying these commands at every further throw.
+    const saved = this.#checked(() => this.#textOf(this.state, true));
+    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text, saved.fields);
+    return base + redo + saved.length;
+  }
+
+  /** Loads the base, and applies the commands again that were accepted since. @throws QuorumcastError ERR_USAGE */
+  #rebuild(isInPlace: boolean): void {
     try {
       const loaded = this.#load(readText(this.#base), this.#baseFields);
-      this.state = hasEnded ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
+      this.state = isInPlace ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
       for (const { message, from, index } of this.#redo)
         silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
     } catch (cause) {
@@ -301,12 +322,6 @@ export class PlainObject {
         },
       );
     }
-    if (redo < base) return base + redo;
-    // A new base now costs less than applying these commands at every further throw.
-    const written = this.#textOf(this.state, true);
-    const saved: Saved = this.#head.isFaithful === true ? this.#faithful(this.state, written) : written;
-    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text, saved.fields);
-    return base + redo + saved.length;
   }
 
   /** A base that `load` refuses would let the next throw stop every member. */
