@@ -23,6 +23,7 @@ import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
 import type { Store } from '../../node/log/store.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import type { EpochStart } from '../../node/running-epoch.ts';
+import { follows } from '../../proof/definition.ts';
 import { CODED_MEMBERS_MIN } from '../../protocol/member/coding.ts';
 import type { EpochsView } from '../epochs/changing-node.ts';
 import type { EpochDirectory, EpochRecord } from '../epochs/epoch-directory.ts';
@@ -347,6 +348,10 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);
       await rulesStoreOf(this.#node).keep(file.rulesFiles);
     }
+    const isChecked = handed && this.#listener !== undefined && this.accepted === undefined;
+    const asking =
+      isChecked && follows(this.#cluster, next) ? this.#options.topics?.askPeers(next) : undefined;
+    if (asking !== undefined) await asking;
     // A change that has begun goes on, unless this one replaces it.
     const { accepted } = this;
     if (handed && !isSameDefinition(next, this.#cluster) && (!accepted || supersedes(next, accepted))) {

@@ -13,7 +13,7 @@ import { LeavingTopics } from './leaving-topics.ts';
 import { TopicCopy } from './topic-copy.ts';
 import { TopicExchange } from './topic-exchange.ts';
 import { TopicNotes } from './topic-notes.ts';
-import { requireEnoughUpgraded, requireEnoughWitnesses, successionOf } from './topic-verdict.ts';
+import { requireEnoughUpgraded, SAYS, successionOf, tooFewWitnessesError } from './topic-verdict.ts';
 
 /** How long a change waits for this member's copy, before that stops waiting for the members that leave. */
 const PATIENCE_MS = 5_000;
@@ -22,6 +22,8 @@ const GIVE_UP_MS = 15_000;
 /** How often a wait for the copy notices what sends no message, such as a peer of an earlier release. */
 const POLL_MS = 1_000;
 const FRESH_MAX = 4_096;
+/** No topic has this hash. A member says that it holds it if it has any topic, also of the present epoch. */
+const ANY_TOPIC = new Uint8Array(32).fill(0xff);
 
 /** Options of `EarlierTopics`. */
 export interface EarlierTopicsOptions {
@@ -50,6 +52,8 @@ interface Epoch {
   readonly fresh: Set<string>;
   isServing: boolean;
   hasBeenAsked: boolean;
+  /** Whether f+1 peers have said that they have topics. */
+  peersHaveTopics?: boolean;
   /** Since when a change has waited for a copy that has not grown. */
   stalled?: { readonly sinceMs: number; readonly keptCount: number };
 }
@@ -92,7 +96,7 @@ export class EarlierTopics {
         epoch: work.cluster.epoch,
         list: (after) => copy.page(after),
         last: (after) => leaving.page(after),
-        says: (hash) => copy.says(hash),
+        says: (hash) => (bytesEqual(hash, ANY_TOPIC) && this.#hasTopics ? SAYS.holds : copy.says(hash)),
         onTaken: (peer) => leaving.takers.add(peer),
         previous: () => copy.previousText,
       });
@@ -148,10 +152,46 @@ export class EarlierTopics {
     const { cluster } = this.#present.work;
     const old = cluster.members.map(({ name }) => name).filter((name) => this.#exchange.isOld(name));
     requireEnoughUpgraded(cluster, next, old);
-    const isUsed =
+    const refusal = tooFewWitnessesError(cluster, next);
+    if (refusal !== undefined && this.#isUsed) throw refusal;
+  }
+
+  /**
+   * Finds out whether peers have topics, if `check` depends on that. A file needs it, since one member puts it into effect. A quorum of
+   * voters includes a holder.
+   */
+  askPeers(next: ClusterDefinition): Promise<void> | undefined {
+    const epoch = this.#present;
+    const { work } = epoch;
+    const { members, committee } = work.cluster;
+    if (tooFewWitnessesError(work.cluster, next) === undefined || this.#isUsed) return undefined;
+    const peers = members
+      .map(({ name }) => name)
+      .filter((name) => name !== this.#node.name && !this.#exchange.isOld(name));
+    let [holders, open] = [0, peers.length];
+    const cancels = peers.map((peer) =>
+      this.#exchange.has(peer, [ANY_TOPIC], ([word]) => {
+        open -= 1;
+        if (word === SAYS.holds) holders += 1;
+        if (holders > committee.f) epoch.peersHaveTopics = true;
+        work.notify();
+      }),
+    );
+    const isKnown = (): boolean => holders > committee.f || holders + open <= committee.f;
+    return work.until(isKnown, PATIENCE_MS).then(() => {
+      for (const cancel of cancels) cancel();
+    });
+  }
+
+  get #isUsed(): boolean {
+    return this.#present.peersHaveTopics === true || this.#hasTopics;
+  }
+
+  get #hasTopics(): boolean {
+    return (
       this.#options.pastLogs.used.topicsAfter(undefined, 1).length > 0 ||
-      this.#node.agreements().some(({ state }) => state !== 'heard');
-    if (isUsed) requireEnoughWitnesses(cluster, next);
+      this.#node.agreements().some(({ state }) => state !== 'heard')
+    );
   }
 
   /** Prepares the end of this epoch for `next`. Call it again until it returns undefined: only then may this member help to end it. */

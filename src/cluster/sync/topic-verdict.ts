@@ -85,17 +85,20 @@ export function verdictOf(
 }
 
 /**
- * Refuses a change that keeps too few members to tell used topics from a liar's inventions. Evicted members count as the faulty ones.
- * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ * The refusal of a change that keeps too few members to tell used topics from a liar's inventions. Evicted members count as the faulty
+ * ones.
  */
-export function requireEnoughWitnesses(before: ClusterDefinition, next: ClusterDefinition): void {
+export function tooFewWitnessesError(
+  before: ClusterDefinition,
+  next: ClusterDefinition,
+): QuorumcastError | undefined {
   const succession = successionOf(before, next);
   const liars = liarsIn(succession);
   const need = (before.changes === 'quorum' ? succession.fBefore : liars) + liars + 1;
   const removable = before.members.length - need;
   const leaving = succession.leavers.filter((name) => !next.givenUp.includes(name));
-  if (leaving.length <= removable) return;
-  throw new QuorumcastError(
+  if (leaving.length <= removable) return undefined;
+  return new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
     `${next.shortDigest} removes ${leaving.join(', ')}, but ${need} members must stay to pass on the topics that \`agree\` has used`,
     { hint: `remove at most ${removable} in this change, and the rest in a later one` },

@@ -135,9 +135,12 @@ test.each(['all', 'quorum'])('two of four cannot leave at once after a decision 
   await expect(stage.settle(stage.node('p2').propose(twoReplaced(stage)))).rejects.toMatchObject(refusal);
   const file = stage.signed(twoReplaced(stage));
   await expect(stage.settle(stage.node('p2').changeEpoch(file))).rejects.toMatchObject(refusal);
-  stage.kill('p2');
-  stage.start('p2', { cluster: file });
-  await stage.until(() => stage.events('epoch.file-waits', 'p2').length > 0);
+  await expect(stage.settle(stage.node('p3').changeEpoch(file))).rejects.toMatchObject(refusal);
+  for (const name of ['p2', 'p3']) {
+    stage.kill(name);
+    stage.start(name, { cluster: file });
+    await stage.until(() => stage.events('epoch.file-waits', name).length > 0);
+  }
 });
 
 test.each([
@@ -149,7 +152,10 @@ test.each([
   async (changes, options) => {
     const stage = await missedByOne(changes, options);
     const cards = ['q0', 'q1'].map((name) => stage.card(name, options.record));
+    // p3 would refuse the file if it heard of the topic.
+    for (const name of ['p0', 'p1', 'p2']) bendAnswers(stage, name, () => undefined);
     await stage.propose({ cards, without: ['p0', 'p1'] }, 'p3');
+    stage.tamper.clear();
     await stage.run(['q0', 'q1']);
     await stage.ready();
     for (const name of ['p0', 'p1']) stage.kill(name);
@@ -346,4 +352,12 @@ test('a quorum that keeps too few members is told to take smaller steps', async 
   await expect(stage.settle(stage.node('p0').propose(change))).rejects.toMatchObject({
     hint: expect.stringContaining('in a later change'),
   });
+});
+
+test('a liar cannot make a member refuse a file by claiming topics', async () => {
+  const stage = new VirtualEpochs(4);
+  await stage.run();
+  bendAnswers(stage, 'p0', INVENTS);
+  await stage.propose({ without: ['p0', 'p1', 'p2'] }, 'p3');
+  await stage.ready();
 });
