@@ -159,12 +159,13 @@ export class TopicCopy {
     this.#work.notify();
   }
 
-  /** A member of an earlier release counts as one that has no topics. */
+  /** A member of an earlier release counts as one that has no topics. After a removal it proves nothing by that. */
   #verdict(said: ReadonlyMap<string, number>): ReturnType<typeof verdictOf> {
     const { self, exchange } = this.#options;
     if (this.#succession === undefined) return undefined;
     const old = this.#peers.filter((name) => exchange.isOld(name));
-    const all = new Map([...old.map((name) => [name, denial(Infinity, false)] as const), ...said]);
+    const word = this.#succession.leavers.length === 0 ? denial(0, false) : SAYS.unsure;
+    const all = new Map([...old.map((name) => [name, word] as const), ...said]);
     return verdictOf(this.#succession, all, self, this.#excused);
   }
 

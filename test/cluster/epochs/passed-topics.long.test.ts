@@ -361,3 +361,14 @@ test('a liar cannot make a member refuse a file by claiming topics', async () =>
   await stage.propose({ without: ['p0', 'p1', 'p2'] }, 'p3');
   await stage.ready();
 });
+
+test('a member of an earlier release does not outweigh what a leaver has listed', async () => {
+  const stage = await withOld(['p1'], 'quorum');
+  stage.kill('p3');
+  expect(await agree(stage, 'refund', true, ['p0', 'p1', 'p2'])).toEqual([1, 1, 1]);
+  await stage.run(['p3']);
+  // p2 stands for a member that joined while only earlier releases had the topic.
+  bendAnswers(stage, 'p2', DENIES);
+  await replace(stage, 'p0', 'q0');
+  expect(await agree(stage, 'refund', false, ['p3', 'q0'])).toEqual(Array(2).fill('ERR_RETENTION'));
+});
