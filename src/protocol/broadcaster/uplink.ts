@@ -3,7 +3,8 @@
  * choose much of what this member sends. `docs/design/broadcaster.md#a-shared-send-queue` has the argument.
  *
  * Invariants:
- * - What peers wish for, answers and repetitions, leaves in *bursts*. The next waits until the last has left the queue.
+ * - What peers wish for, answers and repetitions, leaves in *bursts*. The next waits until the last has left the queue, or
+ *   until a flush ends.
  * - A stream that stands still leads to a *flush*: nothing but PING and PONG is sent until the queue has room. Then the peer and the
  *   stream that go first are drawn by lot.
  * - A packet never passes an earlier message: it echoes no tick later than that of a waiting request, and has no tick later than that
