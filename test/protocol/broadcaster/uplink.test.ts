@@ -203,3 +203,23 @@ test('flushes that a liar calls for keep their distance', () => {
   expect(pauses.length).toBeGreaterThan(4);
   expect(Math.min(...pauses)).toBeGreaterThan(36);
 });
+
+test('a flush gathers no requests', () => {
+  const { member, tell, pong, withKind } = inFlush();
+  for (const peer of [1, 2, 3]) tell(peer, [statusOf(1, 2)]);
+  for (let tick = 0; tick < 20; tick += 1) member.tick();
+  pong(1, 2, 3);
+  expect(withKind('fetch')).toEqual([]);
+  for (let tick = 0; tick < 5; tick += 1) member.tick();
+  expect(withKind('fetch')).not.toEqual([]);
+});
+
+test('the idle round trip of a link follows a longer route', () => {
+  const { member, tell } = alone();
+  tell(1, [statusOf(1, 1)]);
+  while (member.now < 1_000) {
+    member.tick();
+    tell(1, [statusOf(1, 1)], 1, Math.max(0, member.now - 10));
+  }
+  expect(member.linkTo(1).idleTicks).toBe(10);
+});
