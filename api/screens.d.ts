@@ -121,7 +121,7 @@ interface Roster {
 // group/member/transport
 interface GroupTransport {
     send(to: string, packet: Uint8Array): void;
-    listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
+    listen(onPacket: (packet: Uint8Array) => void, self: string, cardFor?: (url: string) => Promise<Uint8Array>): () => void;
     status?(): {
         readonly connected: boolean;
         readonly reason: string;

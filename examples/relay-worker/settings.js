@@ -10,6 +10,7 @@
 
 const DEFAULT_LIMITS = {
   connectionsPerRoom: 128,
+  extrasPerRoom: 1_024,
   packetBytes: 64 * 1_024,
   bytesPerSecond: 2 * 2 ** 20,
   backlogBytes: 2 ** 20,

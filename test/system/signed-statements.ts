@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { toHex } from '../../src/base/bytes.ts';
 import { channelFrame } from '../../src/base/codec/channel-frame.ts';
+import { laneStatement, rosterOf } from '../../src/base/codec/lanes.ts';
 import { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import { merkleTree } from '../../src/base/crypto/merkle.ts';
 import { Prng } from '../../src/base/prng.ts';
@@ -37,6 +38,7 @@ import { queryBytes, statementBytes } from '../../src/proof/query.ts';
 import { signInBytes, signInNonce } from '../../src/proof/sign-in.ts';
 import { commandBytes, outcomeRequestBytes } from '../../src/proof/signed-command.ts';
 import { proves } from '../../src/protocol/member/proof.ts';
+import { takeCard } from '../../src/server/relay/lanes/standing.ts';
 import { Registrar } from '../../src/server/sign-in/registrar.ts';
 import { startProvider } from '../server/sign-in/provider.ts';
 
@@ -338,6 +340,18 @@ export const STATEMENTS = {
     make: (place, sign) => sign('p0', statementOf(lobbyAt(place), sittingAt(place))),
     accepts: (place, signature) =>
       isSignedIn(sittingAt(place), statementOf(lobbyAt(place), sittingAt(place)), { at: 0, signature }),
+  },
+  'quorumcast/relay-lane/1': {
+    async make(place, sign) {
+      const { publicKey } = place.kit.key('p0');
+      const [roster, site] = [rosterOf([publicKey]), HASH.subarray(16)];
+      const signature = await sign('p0', laneStatement('/room', site, roster));
+      return { roster, proof: { publicKey, site, signature } };
+    },
+    accepts(_, card) {
+      const { publicKey, statement, signature } = takeCard({ isExtra: false }, card, '/room');
+      return crypto.verify(publicKey, statement, signature);
+    },
   },
   'quorumcast/group-key-check/1': implied(() => Buffer.from('quorumcast/group-key-check/1\0')),
 };

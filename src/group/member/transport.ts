@@ -11,8 +11,15 @@ export interface GroupTransport {
   /**
    * Passes each arriving packet, whole, to `onPacket`. `self` is the name of the listening member. `joinGroup` calls this
    * once, and the group calls the returned function when it closes.
+   *
+   * `cardFor` makes the message with which `webSocketTransport` asks the relay at a URL for fair lanes. A transport that wraps another
+   * passes it on. Any other can ignore it.
    */
-  listen(onPacket: (packet: Uint8Array) => void, self: string): () => void;
+  listen(
+    onPacket: (packet: Uint8Array) => void,
+    self: string,
+    cardFor?: (url: string) => Promise<Uint8Array>,
+  ): () => void;
   /** Whether the transport has its connection, and if not, why. The group's `status()` shows that before it names any member. */
   status?(): { readonly connected: boolean; readonly reason: string };
 }

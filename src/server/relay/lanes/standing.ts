@@ -1,0 +1,87 @@
+/**
+ * What a card earns a connection in its room. A connection has a *seat*, or it is an *extra* that has found the room full.
+ * No relay can tell a group's roster from one that a stranger has made up, so a roster counts only among those who have sent the same.
+ *
+ * Invariants:
+ * - Each key of a reader's roster has one share, however many connections prove it. All other connections together have one.
+ * - An extra needs a proven key, and meets only connections with its roster.
+ * - A card that another relay has seen neither enters the lane of its signer, nor displaces it.
+ */
+
+import { type Card, laneStatement, placeIn } from '../../../base/codec/lanes.ts';
+import type { Source } from './outbox.ts';
+
+/** As many as the relays of a member, each of which may have a card of its key. */
+const EXTRAS_PER_KEY = 8;
+const STRANGERS = -1;
+
+/** Plain data, so that the Worker can keep it while it hibernates. */
+export interface Standing {
+  isExtra: boolean;
+  /** That of its first card that has one, as a text. */
+  roster?: string;
+  /** Present once it has proven a key of that roster. The share is the key's place, and each site has a lane. */
+  source?: Source;
+}
+
+/** What must be checked before a connection gets `source`. */
+export interface Claim {
+  readonly publicKey: Uint8Array;
+  readonly statement: Uint8Array;
+  readonly signature: Uint8Array;
+  readonly source: Source;
+}
+
+/** Takes the roster of a card. Only the first counts, so a connection causes at most one check of a signature. */
+export function takeCard(self: Standing, card: Card, path: string): Claim | undefined {
+  const { roster, proof } = card;
+  if (self.roster !== undefined || roster.length === 0) return undefined;
+  self.roster = String.fromCharCode(...roster);
+  const share = proof && placeIn(roster, proof.publicKey);
+  if (proof === undefined || share === undefined) return undefined;
+  const { publicKey, site, signature } = proof;
+  const source = { share, lane: String.fromCharCode(share, ...site) };
+  return { publicKey, statement: laneStatement(path, site, roster), signature, source };
+}
+
+export function isAdmitted(self: Standing): boolean {
+  return !self.isExtra || self.source !== undefined;
+}
+
+export function meet(one: Standing, other: Standing): boolean {
+  if (!one.isExtra && !other.isExtra) return true;
+  return one.roster === other.roster && isAdmitted(one) && isAdmitted(other);
+}
+
+/** The source of a connection's packets for readers who do not know its key. */
+export function strangerSource(): Source {
+  return { share: STRANGERS, lane: {} };
+}
+
+/** Returns undefined if the sender is a stranger to this reader. */
+export function provenSource(sender: Standing, reader: Standing): Source | undefined {
+  return sender.roster === reader.roster ? sender.source : undefined;
+}
+
+/** Returns the extra that must go for one that has just been admitted. `all` are the connections of the room, the oldest first. */
+export function displacedBy<Peer extends Standing>(self: Peer, all: readonly Peer[]): Peer | undefined {
+  if (!self.isExtra) return undefined;
+  const ofKey = all.filter(
+    (one) => one !== self && one.isExtra && provenSource(one, self)?.share === self.source?.share,
+  );
+  const twin = ofKey.find((one) => one.source?.lane === self.source?.lane);
+  return twin ?? (ofKey.length < EXTRAS_PER_KEY ? undefined : ofKey[0]);
+}
+
+/** Returns how many seats are free, less than one if none is. */
+export function freeSeats(all: readonly Standing[], seats: number): number {
+  return seats - all.filter(({ isExtra }) => !isExtra).length;
+}
+
+/** Gives free seats to admitted extras, which then meet everybody. Returns those. */
+export function seatExtras<Peer extends Standing>(all: readonly Peer[], seats: number): Peer[] {
+  const waiting = all.filter((one) => one.isExtra && isAdmitted(one));
+  const seated = waiting.slice(0, Math.max(0, freeSeats(all, seats)));
+  for (const one of seated) one.isExtra = false;
+  return seated;
+}
