@@ -108,6 +108,8 @@ async function measure(system, n) {
     await phase({ command: 'flood', inFlight: 256, ms });
     const loaded = await phase({ command: 'flood', inFlight: 1_024, ms });
     await phase({ command: 'flood', inFlight: 2, ms });
+    // Timers hardly run under load, so their code is compiled only now.
+    await phase({ command: 'pace', rate: RATE, n, ms });
     const paced = await phase({ command: 'pace', rate: RATE, n, ms });
     await sleep(2_000);
     const spentMs = processorMs(all);
