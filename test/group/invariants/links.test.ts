@@ -1,5 +1,5 @@
 // src/group/links/links.ts and peer-link.ts, between two members and without an engine.
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { encodeAgreementFrames } from '../../../src/base/codec/agreement-frame.ts';
 import { PacketLinks } from '../../../src/group/links/links.ts';
 import { HEAD, PACKET_KIND } from '../../../src/group/links/packet.ts';
@@ -72,15 +72,15 @@ function network() {
     processes.push(own);
     return own;
   }
-  return { world, start };
+  return { world, start, clock };
 }
 
 async function linked() {
-  const { world, start } = network();
+  const { world, start, clock } = network();
   const [anna, ben] = [start(0), start(1)];
   await world.pass(500);
   expect([anna.events.splice(0), ben.events.splice(0)]).toEqual([['up'], ['up']]);
-  return { world, start, anna, ben };
+  return { world, start, clock, anna, ben };
 }
 
 describe('a packet that is not authentic', () => {
@@ -119,6 +119,51 @@ describe('a packet that is not authentic', () => {
     ben.receive(anna.sent[0]);
     await world.pass(10);
     expect(ben.sent.at(-1)[1]).toBe(PACKET_KIND.response);
+  });
+});
+
+describe('while an acknowledgement waits for its timer', () => {
+  /** Ben sends two frames, 2 ms apart. Resolves just before the second one arrives. */
+  async function twoFrames({ world, anna, ben }) {
+    ben.links.send(0, FRAME);
+    await world.pass(2);
+    ben.links.send(0, FRAME);
+    await world.pass(4);
+    anna.sent.length = 0;
+  }
+
+  /** Two members that know the round trip, and have nothing under way. */
+  async function measured() {
+    const pair = await linked();
+    await pair.anna.report();
+    await pair.ben.report();
+    await pair.world.pass(200);
+    return pair;
+  }
+
+  test('a further packet starts no task, and both are acknowledged in time', async () => {
+    const pair = await measured();
+    const { world, clock, anna, ben } = pair;
+    await twoFrames(pair);
+    const soon = vi.spyOn(clock, 'soon');
+    await world.pass(5);
+    expect([anna.frames, soon.mock.calls.length, anna.sent.length]).toEqual([3, 0, 0]);
+    await world.pass(25);
+    expect([anna.sent.length, ben.links.queuedBytes(0)]).toEqual([1, 0]);
+  });
+
+  test('a packet that shows a loss starts the repair without that timer', async () => {
+    const pair = await measured();
+    const { world, anna, ben } = pair;
+    anna.route = () => {
+      anna.route = anna.deliver;
+    };
+    anna.links.send(1, FRAME);
+    await world.pass(12);
+    anna.links.send(1, FRAME);
+    ben.links.send(0, FRAME);
+    await world.pass(16);
+    expect(ben.frames).toBe(3);
   });
 });
 
