@@ -134,6 +134,9 @@ export const ja: Language = languageOf({
   waitingForStart: 'ホストが開始するのを待っています。',
   waitingForMore: (count) => `少なくともあと${count}人必要です。`,
   askingHost: 'ホストに席を申請しています…',
+  roomIsFull: 'このリンクへの接続が多すぎるため、これ以上参加できません。',
+  sendNewLink: '新しいテーブルを開き、そのリンクを一緒に遊ぶ人だけに送ってください。',
+  askForNewLink: 'ホストに新しいリンクを頼んでください。',
   hostIsSilent: 'ホストが応答しません。',
   nobodyAnswers:
     '誰も応答しません。プレイヤーに、このリンクをもう一度開いて、開いたままにするよう頼んでください。',

@@ -11,6 +11,7 @@ interface Facts {
   readonly host: string;
   readonly roster: Roster | undefined;
   readonly transportProblem: string | undefined;
+  readonly isRoomFull: boolean;
   readonly transports: LobbyStatus['transports'];
   readonly ending: { readonly error: QuorumcastError | undefined } | undefined;
 }
@@ -25,6 +26,8 @@ export function lobbyStatusOf(facts: Facts): LobbyStatus {
   if (isWaiting && transportProblem !== undefined)
     [waitingFor, reason] = ['relay', `no connection to the relay: ${transportProblem}`];
   else if (absent.includes(facts.host)) [waitingFor, reason] = ['host', 'the host does not answer'];
+  const isRoomFull = isWaiting && facts.isRoomFull;
+  if (isRoomFull) reason = "the lobby's room at the relay is full: the host can go on with a new invitation";
   return {
     state: stateOf(facts),
     seats: seatsOf(role.list).map((seat) => ({ ...seat, isPresent: !absent.includes(seat.publicKey) })),
@@ -33,6 +36,7 @@ export function lobbyStatusOf(facts: Facts): LobbyStatus {
     fingerprint: roster?.fingerprint,
     ...(roster?.unanimous && { unanimous: true }),
     ...(isWaiting && transports && { transports }),
+    ...(isRoomFull && { isRoomFull }),
     waitingFor,
     reason: reason || (error?.message ?? ''),
     error,

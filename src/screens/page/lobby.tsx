@@ -6,6 +6,7 @@ import { checksOf } from '../table/checks.ts';
 import { hasSeenList } from '../table/naming.ts';
 import type { Seat } from '../table/seat.ts';
 import { Slot } from './frame.tsx';
+import { NewTable } from './notices.tsx';
 import { Action, Chip, Fold, Problem, type SeatProps, Submit } from './parts.tsx';
 import { Settled } from './settled.tsx';
 import { Link } from './share.tsx';
@@ -79,6 +80,17 @@ export function Lobby({ seat }: SeatProps): ComponentChild {
         </Fold>
       )}
     </>
+  );
+}
+
+/** Whoever has filled the room knows the link, so only a new one helps. */
+export function FullRoom({ seat }: SeatProps): ComponentChild {
+  const t = seat.texts;
+  return (
+    <section id="full-room">
+      <p role="alert">{sentences(t, t.roomIsFull, seat.isHost ? t.sendNewLink : t.askForNewLink)}</p>
+      {seat.isHost && <NewTable seat={seat} />}
+    </section>
   );
 }
 
