@@ -1,29 +1,31 @@
 // What a table costs its relay. A table plays a sealed question and a draw every 5 s.
 // npm run bench -- relay [--only PART,...] [--beside FOLDER] [--rooms 200,2000] [--seconds 10] [--runs 3] [--json]
 //   --only PART,...  default: all
-//                    messages  what pages send for a turn and while they idle, among 2, 4 and 7, in virtual time
+//                    messages  what pages send for a lobby, a turn, a die and while they idle, among 2, 4 and 7, in virtual time
 //                    lines     a turn and a die among 4 with loss, at 128 kbit/s and through two relays, likewise
 //                    tables    the playing tables that a core carries, beside a trusted server that plays the same turn
 //                    rooms     the memory of a relay with idle rooms
-//   --beside FOLDER  another built checkout, with which the parts in virtual time compare
+//   --beside FOLDER  another built checkout, with which all parts but `rooms` compare
 //
 // For `tables`, pages in virtual time show how many packets and bundles a turn takes. Bare transports then send those of many tables,
 // and the relay's processor time for them is scaled to a whole core.
 // For `rooms`, each has four members, and each of them a second connection to the lobby. So 2,000 rooms need `ulimit -n 17000`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { WebSocket } from 'ws';
-import { webSocketTransport } from '../../dist/group.js';
+import { fromHex } from '../../dist/base/bytes.js';
+import { cardMaker } from '../../dist/group/transports/card.js';
+import { generateKey } from '../../dist/group.js';
 import { openFilesMax } from '../../dist/host/platform/open-files.js';
+import { importBuilt, ROOT } from '../kit/checkout.mjs';
 import { stopAll, waitUntil } from '../kit/children.mjs';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { reportVirtual, trafficOf, VIRTUAL_PARTS } from './messages.mjs';
 
-const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 const TRUSTED = fileURLToPath(new URL('trusted-server.mjs', import.meta.url));
 const PARTS = [...Object.keys(VIRTUAL_PARTS), 'tables', 'rooms'];
 const TURN_MS = 5_000;
@@ -63,19 +65,34 @@ async function serve(...args) {
 }
 
 /** Starts a relay in a process of its own. `stop` also ends the transports of `connect`. */
-async function startRelay() {
+async function startRelay(checkout) {
+  const { webSocketTransport } = await importBuilt(checkout, 'group.js');
+  const keys = Array.from({ length: 7 }, () => generateKey());
   const limits = ['connections', 'connectionsPerAddress'].flatMap((name) => ['--limit', `${name}=1000000`]);
-  const { child, url } = await serve(MAIN, 'relay', '--port', '0', '--json', ...limits);
+  const { child, url } = await serve(
+    join(checkout, 'dist/command/main.js'),
+    'relay',
+    '--port',
+    '0',
+    '--json',
+    ...limits,
+  );
   const stops = [];
+  let packets = 0;
+  const onPacket = () => {
+    packets += 1;
+  };
   function enter(room, size) {
+    const senders = keys.slice(0, size).map(({ publicKey }) => fromHex(publicKey));
     return Array.from({ length: size }, (_, seat) => {
       const transport = webSocketTransport(`${url}/${room}`);
-      stops.push(transport.listen(() => {}, `p${seat}`));
+      stops.push(transport.listen(onPacket, `p${seat}`, cardMaker(senders, keys[seat])));
       return transport;
     });
   }
   return {
     url,
+    countPackets: () => packets,
     /** Returns, for each table, its members' transports. */
     async connect(count, size) {
       const tables = [];
@@ -98,7 +115,8 @@ async function startRelay() {
   };
 }
 
-async function reading(url) {
+/** The relay's own count includes its markers, so a comparison counts what the transports have got. */
+async function reading(url, countPackets) {
   const response = await fetch(`${url.replace('ws', 'http')}/metrics`, { headers: { connection: 'close' } });
   const text = await response.text();
   const value = (name) => Number(new RegExp(`^${name} (.+)`, 'm').exec(text)?.[1]);
@@ -107,17 +125,17 @@ async function reading(url) {
     processorMs: 1_000 * value('process_cpu_seconds_total'),
     memoryBytes: value('process_resident_memory_bytes'),
     connections: value('quorumcast_relay_connections'),
-    packets: value('quorumcast_relay_packets_total'),
+    packets: countPackets?.() ?? value('quorumcast_relay_packets_total'),
   };
 }
 
 /** Runs `action` several times. Returns the relay's figures for the run with the median of `figure`. */
-async function measure({ url }, figure, action = () => sleep(1_000 * Number(flags.seconds))) {
+async function measure({ url, countPackets }, figure, action = () => sleep(1_000 * Number(flags.seconds))) {
   const runs = [];
   for (let run = 0; run < Number(flags.runs); run += 1) {
-    const before = await reading(url);
+    const before = await reading(url, countPackets);
     await action();
-    const after = await reading(url);
+    const after = await reading(url, countPackets);
     const spent = (name) => after[name] - before[name];
     runs.push({
       megabytes: Math.round(after.memoryBytes / 1e6),
@@ -148,16 +166,17 @@ async function reportIdle(count) {
     process.exitCode = 1;
     return;
   }
-  const relay = await startRelay();
+  // Idle rooms have only probes, which the relay alone counts.
+  const relay = { ...(await startRelay(ROOT)), countPackets: undefined };
   await relay.connect(count, 4);
   if (count === 0) print('empty', await measure(relay, 'megabytes', () => sleep(1_000)));
   else print(`${count} idle rooms`, await measure(relay, 'megabytes'));
   await relay.stop();
 }
 
-async function reportPlaying(size) {
-  const turn = trafficOf(size, Number(flags.runs));
-  const relay = await startRelay();
+/** Has many tables send the traffic of `turn`, with the relay and the transports of a checkout. */
+async function play(size, turn, checkout) {
+  const relay = await startRelay(checkout);
   const count = Math.ceil((PACKETS_PER_SECOND * TURN_MS) / 1_000 / turn.packets);
   const packet = new Uint8Array(Math.round(turn.bytes / turn.packets));
   // In each step, every member sends one bundle. It has as many packets as those of pages have on average.
@@ -175,14 +194,30 @@ async function reportPlaying(size) {
     await sleep(stepMs / count);
   }
   const load = await measure(relay, 'packetMs');
+  for (const timer of timers) clearInterval(timer);
+  await relay.stop();
+  return { count, load };
+}
+
+async function reportPlaying(size) {
+  const turn = trafficOf(size, Number(flags.runs));
+  const { count, load } = await play(size, turn, ROOT);
   const tablesPerCore = Math.round(TURN_MS / (turn.packets * load.packetMs));
   print(`${count} playing tables of ${size}`, load, {
     packetsPerTurn: Math.round(turn.packets),
     messagesPerTurn: Math.round(turn.messages),
     tablesPerCore,
   });
-  for (const timer of timers) clearInterval(timer);
-  await relay.stop();
+  if (flags.beside === undefined) return;
+  const ratio = Number(
+    (load.packetMs / (await play(size, turn, resolve(flags.beside))).load.packetMs).toFixed(3),
+  );
+  const figure = "the relay's processor time for a packet";
+  console.log(
+    flags.json
+      ? JSON.stringify({ load: `tables of ${size}`, figure, ratio })
+      : `tables of ${size}: ${figure} is ${ratio} times the other checkout's`,
+  );
 }
 
 /** Seats a table at the trusted server. Returns a function that plays a turn: all bid, and ask for the draw when they see the bids. */

@@ -7,9 +7,9 @@ const TABLE = fileURLToPath(new URL('virtual-table.mjs', import.meta.url));
 
 export const VIRTUAL_PARTS = {
   messages: {
-    '2 members': { n: 2, turns: 8, parts: ['turn', 'idle'] },
-    '4 members': { n: 4, turns: 8, parts: ['turn', 'die', 'idle'] },
-    '7 members': { n: 7, turns: 3, parts: ['turn', 'idle'] },
+    '2 members': { n: 2, turns: 8, parts: ['lobby', 'turn', 'idle'] },
+    '4 members': { n: 4, turns: 8, parts: ['lobby', 'turn', 'die', 'idle'] },
+    '7 members': { n: 7, turns: 3, parts: ['lobby', 'turn', 'idle'] },
   },
   lines: {
     '4 members, 5 % loss': { n: 4, turns: 12, parts: ['turn', 'die'], line: { loss: 0.05 } },
@@ -43,7 +43,7 @@ export function reportVirtual(tables, { runs, beside, json }) {
       const value = Math.round(exact);
       const comparison = other && {
         beside: Math.round(other[figure]),
-        ratio: Number((exact / other[figure]).toFixed(2)),
+        ratio: Number((exact / other[figure]).toFixed(3)),
       };
       const more = comparison ? `, ${comparison.ratio} times the other checkout's ${comparison.beside}` : '';
       console.log(

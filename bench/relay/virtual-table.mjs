@@ -32,6 +32,9 @@ function checkAgreement(results) {
 }
 
 const PARTS = {
+  /** It must be the first part. */
+  lobby: () => ({ 'messages from the invitation to the first answers': relays.messages }),
+
   async turn() {
     const before = relays.messages;
     let allMs = 0;
@@ -53,6 +56,7 @@ const PARTS = {
 
   async die() {
     const rolls = 2 * turns;
+    const before = relays.messages;
     let allMs = 0;
     for (let roll = 0; roll < rolls; roll += 1) {
       const thinkMs = world.vary(THINK_MS);
@@ -60,7 +64,10 @@ const PARTS = {
       checkAgreement(results.map(({ random }) => random));
       allMs += results.find(({ waitMs }) => waitMs !== undefined).waitMs;
     }
-    return { 'ms from a click to its die': allMs / rolls };
+    return {
+      'messages of a die': (relays.messages - before) / rolls,
+      'ms from a click to its die': allMs / rolls,
+    };
   },
 
   async idle() {

@@ -49,6 +49,7 @@ function placeIn(roster, key) {
 
 // src/server/relay/lanes/line-window.ts
 var PARTS = 3;
+var PART_MS = 30;
 var WINDOW_BYTES = { first: 65536, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 };
 var TARGET_MS = 60;
 var REMEASURE_MS = 5e3;
@@ -80,7 +81,13 @@ var LineWindow = class {
   }
   /** How much one sender may put into the line at a time. */
   get pieceBytes() {
-    return Math.max(PIECE_BYTES_MIN, Math.floor(this.#bytes / PARTS));
+    const isMeasured = this.#isUsed && Number.isFinite(this.#baseMs);
+    const parts = isMeasured ? Math.max(PARTS, this.#baseMs / PART_MS) : PARTS;
+    return Math.max(PIECE_BYTES_MIN, Math.floor(this.#bytes / parts));
+  }
+  /** A window that is hardly used says nothing of the line. */
+  get #isUsed() {
+    return 2 * (this.#sent - this.#arrived) >= this.#bytes;
   }
   write(message) {
     this.#send(message);
@@ -121,8 +128,7 @@ var LineWindow = class {
   #mark() {
     const marker = new Uint8Array(MARKER_BYTES);
     const view = new DataView(marker.buffer);
-    const underWay = this.#sent - this.#arrived;
-    const usedBytes = 2 * underWay >= this.#bytes ? Math.max(LONE, underWay) : 0;
+    const usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0;
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
     view.setUint32(5, Math.floor(this.#nowMs()));

@@ -50,5 +50,5 @@ export function clientsOf(url: string) {
     return { ...client, grant };
   }
 
-  return { open, join, joinWithBundles };
+  return { url, open, join, joinWithBundles };
 }

@@ -6,8 +6,10 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import type { RelayOptions } from '../../../src/relay.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { ROOT, read } from '../../kit/tree.ts';
+import { until } from '../../kit/until.ts';
 import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
+import { cardOf, EMPTY_CARD, withCard } from './lanes.ts';
 import { openTable } from './table.mjs';
 import { EXAMPLE, hasWorkerd, startWorkerd } from './workerd.ts';
 
@@ -158,6 +160,14 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     },
   );
 
+  test('beyond `extrasPerRoom` even a proven key is turned away', async () => {
+    const relay = await start({ limits: { connectionsPerRoom: 1, extrasPerRoom: 1 } });
+    const [inside] = [await withCard(relay, 'x', EMPTY_CARD), await withCard(relay, 'anna', cardOf('anna'))];
+    expect((await withCard(relay, 'ben', cardOf('ben'))).outcome).toBe(1013);
+    await inside.probe();
+    expect(inside.notices).toBe(1);
+  });
+
   test.each(['joinMs', 'idleMs'])(
     'a connection that exceeds %s gives its seat to a newcomer',
     async (limit) => {
@@ -168,7 +178,7 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     },
   );
 
-  test('a silent room hibernates, and keeps its names, its grants and the bound on a backlog', async () => {
+  test('a silent room hibernates, and keeps its names, its grants, its proven keys and the bound on a backlog', async () => {
     const copy = temporaryFolder();
     cpSync(EXAMPLE, copy, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
     const report = "$& if (state.getWebSockets().length > 0) console.log('woke');";
@@ -176,8 +186,15 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
       `${copy}/room.js`,
       read('examples/relay-worker/room.js').replace('this.#state = state;', report),
     );
-    const { worker, join, joinWithBundles } = await start({ limits: { bytesPerSecond: UNLIMITED } }, copy);
+    const relay = await start({ limits: { bytesPerSecond: UNLIMITED, connectionsPerRoom: 2 } }, copy);
+    const { worker, join, joinWithBundles } = relay;
     const [anna, ben] = [await joinWithBundles('anna'), await join('ben')];
+    const [extra, reader] = [
+      await withCard(relay, 'mal', cardOf('mal')),
+      await withCard(relay, 'cleo', cardOf('ben')),
+    ];
+    // The window is full when the room falls asleep.
+    for (let count = 0; count < 5; count += 1) extra.socket.send(envelope('cleo', 60_000));
     const [sender, slow] = [await join('anna', '/stalled'), await join('slow', '/stalled')];
     slow.socket.pause();
     await flood(sender, 500);
@@ -189,6 +206,9 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
     sender.socket.send(envelope('slow', 1));
     for (const client of [anna, ben, sender]) await client.probe();
     expect(ben.packets).toEqual([envelope('ben', 1)]);
+    reader.read();
+    for (let count = 0; count < 5; count += 1) extra.socket.send(envelope('cleo', 50_000));
+    await until(() => reader.got.filter((one) => one.equals(envelope('cleo', 50_000))).length === 5);
     slow.socket.resume();
     slow.socket.send('no envelope');
     await slow.closed;

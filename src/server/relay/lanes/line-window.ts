@@ -11,6 +11,8 @@ import { MARKER, MARKER_BYTES, PIECE_BYTES_MIN } from '../../../base/codec/lanes
 
 /** A marker follows each such part of the window. */
 const PARTS = 3;
+/** A returned marker lets a whole part leave at once. On a long route a third would look like a queue, so a part lasts at most this long. */
+const PART_MS = 30;
 /** The first window is what the links of a member send at once, so it holds back no correct group. */
 const WINDOW_BYTES = { first: 65_536, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 } as const;
 /** The queue at which the window aims. Below half of it, a window that is used doubles in each round trip. */
@@ -53,7 +55,14 @@ export class LineWindow {
 
   /** How much one sender may put into the line at a time. */
   get pieceBytes(): number {
-    return Math.max(PIECE_BYTES_MIN, Math.floor(this.#bytes / PARTS));
+    const isMeasured = this.#isUsed && Number.isFinite(this.#baseMs);
+    const parts = isMeasured ? Math.max(PARTS, this.#baseMs / PART_MS) : PARTS;
+    return Math.max(PIECE_BYTES_MIN, Math.floor(this.#bytes / parts));
+  }
+
+  /** A window that is hardly used says nothing of the line. */
+  get #isUsed(): boolean {
+    return 2 * (this.#sent - this.#arrived) >= this.#bytes;
   }
 
   write(message: Uint8Array): void {
@@ -103,9 +112,7 @@ export class LineWindow {
   #mark(): void {
     const marker = new Uint8Array(MARKER_BYTES);
     const view = new DataView(marker.buffer);
-    const underWay = this.#sent - this.#arrived;
-    // A window that is hardly used says nothing of the line.
-    const usedBytes = 2 * underWay >= this.#bytes ? Math.max(LONE, underWay) : 0;
+    const usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0;
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
     view.setUint32(5, Math.floor(this.#nowMs()));

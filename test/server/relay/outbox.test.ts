@@ -1,0 +1,136 @@
+// The lanes and the window of one reader, on a modelled line.
+import { expect, test } from 'vitest';
+import { Pieces } from '../../../src/group/transports/pieces.ts';
+import { Outbox } from '../../../src/server/relay/lanes/outbox.ts';
+import { hex } from './lanes.ts';
+
+const BYTES_MAX = 2 ** 20;
+const sourceOf = (share, lane = 0) => ({ share, lane: `${share} ${lane}` });
+
+/** A reader behind a line with a deep buffer. `got` has the second byte of each envelope, its length, and when it came. */
+function lineOf(kbits, roundTripMs) {
+  const line = { nowMs: 1_000, kbits, roundTripMs, freeMs: 0, got: [], losesMarkers: false };
+  const [underWay, pieces] = [[], new Pieces()];
+  function send(message) {
+    line.freeMs = Math.max(line.freeMs, line.nowMs) + (8 * (message.length + 80)) / line.kbits;
+    underWay.push({ atMs: line.freeMs + line.roundTripMs, message });
+  }
+  const outbox = new Outbox(send, () => line.nowMs);
+  function pass(ms, eachMs = () => {}) {
+    for (const endMs = line.nowMs + ms; line.nowMs < endMs; line.nowMs += 1) {
+      eachMs();
+      while (underWay[0]?.atMs <= line.nowMs) {
+        const { message } = underWay.shift();
+        const whole = message[0] === 4 ? pieces.add(message) : message;
+        if (whole?.[0] === 1) line.got.push({ mark: whole[1], bytes: whole.length, atMs: line.nowMs });
+        if (message[0] === 3 && !line.losesMarkers) outbox.onProbe(message);
+      }
+    }
+  }
+  const add = (source, bytes, mark = 0) =>
+    outbox.add(source, new Uint8Array(bytes).fill(1, 0, 1).fill(mark, 1, 2), BYTES_MAX);
+  const flood = (ms, bytes = 16_000) =>
+    pass(ms, () => {
+      while (outbox.bytes < BYTES_MAX / 2) add(sourceOf(0), bytes);
+    });
+  const bytesOf = (mark, sinceMs = 0) =>
+    line.got.reduce((sum, one) => sum + (one.mark === mark && one.atMs >= sinceMs ? one.bytes : 0), 0);
+  return Object.assign(line, { outbox, underWay, pass, add, flood, bytesOf });
+}
+
+test('the first marker and a last piece are those of the specification', () => {
+  const { underWay, add } = lineOf(1_000, 50);
+  add(sourceOf(0), 21_847);
+  const messages = underWay.map(({ message }) => Buffer.from(message));
+  expect([messages[0], messages.at(-1)]).toEqual([hex('03 00000000000003e800000000'), hex('04 00 02 0000')]);
+});
+
+test.each([
+  [128, 65_000, 900],
+  [128, 20, 900],
+  [1_000, 65_000, 250],
+  [20_000, 65_000, 200],
+])('on %i kbit/s, junk of %i bytes delays a packet by less than %i ms', (kbits, junkBytes, ms) => {
+  const line = lineOf(kbits, 50);
+  line.flood(8_000, junkBytes);
+  for (let mark = 1; mark <= 20; mark += 1) {
+    line.add(sourceOf(1), 200, mark);
+    line.flood(ms, junkBytes);
+    expect(line.bytesOf(mark)).toBe(200);
+  }
+});
+
+test('junk that stays below the rate of the line does not widen the window for a burst', () => {
+  const line = lineOf(1_000, 50);
+  line.pass(60_000, () => line.nowMs % 20 === 0 && line.add(sourceOf(0), 2_000));
+  line.flood(1);
+  expect(line.freeMs - line.nowMs).toBeLessThan(700);
+});
+
+test('shares that wait get equal parts of the line, however many lanes each has, and so do the lanes of a share', () => {
+  const line = lineOf(10_000, 20);
+  for (let count = 0; count < 200; count += 1) line.add(sourceOf(1), 2_000, 1);
+  for (let count = 0; count < 1_000; count += 1) line.add(sourceOf(2, count % 10), 300, 10 + (count % 10));
+  line.got.length = 0;
+  line.pass(100);
+  const sinceMs = line.nowMs;
+  line.pass(400);
+  const lanes = Array.from({ length: 10 }, (_, at) => (line.bytesOf(10 + at, sinceMs) * 380) / 300);
+  expect(Math.min(...lanes) / Math.max(...lanes)).toBeGreaterThan(0.9);
+  expect((10 * lanes[0]) / line.bytesOf(1, sinceMs)).toBeCloseTo(1, 0.5);
+});
+
+test('the packets of a lane keep their order', () => {
+  const line = lineOf(1_000, 20);
+  for (let mark = 0; mark < 30; mark += 1) line.add(sourceOf(mark % 2), mark % 3 ? 10 : 30_000, mark);
+  line.pass(5_000);
+  const marks = line.got.map(({ mark }) => mark).filter((mark) => mark % 2 === 0);
+  expect([marks, line.outbox.bytes]).toEqual([Array.from({ length: 15 }, (_, at) => 2 * at), 0]);
+});
+
+test.each([
+  ['one lane', 1, 60_000],
+  ['many short lanes', 200, 1_000],
+  ['more lanes than pieces can name', 2_000, 10],
+])('when too much waits, the largest share loses its packets, even in %s', (_, lanes, bytes) => {
+  const line = lineOf(100_000, 20);
+  for (let count = 0; count < 8; count += 1) line.add(sourceOf(1), 50_000, 1);
+  const kept = Array.from({ length: 2_000 }, (_, at) => line.add(sourceOf(2, at % lanes), bytes));
+  expect([kept.includes(false), line.outbox.bytes <= BYTES_MAX]).toEqual([true, true]);
+  line.pass(2_000);
+  expect([line.bytesOf(1), line.outbox.bytes]).toEqual([400_000, 0]);
+});
+
+test.each([80, 350])('a window that a route of %i ms more has shrunk grows again', (moreMs) => {
+  const line = lineOf(8_000, 10);
+  line.flood(3_000);
+  line.roundTripMs += moreMs;
+  line.flood(25_000);
+  expect(line.bytesOf(0, line.nowMs - 5_000)).toBeGreaterThan(4_500_000);
+});
+
+test('while the window is full, a marker is under way, even after the window has shrunk', () => {
+  const line = lineOf(100_000, 10);
+  line.flood(500, 100);
+  line.kbits = 1_000;
+  line.flood(20_000, 100);
+  expect(line.got.at(-1).atMs).toBeGreaterThan(line.nowMs - 200);
+});
+
+test('after lost markers, a probe lets the packets flow again', () => {
+  const line = lineOf(8_000, 10);
+  line.losesMarkers = true;
+  line.flood(1_000);
+  line.losesMarkers = false;
+  expect(line.outbox.onProbe(new Uint8Array(0))).toBe(false);
+  line.flood(1_000);
+  expect(line.bytesOf(0, 2_000)).toBeGreaterThan(500_000);
+});
+
+test('a marker for more than was sent opens no window', () => {
+  const line = lineOf(8_000, 10);
+  line.flood(1);
+  const before = line.underWay.length;
+  line.outbox.onProbe(hex('03 7fffffff000003e800000000'));
+  expect(line.underWay).toHaveLength(before);
+});
