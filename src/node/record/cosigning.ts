@@ -313,7 +313,7 @@ export class Cosigning {
    * signed size.
    */
   state(size: number, root: Uint8Array): void {
-    if (size <= this.stated || this.#isDiverged || this.#isClosed) return;
+    if (size <= (this.#own.newest?.size ?? -1) || this.#isDiverged || this.#isClosed) return;
     const { origin, wallMs } = this.#options;
     const { keys } = this.#epoch;
     const cosignature = keys && cosign(keys.sign, { origin, size, root }, cosigningTime(wallMs()));
@@ -525,7 +525,7 @@ export class Cosigning {
     const own = this.#own.statements.get(size);
     if (own === undefined || this.#isDiverged) return;
     const alike = this.#stating(own).length;
-    if (alike >= this.#epoch.quorum && size > this.certifiedSize) {
+    if (alike >= this.#epoch.quorum && size > (this.#certified?.size ?? -1)) {
       this.#candidates.add(size);
       for (const old of this.#candidates) {
         if (this.#own.statements.has(old)) break;

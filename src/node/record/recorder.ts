@@ -384,6 +384,8 @@ export class Recorder {
 
   #endCut(): void {
     const { size } = this.log;
+    // A backup needs a checkpoint, and a cluster that uses only `agree` never has a cut.
+    if (size === 0) this.cosigning.state(size, this.log.root());
     if (size <= (this.#cuts.at(-1)?.size ?? this.cosigning.offered)) return;
     // The keys of an epoch must not sign anything beyond that epoch's end.
     if (this.#recorded > (this.#orderedBy(this.#start.cluster.epoch) ?? this.#recorded)) return;
@@ -420,7 +422,8 @@ export class Recorder {
 
   #flush(): Promise<void> {
     const certified = this.#cosigning === undefined ? this.#note.certified : this.#cosigning.certified();
-    return this.log.flush(encodeNote({ ...this.#note, certified }));
+    this.#note = { ...this.#note, certified };
+    return this.log.flush(encodeNote(this.#note));
   }
 
   /**
@@ -583,6 +586,10 @@ export class Recorder {
     // After this member has skipped messages, the order jumps ahead without deciding a round, so check for progress
     // here too.
     this.advance();
+    // Otherwise the record is saved with the order, which has nothing to save before its first message.
+    const empty = this.log.size === 0 && !this.#isStopped ? this.#cosigning.certified() : undefined;
+    if (empty !== undefined && empty !== this.#note.certified)
+      this.#flush().catch((error: unknown) => this.#fail(error));
     const { stated, certifiedSize } = this.#cosigning;
     const isStuck = stated > certifiedSize && certifiedSize === this.#lastCertified;
     this.#unsignedSinceMs = isStuck ? (this.#unsignedSinceMs ?? this.#options.clock.nowMs()) : undefined;

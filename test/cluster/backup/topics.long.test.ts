@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { formatManifest, parseManifest } from '../../../src/cluster/backup/layout.ts';
 import { generateIdentity, makeCard, recoverCluster, signCluster } from '../../../src/index.ts';
 import { EpochCluster, freePorts } from '../../kit/epochs.ts';
+import { serve } from '../../kit/http.ts';
 import { until } from '../../kit/until.ts';
 import { Office } from './kit.ts';
 
@@ -67,3 +68,24 @@ test('a recovery also refuses a topic that only an older source has', async () =
   const heirs = await recovered(office.stage.cluster, join(office.cwd, 'newer'), [join(office.cwd, 'older')]);
   expect(await outcomes(heirs, 'refund')).toEqual(Array(4).fill('ERR_RETENTION'));
 });
+
+test.each(['running', 'stopped'])(
+  'a cluster that has used only `agree` is backed up at a %s member',
+  async (how) => {
+    const office = new Office(4);
+    const nodes = await office.stage.startAll((id) => ({ dataDir: join(office.cwd, `p${id}`) }));
+    ({ port: office.port } = await serve(nodes[0]));
+    await Promise.all(nodes.map((node) => node.agree('refund', true)));
+    await until(() => nodes[0].record.checkpoint() !== undefined);
+    if (how === 'stopped') await nodes[0].close();
+    const from = how === 'stopped' ? ['--data-dir', 'p0'] : [];
+    expect(await office.json('backup', 'saved', ...from)).toMatchObject({ exit: 0 });
+    expect((await office.cli('backup', 'verify', 'saved')).code).toBe(0);
+    await Promise.all(nodes.map((node) => node.close()));
+    const heirs = await recovered(office.stage.cluster, join(office.cwd, 'saved'));
+    expect(await outcomes(heirs, 'refund')).toEqual(Array(4).fill('ERR_RETENTION'));
+    expect(await outcomes(heirs, 'fresh')).toEqual([0, 0, 0, 0]);
+    await heirs[0].broadcast('first');
+    await until(() => heirs[0].record.checkpoint()?.size === 1);
+  },
+);
