@@ -44,7 +44,7 @@ export interface SubmitOptions {
 
 /** A state that all members share. */
 export interface Replicated<State, Command, Result, Results = unknown> extends AsyncDisposable {
-  /** The state after the last command that was applied here. Do not modify it, and do not hold on to its parts. */
+  /** The state after the last command that was applied here. Do not modify it, and do not hold on to it or its parts. */
   readonly state: State;
   /** The index in the total order up to which commands are applied here. */
   readonly index: number;

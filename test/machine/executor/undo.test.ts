@@ -408,30 +408,76 @@ const QUEUE = {
   },
 };
 
+class Hidden {
+  readonly #queue;
+  constructor(queue = {}) {
+    this.#queue = queue;
+  }
+  get queue() {
+    return this.#queue;
+  }
+}
+const HIDDEN = { initial: () => new Hidden(), load: (queue) => new Hidden(queue) };
+const NOBODY = Object.freeze({});
+
+function sortInPlace(object) {
+  for (const [name, value] of Object.entries(sorted(object))) {
+    delete object[name];
+    object[name] = value;
+  }
+  return object;
+}
+
 test.each([
-  ['`load` reverses', { load: ({ queue }) => ({ queue: reversed(queue) }) }],
-  ['`save` sorts', { save: ({ queue }) => ({ queue: sorted(queue) }) }],
+  ['`load` reverses the fields', { load: ({ queue }) => ({ queue: reversed(queue) }) }],
   ['`load` goes through JSON', { load: ({ queue }) => viaJson({ queue: sorted(queue) }) }],
-])('under version 9 restarts and throws keep the fields, also if %s', async (_, more) => {
+  ['`save` sorts what is private', { ...HIDDEN, save: ({ queue }) => sorted(queue) }],
+  ['`save` sorts that in place', { ...HIDDEN, save: ({ queue }) => sortInPlace(queue) }],
+  ['`save` reverses what is private', { ...HIDDEN, save: ({ queue }) => reversed(queue) }],
+  ['`save` leaves out what is private', { ...HIDDEN, save: () => ({}) }],
+  [
+    'the rules know an object of the state',
+    {
+      apply(state, command) {
+        const wasKnown = state.owner === NOBODY;
+        state.owner = NOBODY;
+        return `${QUEUE.apply(state, command)} ${wasKnown}`;
+      },
+    },
+  ],
+])('under version 9 no restart or save changes a result, also if %s', async (_, more) => {
   const rules = { ...QUEUE, ...more };
   for (let seed = 1; seed <= Math.max(3, runs(100)); seed += 1) {
     const prng = new Prng(seed);
     const order = orderOf(rules, 9);
-    const model = QUEUE.initial();
+    const [member] = order.members;
     for (let step = 0; step < 40; step += 1) {
-      const command = {
-        name: prng.pick([...'abcd']),
-        value: prng.pick([0, 1, 2, 3]),
-        throws: prng.chance(1, 4),
-      };
-      const { result } = order.submit(command);
-      if (!command.throws) expect(result, `seed ${seed}, step ${step}`).toBe(QUEUE.apply(model, command));
-      if (prng.chance(1, 5)) await order.members[0].restart(rules);
+      const throws = prng.chance(1, 4);
+      order.submit({ name: prng.pick([...'abcd']), value: prng.pick([0, 1, 2, 3]), throws });
+      if (prng.chance(1, 5)) await member.save();
+      if (prng.chance(1, 5)) await member.restart(rules);
       if (prng.chance(1, 10)) await order.seal();
     }
     await expectEqualLogs(order);
     expect(order.machine.unsavable).toBeUndefined();
   }
+});
+
+test('under version 9 a throw does not pass the state through `save` and `load`', () => {
+  const order = orderOf({ ...QUEUE, ...HIDDEN, save: ({ queue }) => sorted(queue) }, 9);
+  for (const name of 'zm') order.submit({ name, value: 0 });
+  order.submit({ name: 'c', value: 0, throws: true });
+  expect(Object.keys(order.machine.state.queue)).toEqual(['z', 'm']);
+});
+
+test.each([
+  ['count otherwise', (state) => Object.assign(state, { count: state.count + 10 }).count, 12],
+  ['refuse them', (state, isNew) => (isNew ? state.count : state.no.field), 2],
+])('edited rules that %s do not apply the commands of a saved state again', async (_, apply, result) => {
+  const order = orderOf({ initial: () => ({ count: 0 }), apply: (state) => ++state.count }, 9, 1);
+  for (const isNew of [false, false]) order.submit(isNew);
+  await order.members[0].restart({ initial: () => ({}), apply });
+  expect(order.submit(true).result).toBe(result);
 });
 
 test.each([
@@ -466,7 +512,7 @@ test.each([
   ['counts its calls', (state) => Object.assign(state, { calls: state.list.length && state.calls + 1 })],
   ['sets a date', (state) => ({ ...state, at: new Date(state.at.setTime(state.list.length)) })],
   ['empties a list and throws', (state) => (state.list.splice(0).length > 0 ? state.no.field : state)],
-])('under version 9 a `save` that %s in the state changes no result', async (_, save) => {
+])('under version 9 a `save` that %s in the state does so at all members or none', async (_, save) => {
   const rules = {
     initial: () => ({ list: [], calls: 0, at: new Date(0) }),
     save,
@@ -474,9 +520,10 @@ test.each([
   };
   const order = orderOf(rules, 9);
   for (const letter of 'zm') order.submit(letter);
-  order.machine.save();
-  expect(order.machine.state).toEqual(order.members[1].machine.state);
-  expect(order.machine.unsavable.message).toContain('`save` changes the state');
-  await order.seal();
+  await order.members[0].save();
   expect(order.submit('c').result).toBe('3 zmc 0 0');
+  await order.members[0].save();
+  await order.seal();
+  expect(order.machine.state).toEqual(order.members[1].machine.state);
+  expect(order.machine.state.list).toHaveLength(3);
 });

@@ -276,9 +276,15 @@ export function isAlike(first: unknown, second: unknown, isReloaded = false): bo
     if (kind !== (classOf(b) ?? 'Object') || (kind === 'other' && a.constructor !== b.constructor))
       return false;
     if (isReloaded && kind === 'other') open.push([jsonFormOf(a), jsonFormOf(b)]);
-    const [ours, theirs] = [contentOf(a), contentOf(b)];
+    const names = fieldsOf(a);
+    if (
+      fieldsOf(b).length !== names.length ||
+      !names.every((name) => Object.prototype.propertyIsEnumerable.call(b, name))
+    )
+      return false;
+    const [ours, theirs] = [contentOf(a, names), contentOf(b, names)];
     if (ours.length !== theirs.length) return false;
-    for (const [i, part] of ours.entries()) open.push([part, theirs[i]]);
+    for (const [i, part] of ours.entries()) if (part !== theirs[i]) open.push([part, theirs[i]]);
   }
   return true;
 }
@@ -314,12 +320,17 @@ function jsonFormOf(value: { readonly toJSON?: unknown }): unknown {
   return typeof value.toJSON === 'function' ? value.toJSON() : undefined;
 }
 
-function contentOf(value: object): unknown[] {
+/** The names of an object's fields that are not undefined. Lists, maps, sets and dates have none. */
+function fieldsOf(value: object): string[] {
+  if (['Date', 'Map', 'Set', 'Array'].includes(tagOf(value))) return [];
+  return Object.keys(value).filter((name) => Reflect.get(value, name) !== undefined);
+}
+
+function contentOf(value: object, names: readonly string[]): unknown[] {
   const tag = tagOf(value);
   if (tag === 'Date') return [(value as Date).getTime()];
   if (tag === 'Map' || tag === 'Set' || tag === 'Array') return [...(value as Iterable<unknown>)];
-  const fields = Object.entries(value).filter(([, part]) => part !== undefined);
-  return fields.sort(([a], [b]) => (a < b ? -1 : 1)).flat();
+  return names.map((name) => Reflect.get(value, name));
 }
 
 function tagOf(value: object): string {

@@ -5,13 +5,19 @@ import { sortedJson } from '../../../proof/outcome.ts';
 import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
 import { accessorOf, classOf } from '../json/json-losses.ts';
-import { mendFields, watchChanges } from '../json/shapes.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from '../rules/check-rules.ts';
-import { changingSaveError, faithfulFields } from '../rules/faithful.ts';
-import { detached, resultText, type SavedText, stateText, type Warn } from '../rules/plain-values.ts';
+import { unfaithfulError } from '../rules/faithful.ts';
+import {
+  detached,
+  PLAIN_LENGTH_MAX,
+  resultText,
+  type SavedText,
+  stateText,
+  type Warn,
+} from '../rules/plain-values.ts';
 import type { CommandContext } from '../rules/rules.ts';
 import type { Head, UndoCost } from '../state/head.ts';
 import { type KeyMemory, keyDigest, type Remembered } from '../state/key-memory.ts';
@@ -49,12 +55,9 @@ const KEYS_LENGTH_MAX = 16_777_216;
  */
 const CHANGE_WORK = 256;
 const PIECES = ownKey('object');
-/** The text for `mendFields`. */
-const FIELDS = ownKey('fields');
+/** The most work of the commands that are stored beside their base. Their JSON must fit into one string. */
+const STORED_REDO_MAX = PLAIN_LENGTH_MAX / 2;
 const SILENT: Warn = () => undefined;
-
-/** A text of the object, and what `mendFields` needs after loading it. */
-type Saved = SavedText & { readonly fields?: string };
 
 /** An accepted command. */
 interface Redo extends CommandContext {
@@ -65,12 +68,15 @@ interface Redo extends CommandContext {
 /**
  * Runs rules with `initial` and `apply`, whose state is one object in memory.
  *
- * `Machine` calls `apply` for each command, and `save` before it freezes a batch. `save` writes the object to the
+ * `Machine` calls `apply` for each command, and `save` or `seal` before it freezes a batch. Both write the object to the
  * pending state as a text in pieces.
  *
  * Once `beginUndoing` has succeeded, a command that throws changes nothing: the object is loaded again from its *base*, an
  * earlier text of it, and the commands that were accepted since are applied again. The text is then exact, so it does not
  * matter that a restarted member has a later base. The cost comes from the head alone, and is the same at all members.
+ *
+ * Once `beginFaithful` has succeeded, nothing depends on the text being exact. The object is always what the accepted commands
+ * have made of the loaded base, and all members have the same base, also after a restart.
  */
 export class PlainObject {
   state: unknown;
@@ -84,7 +90,6 @@ export class PlainObject {
   #isChanged: boolean;
   /** The base, and the accepted commands since. Both are empty until throws are undone. */
   #base = '';
-  #baseFields = '';
   #redo: Redo[] = [];
 
   /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
@@ -99,19 +104,39 @@ export class PlainObject {
     } else if (source === 'store') {
       const text = readPieces(parts.state, PIECES);
       this.length = text.length;
-      this.#baseFields = readPieces(parts.state, FIELDS);
-      this.state = this.#load(readText(text), this.#baseFields);
       if (head.undo !== undefined) this.#base = text;
+      if (!this.#resumeFromBase(text)) this.state = this.#load(readText(text));
     } else {
       this.state = this.#load(source.state);
       this.#import(source, parts.keys);
     }
   }
 
+  /**
+   * Rebuilds an object that was saved between two seals as the running members have it. Returns false if the store has no base, or
+   * if the result does not have the saved `text`: the rules were then edited, and must not apply those commands again.
+   */
+  #resumeFromBase(text: string): boolean {
+    const redo = readPieces(this.#parts.state, ownKey('redo'));
+    if (redo === '') return false;
+    this.#base = readPieces(this.#parts.state, ownKey('base'));
+    this.#redo = JSON.parse(redo);
+    try {
+      this.#rebuild(false);
+      if (this.#textOf(this.state, true).text === text) {
+        this.#takeBackSave();
+        return true;
+      }
+    } catch {
+      // Edited rules may also throw.
+    }
+    [this.#base, this.#redo] = [text, []];
+    return false;
+  }
+
   /** Deletes the serialized object from the state, once a migration has converted it. */
   static drop(state: PendingState): void {
-    deletePieces(state, PIECES);
-    deletePieces(state, FIELDS);
+    for (const kind of ['object', 'base', 'redo']) deletePieces(state, ownKey(kind));
   }
 
   /** Makes all later throws change nothing. If the object cannot be saved at present, each seal tries again. */
@@ -148,7 +173,7 @@ export class PlainObject {
   }
 
   /**
-   * From now on the object is saved only if it loads as it was, so that neither a throw nor a restart changes it. If it cannot be
+   * From now on all members go on from each new base, so that neither a throw nor a restart changes the object. If it cannot be
    * saved at present, each seal tries again.
    */
   beginFaithful(): void {
@@ -160,37 +185,32 @@ export class PlainObject {
   /** Members that have restarted have already lost what the text loses, so all load the object from it. */
   #takeFaithfulBase(): void {
     if (this.#head.undo === undefined || !this.save()) return;
-    const text = readPieces(this.#parts.state, PIECES);
-    try {
-      this.state = inPlaceOf(this.state, this.#load(readText(text)), this.#rules);
-      this.#rebase(text);
-      this.#head.isFaithful = true;
-      this.#isChanged = true;
-    } catch (error) {
-      this.#warnOfLoad(error);
-    }
+    if (!this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES), true)) return;
+    this.#head.isFaithful = true;
+    this.#isChanged = true;
   }
 
   /** @throws QuorumcastError ERR_USAGE if the object does not load as it is */
   requireFaithful(): void {
-    const saved = this.#faithful(this.state, this.#textOf(this.state, true));
+    const saved = this.#checked(this.#textOf(this.state, true), true);
     if (saved.text === undefined) throw saved.error;
   }
 
-  /** Checks the text that `write` makes of the object. Members save at different times, so what `save` changes is taken back. */
-  #checked(write: () => SavedText): Saved {
-    if (this.#head.isFaithful !== true) return write();
-    const hasChanged = this.#rules.save && watchChanges(this.state);
-    const saved = this.#faithful(this.state, write());
-    if (hasChanged?.() !== true) return saved;
-    this.#rebuild(true);
-    return { length: saved.length, error: changingSaveError(this.#parts.name) };
+  /** Refuses a text that would visibly lose a part of the object. */
+  #checked(saved: SavedText, isFaithful = this.#head.isFaithful): SavedText {
+    if (isFaithful !== true || saved.text === undefined) return saved;
+    const error = unfaithfulError(this.#parts.name, this.#rules, this.state, saved.text);
+    return error === undefined ? saved : { length: saved.length, error };
   }
 
-  #faithful(state: unknown, saved: SavedText): Saved {
-    if (saved.text === undefined) return saved;
-    const fields = faithfulFields(this.#parts.name, this.#rules, state, saved.text);
-    return typeof fields === 'string' ? { ...saved, fields } : { length: saved.length, error: fields };
+  /** Whether the rules' own code takes part in saving, and may change more than this class can see. */
+  get #isConverted(): boolean {
+    return this.#head.isFaithful === true && (this.#rules.save ?? this.#rules.load) !== undefined;
+  }
+
+  /** `save` and `toJSON` may change the object, and not all members have called them. */
+  #takeBackSave(): void {
+    if (this.#isConverted) this.#rebuild(true);
   }
 
   apply(
@@ -246,16 +266,29 @@ export class PlainObject {
   }
 
   /**
-   * Serializes the object, and writes those pieces of its text that have changed. Returns false if the object cannot be
-   * serialized, which is then the case at every member.
+   * Saves the object between two seals. Returns false if it cannot be serialized, which is then the case at every member.
    */
   save(isInitial = false): boolean {
+    const { undo, isFaithful } = this.#head;
+    if (isFaithful !== true || undo?.redo === 0 || !this.#isChanged) return this.#serialize(isInitial);
+    if (undo === undefined || undo.redo > STORED_REDO_MAX) return false;
+    const isSaved = this.#serialize();
+    this.#takeBackSave();
+    if (isSaved) this.#writeBase(this.#base, JSON.stringify(this.#redo));
+    return isSaved;
+  }
+
+  /** Writes those pieces of the object's text that have changed, unless it cannot be serialized. */
+  #serialize(isInitial = false): boolean {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, warn } = this.#parts;
-    const isExact = this.#head.undo !== undefined;
-    const saved = this.#checked(() =>
-      stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial),
-    );
+    const { undo, isFaithful } = this.#head;
+    const isExact = undo !== undefined;
+    // Saving what was just loaded may give yet another text.
+    const saved =
+      isFaithful === true && undo?.redo === 0
+        ? { text: this.#base, length: this.#base.length }
+        : this.#checked(stateText(name, this.#rules, this.state, warn, isExact, isExact || isInitial));
     this.#isChanged = false;
     this.length = saved.length;
     this.unsavable = saved.text === undefined ? saved.error : undefined;
@@ -265,8 +298,12 @@ export class PlainObject {
       return false;
     }
     this.#write('object', saved.text);
-    this.#write('fields', saved.fields ?? '');
     return true;
+  }
+
+  #writeBase(base: string, redo: string): void {
+    this.#write('base', base);
+    this.#write('redo', redo);
   }
 
   #write(kind: string, text: string): void {
@@ -284,11 +321,14 @@ export class PlainObject {
   seal(): boolean {
     if (this.#head.awaitsUndo === true) this.#takeFirstBase();
     if (this.#head.isFaithful === false) this.#takeFaithfulBase();
-    if (!this.save()) return false;
-    const { undo } = this.#head;
-    if (undo !== undefined && undo.redo > 0)
-      this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES), readPieces(this.#parts.state, FIELDS));
-    return true;
+    const isSaved = this.#serialize();
+    const { undo, isFaithful } = this.#head;
+    if (undo === undefined || undo.redo === 0) return isSaved;
+    if (isSaved && this.#rebaseIfLoadable(readPieces(this.#parts.state, PIECES))) return true;
+    this.#takeBackSave();
+    // A member that fetched this text would have a base that the others lack.
+    this.#isChanged ||= isFaithful === true;
+    return isSaved && isFaithful !== true;
   }
 
   /**
@@ -298,17 +338,18 @@ export class PlainObject {
    */
   #undo({ base, redo }: UndoCost, hasEnded: boolean): number {
     this.#rebuild(hasEnded);
-    if (redo < base) return base + redo;
+    // A refused command must not be what passes the object through `save` and `load`.
+    if (redo < base || this.#isConverted) return base + redo;
     // A new base now costs less than applying these commands at every further throw.
-    const saved = this.#checked(() => this.#textOf(this.state, true));
-    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text, saved.fields);
+    const saved = this.#checked(this.#textOf(this.state, true));
+    if (saved.text !== undefined) this.#rebaseIfLoadable(saved.text);
     return base + redo + saved.length;
   }
 
   /** Loads the base, and applies the commands again that were accepted since. @throws QuorumcastError ERR_USAGE */
   #rebuild(isInPlace: boolean): void {
     try {
-      const loaded = this.#load(readText(this.#base), this.#baseFields);
+      const loaded = this.#load(readText(this.#base));
       this.state = isInPlace ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
       for (const { message, from, index } of this.#redo)
         silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
@@ -324,27 +365,28 @@ export class PlainObject {
     }
   }
 
-  /** A base that `load` refuses would let the next throw stop every member. */
-  #rebaseIfLoadable(text: string, fields?: string): void {
+  /** A base that `load` refuses would let the next throw stop every member. With `goesOn`, the loaded object becomes the state. */
+  #rebaseIfLoadable(text: string, goesOn = this.#head.isFaithful): boolean {
     try {
-      this.#rules.load?.(readText(text));
-      this.#rebase(text, fields);
+      if (goesOn === true) this.state = inPlaceOf(this.state, this.#load(readText(text)), this.#rules);
+      else this.#rules.load?.(readText(text));
     } catch (error) {
       this.#warnOfLoad(error);
+      return false;
     }
+    this.#rebase(text);
+    return true;
   }
 
-  #rebase(text: string, fields = ''): void {
+  #rebase(text: string): void {
     this.#base = text;
-    this.#baseFields = fields;
     this.#redo = [];
     this.#head.undo = { base: text.length, redo: 0 };
+    this.#writeBase('', '');
   }
 
-  #load(saved: unknown, fields = ''): unknown {
-    const state = this.#rules.load === undefined ? saved : this.#rules.load(saved);
-    mendFields(state, fields);
-    return state;
+  #load(saved: unknown): unknown {
+    return this.#rules.load === undefined ? saved : this.#rules.load(saved);
   }
 
   #textOf(state: unknown, isExact: boolean): SavedText {

@@ -53,6 +53,6 @@ export interface Head {
   undo?: UndoCost;
   /** Set while the order demands that, and the object cannot be saved. */
   awaitsUndo?: true;
-  /** True once a plain object is saved only if it loads as it was. False while the order demands that, and it cannot be saved. */
+  /** True once all members go on from a plain object's base. False while the order demands that, and it cannot be saved. */
   isFaithful?: boolean;
 }

@@ -42,7 +42,7 @@ export function describeKey(key: ByteString): string {
   if (!key.startsWith(MACHINE_SPACE)) return JSON.stringify(parts);
   const [kind, which] = parts;
   if (kind === 'object') return `piece ${which} of the plain object`;
-  if (kind === 'fields') return "the order of the plain object's fields";
+  if (kind === 'base' || kind === 'redo') return 'the changes of the plain object since its last seal';
   if (kind === 'keys' || kind === 'keys-span' || kind === 'kept-keys')
     return `the idempotency keys of ${which}`;
   if (kind === 'events')
