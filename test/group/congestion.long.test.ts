@@ -151,14 +151,52 @@ test('a download that keeps the queue full does not starve a member', () => {
   const line = queueOf(8_000);
   const member = memberWith(correct(3, 50), (bytes, nowMs) => line(bytes, nowMs) + otherMs);
   otherMs = 500;
-  const atOnceMs = member.send(256 * KIB);
-  expect(atOnceMs).toBeLessThan(30_000);
+  expect(member.send(256 * KIB)).toBeLessThan(30_000);
   // Moves on a quiet line show that the longer round trip is not of this member's making.
   for (const _ of [1, 2, 3]) {
     member.pause(3_000);
     member.send(100);
   }
-  expect(member.send(256 * KIB)).toBeLessThan(atOnceMs / 2);
+  expect(member.send(256 * KIB)).toBeLessThan(7_000);
+});
+
+test.each(['before', 'during'])('a route that gets longer %s a transfer is not taken for a queue', (when) => {
+  let roundTripMs = 20;
+  const route = (packet) => packet.leftMs + roundTripMs;
+  const member = memberWith([route, route, route], queueOf(1e5));
+  if (when === 'during') {
+    for (const { window } of member.links) window.push(new Uint8Array(1_024 * KIB));
+    member.pause(100);
+  }
+  roundTripMs = 180;
+  const usualMs = memberWith(correct(3, 180), queueOf(1e5)).send(8_192 * KIB);
+  expect(member.send(8_192 * KIB)).toBeLessThan(3 * usualMs);
+});
+
+test.each([
+  [3, 1_000],
+  [15, 1_000],
+  [15, 8_000],
+])("%i senders do not take each other's queue on a downlink of %i kbit/s for a route", (count, kbits) => {
+  const downlink = queueOf(kbits);
+  let [isShared, waits] = [false, []];
+  const narrow = ({ bytes, leftMs }) => {
+    const waitMs = isShared ? downlink(bytes, leftMs) - leftMs : 0;
+    waits.push(waitMs);
+    return leftMs + waitMs + 50;
+  };
+  const senders = Array.from({ length: count }, () =>
+    memberWith([narrow, ...correct(count - 1, 50)], (_, nowMs) => nowMs),
+  );
+  isShared = true;
+  for (const { links } of senders) links[0].window.push(new Uint8Array((kbits * 60_000) / 8));
+  for (let nowMs = 1_000; nowMs < 60_000; nowMs += 4) {
+    if (nowMs === 30_000) waits = [];
+    for (const sender of senders) sender.pause(nowMs - sender.nowMs);
+  }
+  // The target, and the bytes that the links keep queued on top of it.
+  const aimedMs = 80 + needMs(16 * KIB, kbits);
+  expect(waits.reduce((sum, ms) => sum + ms) / waits.length).toBeLessThan(1.25 * aimedMs);
 });
 
 test('a wide line is filled within a few round trips', () => {
