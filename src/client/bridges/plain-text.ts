@@ -26,7 +26,12 @@ export function refusePlainText(pool: object): void {
     options.ssl === false ||
     /[?&](sslmode=disable|ssl=0)(&|$)/.test(url) ||
     process.env['PGSSLMODE'] === 'disable';
-  if (isChosen && !/[?&](requiressl=1|channel_binding=require)/.test(url)) return;
+  // pg ignores these safeguards of libpq.
+  const isGuarded =
+    /[?&](requiressl=1|require_auth=[^&]|(channel_binding|gssencmode)=require)/.test(url) ||
+    [process.env['PGCHANNELBINDING'], process.env['PGGSSENCMODE']].includes('require') ||
+    Boolean(process.env['PGREQUIREAUTH']);
+  if (isChosen && !isGuarded) return;
   throw new QuorumcastError('ERR_CONFIG', 'the pool would send the password to another host without TLS', {
     hint: 'add sslmode=verify-full to its URL, with sslrootcert=FILE for your own authority; or sslmode=disable if the network is safe',
   });

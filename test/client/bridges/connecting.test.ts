@@ -129,6 +129,8 @@ test.each([
   [{ host: 'db.invalid' }, true],
   [{ connectionString: 'postgres://localhost/db?host=db.invalid' }, true],
   [{ connectionString: 'postgres://db.invalid/db?channel_binding=require', ssl: false }, true],
+  [{ connectionString: 'postgres://db.invalid/db?require_auth=scram-sha-256', ssl: false }, true],
+  [{ connectionString: 'postgres://db.invalid/db?gssencmode=require&sslmode=disable' }, true],
   [{ connectionString: 'postgres://db.invalid/db?sslmode=disable' }, false],
   [{ connectionString: 'postgres://db.invalid/db?sslmode=verify-full' }, false],
   [{ host: 'db.invalid', ssl: false }, false],
