@@ -23,5 +23,5 @@ test('without a quorum it closes all the same', async () => {
   const node = scene.node(0);
   const { record } = node;
   await scene.settle(node.close(), 2_000);
-  expect([(await node.closed).clean, record.checkpoint()]).toEqual([true, undefined]);
+  expect([(await node.closed).clean, record.checkpoint()?.size ?? 0]).toEqual([true, 0]);
 });

@@ -113,9 +113,12 @@ test('a member with another root stops, and stays stopped', async () => {
 test('a disk that refuses the record stops the node, which then goes on', async () => {
   const stage = new VirtualEpochs(4);
   await stage.run();
-  await stage.order('p0', texts(3));
   const server = stage.server('p0');
-  await stage.until(() => stage.file('p0', 'record/head-a.qct') !== undefined && server.isWriting);
+  await stage.until(() => stage.file('p0', 'record/head-b.qct') !== undefined && !server.isWriting);
+  const headBytes = () => stage.file('p0', 'record/head-a.qct').content.whole().length;
+  const emptyBytes = headBytes();
+  await stage.order('p0', texts(3));
+  await stage.until(() => headBytes() > emptyBytes && server.isWriting);
   server.failWrite('ENOSPC');
   await stage.until(() => !server.isRunning);
   expect(stage.events('process.ended')).toMatchObject([

@@ -33,7 +33,8 @@ async function running(dataDir = false, options = {}) {
 
 test('a member gives receipts and its whole record, and says when too few have signed', async () => {
   const { nodes, cwd, cluster, port, cli } = await running();
-  expectProblem(await ask(port, '/v1/record/checkpoint'), 404, 'ERR_NOT_FOUND');
+  await until(async () => (await ask(port, '/v1/record/checkpoint')).status === 200);
+  expect(await cli('record', 'audit', `http://127.0.0.1:${port}`)).toMatchObject({ exit: 0, size: 0 });
   const sent = await ask(port, '/v1/broadcasts?wait=certified', { method: 'POST', body: 'one' });
   expect(JSON.parse(sent.text)).toMatchObject({ index: 1, certified: true });
   const policy = (await ask(port, '/v1/record/policy')).text;
