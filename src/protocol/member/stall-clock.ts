@@ -5,6 +5,8 @@ const STALL_TICKS = 20;
 const STALL_DOUBLINGS = 6;
 /** What a tick counts while the line has a queue, in which the awaited votes probably are. A queue may last, so it is not 0. */
 const QUEUED_TICK = 1 / 8;
+/** The same while requested payloads stand in a queue. The votes of whole windows would be repeated behind them, again and again. */
+const FETCHING_TICK = 1 / 128;
 
 /** `moved`: there was progress since the last tick. `stalled`: it is time to ask again. */
 type StreamState = 'moved' | 'waiting' | 'stalled';
@@ -23,8 +25,8 @@ export class StallClock {
     this.#base = base;
   }
 
-  /** Call it at every tick. `isQueued`: whether this member's line has a queue. */
-  read(stream: Stream, tick: number, isQueued = false): StreamState {
+  /** Call it at every tick. `isQueued`: whether this member's line has a queue. `isFetching`: whether responses stand in one. */
+  read(stream: Stream, tick: number, isQueued = false, isFetching = false): StreamState {
     // A stream that is catching up does not count as stalled, because `CatchUp` repeats its own requests.
     if (stream.catchingUp) {
       this.#sinceTick = tick;
@@ -38,6 +40,7 @@ export class StallClock {
     }
     if (stream.begunCount === 0 && !stream.missed) this.#sinceTick = tick;
     else if (stream.awaitsArrival) this.#sinceTick += 1;
+    else if (isFetching && !stream.missed) this.#sinceTick += 1 - FETCHING_TICK;
     else if (isQueued && !stream.missed) this.#sinceTick += 1 - QUEUED_TICK;
     if (tick - this.#sinceTick < STALL_TICKS << this.#doublings) return 'waiting';
     this.#sinceTick = tick;

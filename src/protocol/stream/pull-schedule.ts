@@ -6,13 +6,15 @@
  * A *holder* is a member that has voted for the payload with ECHO or DONE. Before that vote it states the length of a long payload.
  * Each holder is *due* after the time that its own statement allows, and at once if it has stated nothing.
  *
+ * The first copy is requested from the holder that owes the fewest responses, and further ones only as `OwedResponses` has room.
+ *
  * Once a sender has let a response overtake its own copy, its short payloads are requested *early*: with this member's READY, a
  * message delay before the decision.
  *
  * Invariants:
  * - What a holder states changes only when that holder is asked. So the true length bounds the wait, whatever f members send.
  * - Once the correct holders are due, enough are asked that the responses of correct ones complete the payload. Only bytes that a
- *   correct peer is still sending postpone that.
+ *   correct peer is still sending, or still owes, postpone that.
  * - A holder responds only once, so a response that arrives before the decision is kept for it.
  *
  * Limits: for each open instance, one statement of each member and one short payload.
@@ -26,6 +28,7 @@ import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { copyDigest, type Digest } from '../../base/crypto/digest.ts';
 import type { PayloadSources } from '../broadcast/pull.ts';
 import type { StreamOptions } from './instance.ts';
+import { OwedResponses } from './owed-responses.ts';
 
 /** A payload of up to this length is short: its holders state nothing, and a request for it reserves no memory. */
 export const SHORT_PAYLOAD_BYTES = 4_096;
@@ -33,6 +36,10 @@ export const SHORT_PAYLOAD_BYTES = 4_096;
 const TICKS_PER_BYTE = 380 / 2 ** 20;
 /** How long the response to a request may take to begin, before the instance may ask another member. */
 const RESPONSE_TICKS = 10;
+/** After so long without a needed response, the holders may owe what they will never send. */
+const SILENCE_TICKS = 60;
+/** The same in a queue, where all holders share the line, and a frame has many responses. */
+const QUEUED_SILENCE_TICKS = 1_200;
 
 /** The message with which a member other than the sender states the length of the payload for which it votes next. */
 export type LengthStatement = Extract<CodedMessage, { readonly kind: 'dispersal' }>;
@@ -79,14 +86,23 @@ export class PullSchedule {
   readonly #waits = new Map<number, Wait>();
   /** The instances for which the sender has sent DONE. That follows a broken link, and no INITIAL follows it. */
   readonly #abandoned = new Set<number>();
+  readonly #owed: OwedResponses;
+  /** The tick of the last needed response, or at which payloads began to be missing. */
+  #heardTick = 0;
 
   constructor(options: StreamOptions) {
     this.#options = options;
+    this.#owed = new OwedResponses(options);
   }
 
   /** The instances whose payloads are needed. */
   get instances(): Iterable<number> {
     return this.#waits.keys();
+  }
+
+  /** Whether responses stand in a queue. */
+  isQueued(tick: number): boolean {
+    return this.#owed.isQueued(tick);
   }
 
   /** Records a member's statement about an open instance. Keeps no reference to it. */
@@ -105,8 +121,17 @@ export class PullSchedule {
     return this.#lengthBy(holder, instance, digest) === 0;
   }
 
-  /** Whether the instance must not ask a holder of its own choice now, because the last request may still be answered. */
-  isPausing(instance: number, tick: number): boolean {
+  /**
+   * Whether the instance must not ask this holder of its own choice now, because the last request may still be answered, or the
+   * response would wait behind others. Only the first request for a long payload never pauses, since no holder is due for it.
+   */
+  isPausing(instance: number, holder: NodeId, sources: PayloadSources | undefined, tick: number): boolean {
+    const isFurther =
+      this.isRequested(instance) || sources?.holders.some((id) => this.isShort(instance, id, sources.digest));
+    // The sender is asked for no first copies, so it would always have room.
+    const isBusy =
+      !this.#owed.takesFurther(holder, tick) || (holder === this.#options.sender && this.isQueued(tick));
+    if (isFurther === true && isBusy && !this.#isStuck(instance, tick)) return true;
     const askedTick = this.#waits.get(instance)?.askedTick ?? Number.NEGATIVE_INFINITY;
     return tick > askedTick && tick < askedTick + RESPONSE_TICKS;
   }
@@ -115,11 +140,25 @@ export class PullSchedule {
     return this.#waits.get(instance)?.asked.has(holder) === true;
   }
 
+  /** Whether the payload has been requested from a member whose link still stands. */
+  isRequested(instance: number): boolean {
+    return (this.#waits.get(instance)?.asked.size ?? 0) > 0;
+  }
+
+  /** Records a payload or a shard, also of an instance that is delivered. Call it before the instance gets that. */
+  responded(from: NodeId, instance: number, tick: number): void {
+    const asked = this.#waits.get(instance)?.asked;
+    const isNeeded = asked?.has(from) === true;
+    const isStandIn = isNeeded && asked.values().next().value !== from;
+    if (this.#owed.responded(from, instance, tick, isStandIn) && isNeeded) this.#heardTick = tick;
+  }
+
   /** Records a request that is sent. */
   asked(instance: number, holder: NodeId, digest: Digest, tick: number): void {
     const wait = this.#wait(instance, digest, tick);
     wait.asked.add(holder);
     wait.askedTick = tick;
+    this.#owed.asked(holder, instance, tick);
   }
 
   /**
@@ -135,7 +174,16 @@ export class PullSchedule {
     const inTurn = [...others.filter((id) => id > self), ...others.filter((id) => id < self)];
     const unasked = inTurn.filter((id) => !wait.asked.has(id));
     const due = unasked.filter((id) => tick >= this.#dueTick(wait, instance, id));
-    const next = due.slice(0, Math.max(0, wanted - (others.length - unasked.length)));
+    const asked = others.length - unasked.length;
+    const isStuck = this.#isStuck(instance, tick);
+    const takesFirst = (id: NodeId): boolean =>
+      others.length === committee.n - 2 || this.#owed.takesFirst(id);
+    const next = due
+      .sort((a, b) => this.#owed.countOf(a) - this.#owed.countOf(b))
+      .filter(
+        (id, at) => isStuck || (asked + at < needed ? takesFirst(id) : this.#owed.takesFurther(id, tick)),
+      )
+      .slice(0, Math.max(0, wanted - asked));
     // Shards are forwarded after the votes, and a second copy would only slow the first one down.
     return next.length > 0 && this.#options.isLineSlow?.(sender, instance) === true ? [] : next;
   }
@@ -168,6 +216,7 @@ export class PullSchedule {
   /** Requests to `peer` may have been lost with its link. */
   linkReset(peer: NodeId): void {
     for (const { asked } of this.#waits.values()) asked.delete(peer);
+    this.#owed.linkReset(peer);
   }
 
   /** Forgets an instance whose payload has arrived, or is no longer needed. */
@@ -175,11 +224,20 @@ export class PullSchedule {
     this.#waits.delete(instance);
     this.#statements.delete(instance);
     this.#abandoned.delete(instance);
+    if (this.#waits.size === 0) this.#owed.clear();
+  }
+
+  /** Whether nothing comes any more, and this is the first payload that is missing. */
+  #isStuck(instance: number, tick: number): boolean {
+    const ticks = tick - this.#heardTick;
+    if (ticks < SILENCE_TICKS || (ticks < QUEUED_SILENCE_TICKS && this.isQueued(tick))) return false;
+    return instance === Math.min(...this.#waits.keys());
   }
 
   #wait(instance: number, digest: Digest, tick: number): Wait {
     let wait = this.#waits.get(instance);
     if (wait === undefined) {
+      if (this.#waits.size === 0) this.#heardTick = tick;
       const askedTick = Number.NEGATIVE_INFINITY;
       wait = { digest, sinceTick: tick, dueTicks: new Map(), asked: new Set(), askedTick };
       this.#waits.set(instance, wait);

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { encodeBatch } from '../../../src/base/codec/batch.ts';
+import { WIRE_VERSION_LENGTHS } from '../../../src/base/codec/frame.ts';
 import { Committee } from '../../../src/base/committee/committee.ts';
 import { LIMITS_DEFAULT } from '../../../src/base/committee/limits.ts';
 import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
@@ -9,7 +10,7 @@ const committee = new Committee(4, 1);
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const p1 = committee.member(1);
 
-function connected(options = {}): Member {
+function connected(options = {}, wireVersion = undefined): Member {
   const limits = { ...LIMITS_DEFAULT, window: 4 };
   const member = new Member({
     committee,
@@ -20,7 +21,7 @@ function connected(options = {}): Member {
     ...options,
   });
   for (const peer of committee.ids.slice(1)) {
-    member.linkUp(peer);
+    member.linkUp(peer, wireVersion);
     member.handle(peer, { kind: 'status', bases: [1, 1, 1, 1], resync: false });
   }
   return member;
@@ -44,6 +45,29 @@ test('requests about a stalled stream become less frequent', () => {
   const digest = hasher.digest(1, 1, new Uint8Array());
   member.handle(p1, { kind: 'instance', sender: p1, instance: 1, body: { kind: 'echo', digest } });
   expect(asks(member, 6_000)).toEqual([20, 60, 140, 300, 620, 1_260, 2_540, 3_820, 5_100]);
+});
+
+test.each([
+  [1, [20, 60, 140, 300]],
+  [20, []],
+])('in a group that awaits %i payloads, votes are requested again at the ticks %j', (count, ticks) => {
+  // One request says nothing of the line. Late responses of f+1 holders do.
+  const limits = LIMITS_DEFAULT;
+  const member = connected({ limits, isArriving: () => false }, WIRE_VERSION_LENGTHS);
+  for (let instance = 1; instance <= count; instance += 1) {
+    const digest = hasher.digest(p1, instance, encodeBatch([Uint8Array.of(1)]));
+    for (const kind of ['echo', 'ready'])
+      for (const peer of committee.ids)
+        member.handle(peer, { kind: 'instance', sender: p1, instance, body: { kind, digest } });
+  }
+  // Another stream waits for votes.
+  member.handle(2, {
+    kind: 'instance',
+    sender: 2,
+    instance: 1,
+    body: { kind: 'echo', digest: new Uint8Array(32) },
+  });
+  expect(asks(member, 400)).toEqual(ticks);
 });
 
 describe('while the line has a queue', () => {

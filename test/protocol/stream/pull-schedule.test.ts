@@ -168,6 +168,41 @@ test('a whole window of short payloads is requested at once, also with a full bu
   expect(pulls.map(({ instance }) => instance)).toEqual(instances);
 });
 
+describe.each([4, 7, 10])('among %i members, a window of missing payloads', (n) => {
+  const instances = range(1, 1 + LIMITS_DEFAULT.window);
+
+  /** `isAnswered` says whether a request gets its response in the present tick. */
+  function fetched(isAnswered) {
+    const victim = victimAmong(n, { isArriving: () => false });
+    const { stream, pulls, handle, decide, pass } = victim;
+    for (const instance of instances) decide(digestOf(SHORT, instance), undefined, instance);
+    const answered = new Set();
+    while (stream.base <= instances.length && stream.tick < 5_000) {
+      pass(1);
+      for (const pull of pulls.filter((each) => !answered.has(each) && isAnswered(each, stream.tick))) {
+        answered.add(pull);
+        stream.responded(pull.to, pull.instance);
+        if (pull.instance >= stream.base) handle(pull.to, { kind: 'payload', payload: SHORT }, pull.instance);
+      }
+    }
+    expect(stream.base).toBe(instances.length + 1);
+    return victim;
+  }
+
+  test('is requested about once on a narrow line, from all holders alike', () => {
+    // One response in each tick.
+    const usedTicks = new Set();
+    const { pulls, asked } = fetched((_, tick) => !usedTicks.has(tick) && usedTicks.add(tick));
+    expect(pulls.length).toBeLessThan(1.25 * instances.length);
+    for (const holder of range(1, n - 1))
+      expect(asked().filter((id) => id === holder).length).toBeGreaterThan(instances.length / (n - 2) / 2);
+  });
+
+  test('arrives within a few round trips if the sender and f−1 holders ignore all requests', () => {
+    expect(fetched(({ to }) => to >= faultyMax(n)).stream.tick).toBeLessThanOrEqual(n === 4 ? 1 : 4);
+  });
+});
+
 test('a long payload that was passed off as short cannot exceed the budget', () => {
   const { stream, asked, handle, decide } = victimAmong(4);
   stream.book(stream.room);
