@@ -7,6 +7,7 @@
 import type { Entries } from '../../protocol/rounds/codec.ts';
 import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { MemberFiles } from '../member/member-files.ts';
+import type { StoredArrears } from './arrears.ts';
 import type { StoredDeadline } from './deadline.ts';
 
 const NOTES_FILE = 'ask-notes';
@@ -23,6 +24,7 @@ interface SavedNotes extends SavedTexts {
   readonly deadlines: readonly (readonly [id: string, at: number, isFixed?: true])[];
   readonly textFiles?: number;
   readonly drawsMax?: number;
+  readonly arrears?: readonly StoredArrears[];
 }
 
 export class AskNotes {
@@ -30,6 +32,8 @@ export class AskNotes {
   readonly deadlines: Map<string, StoredDeadline>;
   /** The most draws that this member has had open at once. A start keeps room for them until it has read the log. */
   drawsMax: number;
+  /** The time that floods have bought for peers that lag. */
+  arrears: readonly StoredArrears[];
   readonly #files: MemberFiles;
   /** By id: the unsealed answers of finished rounds whose outcomes the saved book lacks, as far as `ask-notes` has them. */
   readonly #recent: Map<string, Texts>;
@@ -46,6 +50,7 @@ export class AskNotes {
     this.#files = files;
     this.deadlines = new Map(saved?.deadlines.map(([id, at, isFixed = false]) => [id, { at, isFixed }]));
     this.drawsMax = saved?.drawsMax ?? 0;
+    this.arrears = saved?.arrears ?? [];
     this.#recent = new Map(saved?.texts);
     this.#textFiles = saved?.textFiles ?? 0;
   }
@@ -120,6 +125,7 @@ export class AskNotes {
       texts: [...this.#recent],
       ...(this.#textFiles > 0 && { textFiles: this.#textFiles }),
       ...(this.drawsMax > 0 && { drawsMax: this.drawsMax }),
+      ...(this.arrears.length > 0 && { arrears: this.arrears }),
     } satisfies SavedNotes);
   }
 

@@ -5,6 +5,7 @@
  * Invariants:
  * - The grace is fixed once this member has heard a quorum after its deadline. Neither a later return nor a reload renews it.
  * - The times that peers report change only `dueAt`, never the vote.
+ * - No vote comes while a flood excuses an asked peer. That wait has a limit, which a reload does not renew.
  * - No vote comes before `mayVote`, however long that takes.
  * - If no member may be absent, there is no query and no grace.
  */
@@ -44,6 +45,10 @@ export interface DeadlinePorts {
   isAnswering(): boolean;
   /** The connected, asked peers whose answers the order lacks. */
   awaitedPeers(): readonly NodeId[];
+  /** The asked peers whose answers the order lacks, connected or not. */
+  unansweredPeers(): readonly NodeId[];
+  /** How much longer a flood excuses a peer, once `overtimeMs` has passed since the deadline. At most 0 if it does not. */
+  excusedMs(peer: NodeId, overtimeMs: number): number;
   /** Returns a test of whether all that is delivered by now from the awaited members has been ordered. */
   watchDelivered(): () => boolean;
   send(peer: NodeId, message: Omit<TimeMessage, 'id'>): void;
@@ -63,6 +68,8 @@ type Stage =
   | { readonly name: 'listening'; readonly since: number; readonly heard: Set<NodeId> }
   /** The deadline, which is now fixed. */
   | { readonly name: 'grace' }
+  /** A flood excuses no asked peer. */
+  | { readonly name: 'overtime' }
   /** This member's own answer is ordered, if it gave one. */
   | { readonly name: 'answering' }
   /** No other answer is under way, or `until` has come. The member then votes, as soon as it may. */
@@ -131,6 +138,12 @@ export class Deadline {
     return this.#stage.name !== 'running' && this.#stage.name !== 'grace';
   }
 
+  /** The peers for which this member puts off its vote. */
+  get excusedPeers(): readonly NodeId[] {
+    if (this.#stage.name !== 'overtime') return [];
+    return this.#ports.unansweredPeers().filter((peer) => this.#excusedMs(peer) > 0);
+  }
+
   get #isFixed(): boolean {
     return this.#stage.name !== 'running' && this.#stage.name !== 'listening';
   }
@@ -191,14 +204,16 @@ export class Deadline {
         if (now < this.#at) return undefined;
         // The links of every release acknowledge this at once. Idle ones would be heard only after two seconds.
         this.#query();
-        if (stage.name === 'grace' || this.#absentMax === 0) return { name: 'answering' };
+        if (stage.name === 'grace' || this.#absentMax === 0) return { name: 'overtime' };
         return { name: 'listening', since: now, heard: new Set() };
       case 'listening':
         if (1 + stage.heard.size < ports.quorum) return undefined;
         if (now - stage.since > HEALTHY_MS) this.#returned(now);
-        if (this.#graceAt <= now) return { name: 'answering' };
+        if (this.#graceAt <= now) return { name: 'overtime' };
         this.#at = this.#graceAt;
         return { name: 'grace' };
+      case 'overtime':
+        return this.excusedPeers.length > 0 ? undefined : { name: 'answering' };
       case 'answering':
         if (ports.isAnswering()) return undefined;
         // It waits once. Answers that are delivered later gain a liar no time.
@@ -211,6 +226,10 @@ export class Deadline {
       case 'over':
         return undefined;
     }
+  }
+
+  #excusedMs(peer: NodeId): number {
+    return this.#ports.excusedMs(peer, this.#ports.time.now() - this.#at);
   }
 
   #awaitsReply(now: number): boolean {
@@ -236,7 +255,9 @@ export class Deadline {
     // Without a quorum, a return and its grace are still to come.
     const leastMs = this.#isFixed || this.#ports.hasQuorum() ? 0 : this.#graceMs;
     const leftMs = Math.max(leastMs, this.#at - now, this.#graceAt - now);
-    for (const [peer, serial] of this.#queries) this.#ports.send(peer, { serial, leftMs });
+    const mayExcuse = !this.#isFixed || this.#stage.name === 'grace' || this.#stage.name === 'overtime';
+    for (const [peer, serial] of this.#queries)
+      this.#ports.send(peer, { serial, leftMs: Math.max(leftMs, mayExcuse ? this.#excusedMs(peer) : 0) });
     this.#queries.clear();
   }
 
@@ -253,6 +274,7 @@ export class Deadline {
     const { after, wake } = this.#ports;
     this.#cancelTimer?.();
     if (this.#stage.name === 'settling') this.#cancelTimer = after(UNDER_WAY_POLL_MS, wake);
+    else if (this.#stage.name === 'overtime') this.#cancelTimer = after(BRIEF_MS, wake);
     else if (!this.isOverdue) {
       const nextAt = Math.min(now + BRIEF_MS, this.#at, this.#queryAt);
       this.#cancelTimer = after(Math.max(0, Math.ceil(nextAt - now)), wake);

@@ -16,6 +16,7 @@ class Script {
   isAnswering = false;
   isOrdered = true;
   mayVote = true;
+  excusedMs = () => 0;
 
   constructor({ n = 4, f = 1, timeoutMs = 30_000 } = {}) {
     const peers = Array.from({ length: n - 1 }, (_, at) => at + 1);
@@ -38,6 +39,8 @@ class Script {
       hasQuorum: () => this.hearing.hasQuorum,
       isAnswering: () => this.isAnswering,
       awaitedPeers: () => this.awaited,
+      unansweredPeers: () => this.awaited,
+      excusedMs: (peer, overtimeMs) => this.excusedMs(peer, overtimeMs),
       watchDelivered: () => () => this.isOrdered,
       send: (peer, message) => this.sent.push({ peer, ...message }),
       store: (stored) => Object.assign(this, { stored }),
@@ -246,4 +249,31 @@ test('no vote comes before `mayVote`, however long that takes', () => {
   expect(script.until(60_000).votedAt).toBeUndefined();
   script.mayVote = true;
   expect(script.until(61_000).votedAt).toBeLessThan(60_100);
+});
+
+describe('no vote comes while a flood excuses an asked peer', () => {
+  const flooded = () =>
+    Object.assign(new Script(), {
+      awaited: [3],
+      excusedMs: (peer, overtimeMs) => (peer === 3 || peer === 1 ? 20_000 - overtimeMs : 0),
+    });
+
+  test('the member names that peer, and votes once the excuse has ended', () => {
+    const script = flooded().until(49_000);
+    expect([script.votedAt, script.deadline.excusedPeers]).toEqual([undefined, [3]]);
+    script.reply(3, 0).until(60_000);
+    expect(script.votedAt).toBeLessThan(50_300);
+  });
+
+  test('a reload does not renew its limit', () => {
+    expect(flooded().until(45_000).load().until(90_000).votedAt).toBeLessThan(50_300);
+  });
+
+  test('a peer that has answered is not awaited', () => {
+    expect(Object.assign(flooded(), { awaited: [] }).until(60_000).votedAt).toBe(30_010);
+  });
+
+  test('an excused peer is told the time that it has left', () => {
+    expect(flooded().until(40_000).query()).toBe(10_000);
+  });
 });

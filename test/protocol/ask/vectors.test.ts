@@ -76,6 +76,18 @@ test('the file `ask-notes`', async () => {
   expect(written).toEqual([['ask-notes', content]]);
 });
 
+test('arrears in the file `ask-notes`', async () => {
+  const content =
+    '{"deadlines":[],"texts":[],"arrears":[[3,1800000090000,1800000030000,12000,[0,72000,0,0]]]}';
+  const written = [];
+  const files = { isDurable: true, read: async () => content, write: async (...file) => written.push(file) };
+  const notes = await AskNotes.open(files);
+  expect(notes.arrears).toEqual([[3, 1_800_000_090_000, 1_800_000_030_000, 12_000, [0, 72_000, 0, 0]]]);
+  notes.save();
+  await notes.close();
+  expect(written).toEqual([['ask-notes', content]]);
+});
+
 test('a fixed deadline, and the file `ask-texts-0`', async () => {
   const stored = {
     'ask-notes': `{"deadlines":[["${ID}",1800000030000,true]],"texts":[],"textFiles":1}`,

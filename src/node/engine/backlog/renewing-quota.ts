@@ -37,7 +37,7 @@ export const KEEPING_RANGE: Readonly<Record<keyof Keeping, readonly [number, num
 };
 
 /** The quotas of peers renew faster than a member's own, so that clocks and delays do not hold up a correct sender. */
-const PEER_RENEWAL = 1.25;
+export const PEER_RENEWAL = 1.25;
 const RENEW_MS = 250;
 /** How many free marks a sender has at a start, and can save up. */
 const FREE_MARKS = { first: 32, most: 1_024 };

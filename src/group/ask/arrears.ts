@@ -1,0 +1,178 @@
+/**
+ * Tells for which peers a question waits beyond its deadline: those that lag while a flood explains it. A member must download all
+ * that is ordered before it sees the next question. `docs/design/ask.md#floods` has the rules and their reasons.
+ *
+ * Invariants:
+ * - No sender is slowed, and no message or timer is added.
+ * - Time that is bought runs out, whether it is used or not.
+ * - A peer that has been silent for `SILENT_MS` is not awaited.
+ */
+
+import { at } from '../../base/assert.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import { type Keeping, PEER_RENEWAL } from '../../node/engine/backlog/renewing-quota.ts';
+import type { Added } from '../policy/quota.ts';
+import type { ForwardClock } from './forward-clock.ts';
+import { Loads, NarrowLine, narrowBytesPerMs } from './narrow-line.ts';
+
+/** A peer lags if it has not reported what this member had delivered so long ago. */
+const LAG_MS = 1_000;
+/** A peer that reaches its goal is not seen to lag behind the next one for up to this long. */
+const GAP_MS = 2 * LAG_MS;
+/** As long as a grace, so it covers a reload. */
+const SILENT_MS = 8_000;
+const UPDATE_MS = 250;
+/** A smaller change causes no write. */
+const STORED_MS = 2_000;
+/** Where a flood need never end, a question waits so many times its limit, and a flood buys at most so much time ahead. */
+const ENDLESS = { limits: 2, boughtMs: 3_600_000 };
+/** A sender is named if it has bought this share of what the heaviest has. */
+const NAMED_SHARE = 1 / 4;
+
+/** What a reload keeps of a peer. `freeAt` and `excusedAt` are in milliseconds since 1970. */
+export type StoredArrears = readonly [
+  peer: NodeId,
+  freeAt: number,
+  excusedAt: number,
+  lostMs: number,
+  boughtMs: readonly number[],
+];
+
+/** What `Arrears` needs of its member. */
+export interface ArrearsPorts extends Partial<Record<keyof Keeping, number | undefined>> {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly time: ForwardClock;
+  readonly notes: { arrears: readonly StoredArrears[]; save(): void };
+  /** By sender: what has been delivered since the last call. */
+  takeAdded(): readonly Added[];
+  /** By sender: the lowest instance that a member has not delivered, as far as this member knows. */
+  basesOf(member: NodeId): readonly number[];
+}
+
+interface Account {
+  readonly line: NarrowLine;
+  /** This member's bases at `goalAt`. */
+  goal: readonly number[];
+  goalAt: number;
+  /** When the peer last lagged while its line was not free, and for how long it has. */
+  excusedAt: number;
+  lostMs: number;
+  heardAt: number;
+}
+
+/** All private times are those of the `ForwardClock`. */
+export class Arrears {
+  readonly #ports: ArrearsPorts;
+  /** What the quotas of f members take on the narrow line; undefined if they are unlimited, or renew faster than it carries them. */
+  readonly #quotasMs: number | undefined;
+  readonly #loads: Loads;
+  readonly #accounts = new Map<NodeId, Account>();
+  #updatedAt: number;
+
+  constructor(ports: ArrearsPorts) {
+    const { committee, self, time, notes, quotaBytes = Infinity, keepMs = Infinity } = ports;
+    const now = time.now();
+    const quotasMs = (thresholdsOf(committee).liars * quotaBytes) / narrowBytesPerMs(committee);
+    this.#ports = ports;
+    this.#loads = new Loads(committee);
+    this.#quotasMs = PEER_RENEWAL * quotasMs < keepMs ? quotasMs : undefined;
+    this.#updatedAt = now;
+    // The limits matter if the wall clock was set back between two processes.
+    const restored = (wallMs: number, aheadMs: number): number =>
+      now + Math.min(aheadMs, wallMs - time.toWall(now));
+    for (const id of committee.ids) {
+      if (id === self) continue;
+      const [, freeAt = 0, excusedAt = 0, lostMs = 0, boughtMs] =
+        notes.arrears.find(([peer]) => peer === id) ?? [];
+      this.#accounts.set(id, {
+        line: new NarrowLine(committee, id, restored(freeAt, this.#boughtMsMax), boughtMs),
+        goal: ports.basesOf(self),
+        goalAt: now - LAG_MS,
+        excusedAt: restored(excusedAt + STORED_MS, 0),
+        lostMs,
+        heardAt: now,
+      });
+    }
+  }
+
+  /** Call it for each new packet of a peer. */
+  heard(peer: NodeId): void {
+    const account = this.#accounts.get(peer);
+    if (account !== undefined) account.heardAt = this.#ports.time.now();
+    this.#update();
+  }
+
+  /**
+   * How much longer a question with this limit waits for a peer, as things stand; at most 0 if it does not. `overtimeMs` has passed
+   * since its deadline. After its lag the peer gets the time that it has lost, up to the whole limit.
+   */
+  leftMs(peer: NodeId, timeoutMs: number, overtimeMs: number): number {
+    this.#update();
+    const now = this.#ports.time.now();
+    const account = this.#accounts.get(peer);
+    if (account === undefined || now - account.heardAt >= SILENT_MS) return 0;
+    const excusedMs = account.excusedAt + Math.max(GAP_MS, Math.min(account.lostMs, timeoutMs)) - now;
+    return Math.min(excusedMs, (this.#quotasMs ?? ENDLESS.limits * timeoutMs) - overtimeMs);
+  }
+
+  /** The members that have sent the flood which excuses this peer. */
+  sendersFor(peer: NodeId): readonly NodeId[] {
+    const boughtMs = this.#accounts.get(peer)?.line.boughtMs ?? [];
+    const leastMs = NAMED_SHARE * Math.max(0, ...boughtMs);
+    return this.#ports.committee.ids.filter((sender) => (boughtMs[sender] ?? 0) > leastMs);
+  }
+
+  get #boughtMsMax(): number {
+    return this.#quotasMs ?? ENDLESS.boughtMs;
+  }
+
+  #update(): void {
+    const { self, time, takeAdded, basesOf } = this.#ports;
+    const [since, now] = [this.#updatedAt, time.now()];
+    if (now - since < UPDATE_MS) return;
+    this.#updatedAt = now;
+    const load = this.#loads.of(takeAdded());
+    const bases = basesOf(self);
+    for (const [peer, one] of this.#accounts) {
+      const { line } = one;
+      line.add(load, since, now);
+      line.freeAt = Math.min(line.freeAt, now + this.#boughtMsMax);
+      const reported = basesOf(peer);
+      if (one.goal.every((base, sender) => base <= at(reported, sender)))
+        [one.goal, one.goalAt] = [bases, now];
+      if (line.freeAt <= now || now - one.goalAt < LAG_MS) continue;
+      // A spell is forgotten after a pause as long as itself.
+      const pauseMs = now - one.excusedAt;
+      one.lostMs = pauseMs > one.lostMs + GAP_MS ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
+      one.excusedAt = now;
+    }
+    this.#store(now);
+  }
+
+  /** Only a peer that is heard and lags causes writes, so a busy group has none. */
+  #store(now: number): void {
+    const { notes, time } = this.#ports;
+    const wall = (at: number): number => Math.round(time.toWall(at));
+    const next = [...this.#accounts]
+      .filter(([, { excusedAt, lostMs }]) => now < excusedAt + lostMs)
+      .map(
+        ([peer, { line, excusedAt, lostMs }]): StoredArrears => [
+          peer,
+          wall(line.freeAt),
+          wall(excusedAt),
+          Math.round(lostMs),
+          line.boughtMs.map(Math.round),
+        ],
+      );
+    const isNew = ([peer, freeAt, excusedAt]: StoredArrears): boolean => {
+      const [, oldFreeAt = 0, oldExcusedAt = 0] = notes.arrears.find(([id]) => id === peer) ?? [];
+      const isHeard = now - (this.#accounts.get(peer)?.heardAt ?? 0) < SILENT_MS;
+      return isHeard && Math.max(Math.abs(freeAt - oldFreeAt), excusedAt - oldExcusedAt) > STORED_MS;
+    };
+    if (!next.some(isNew)) return;
+    notes.arrears = next;
+    notes.save();
+  }
+}
