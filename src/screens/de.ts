@@ -380,6 +380,8 @@ export const de: Language = languageOf({
     'Die Partie braucht Antworten von mehr Seiten, obwohl diese verbunden sind. Ihr könnt warten oder neu anfangen.',
   stallBy: (people) =>
     `Die Partie braucht Antworten von mehr Seiten und wartet auf ${few(people, 'dich')}. Ihr könnt warten oder neu anfangen.`,
+  flood: (people, senders) =>
+    `Die Partie wartet auf ${few(people)}: Von ${list(senders, 'dir')} kamen sehr viele Daten, die noch geladen werden. Sie geht von selbst weiter. Ihr könnt warten oder einen neuen Tisch eröffnen und wählen, wen ihr einladet.`,
   noConnectionTo: (people) => `Keine Verbindung zu ${list(people, 'dir')}.`,
   noConnectionToOthers: 'Keine Verbindung zu den anderen.',
   allNeeded: `Dieser Tisch braucht alle. ${RETURN} Ist ein Gerät verloren oder jemand endgültig weg, eröffne einen neuen Tisch.`,

@@ -374,6 +374,8 @@ export const es: Language = languageOf({
     'La partida necesita que respondan más páginas, aunque están conectadas. Puedes esperar o empezar de nuevo.',
   stallBy: (people) =>
     `La partida necesita que respondan más páginas. ${missing(people)}. Puedes esperar o empezar de nuevo.`,
+  flood: (people, senders) =>
+    `La partida espera a que ${few(people)} se ${formOf(people.length, 'ponga', 'pongan')} al día, porque ${list(senders)} ${have(senders)} enviado muchos datos. Continuará sola. Puedes esperar, o abrir una mesa nueva y elegir a quién invitas.`,
   noConnectionTo: (people) => `Sin conexión con ${list(people)}.`,
   noConnectionToOthers: 'Sin conexión con los demás.',
   allNeeded: `Esta mesa necesita a todos. ${RETURN} Si se ha perdido un dispositivo, o alguien se ha ido para siempre, abre una mesa nueva.`,

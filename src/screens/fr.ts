@@ -385,6 +385,8 @@ export const fr: Language = languageOf({
     'La partie a besoin que davantage de pages répondent, bien qu’elles soient connectées. Vous pouvez attendre, ou recommencer.',
   stallBy: (people) =>
     `La partie a besoin que davantage de pages répondent. ${awaiting(people)}. Vous pouvez attendre, ou recommencer.`,
+  flood: (people, senders) =>
+    `La partie attend ${few(people)}, le temps de charger les nombreuses données envoyées par ${list(senders)}. Elle reprendra d’elle-même. Vous pouvez attendre, ou ouvrir une nouvelle table et choisir qui inviter.`,
   noConnectionTo: (people) => `Pas de connexion avec ${list(people)}.`,
   noConnectionToOthers: 'Pas de connexion avec les autres.',
   allNeeded: `Cette table a besoin de tout le monde. ${RETURN} Si un appareil est perdu, ou si quelqu’un est parti pour de bon, ouvrez une nouvelle table.`,

@@ -347,6 +347,8 @@ export const ja: Language = languageOf({
 
   stall: '接続はしていますが、応答するページが足りません。待つか、最初からやり直せます。',
   stallBy: (people) => `応答するページが足りず、${few(people)}を待っています。待つか、最初からやり直せます。`,
+  flood: (people, senders) =>
+    `${list(senders)}が大量のデータを送ったため、${few(people)}が追いつくのを待っています。ゲームは自動的に再開します。待つか、新しいテーブルを開いて招待する人を選べます。`,
   noConnectionTo: (people) => `${list(people)}と接続できません。`,
   noConnectionToOthers: 'ほかの人と接続できません。',
   allNeeded: `このテーブルには全員が必要です。${RETURN}端末をなくした人や、もう戻らない人がいる場合は、新しいテーブルを開いてください。`,

@@ -22,7 +22,7 @@ const plain = (text) => text.replace(/[\u2068\u2069]/g, '').replaceAll('\u00a0',
 function partsFor(name: string) {
   const parameters = /\(([^)]*)\)/.exec(String(ENGLISH[name]))[1].split(', ');
   return parameters.map((parameter, at) => {
-    if (/^(?:people|witnesses|outsiders|items)$/.test(parameter)) return people(`Q${at}a`, `Q${at}b`);
+    if (/^(?:people|senders|witnesses|outsiders|items)$/.test(parameter)) return people(`Q${at}a`, `Q${at}b`);
     if (/^(?:isLong|needsOldDevice)$/.test(parameter)) return true;
     return /^(?:name|owner|digits)$/.test(parameter) ? `Q${at}` : 71 + 2 * at;
   });

@@ -158,3 +158,28 @@ test('`awaited` drops a player whose move is stored, although a member is absent
   await evening.until(() => anna.seat.state.move);
   expect([awaitedAt(anna), anna.seat.state.move.own, awaitedAt(ben)]).toEqual([[], 'go', ['Anna']]);
 });
+
+test('a move that waits for a flooded player says for whom, who has sent so much, and what to do', async () => {
+  const evening = new Pages();
+  const schema = { '~standard': { validate: (value) => ({ value }) } };
+  evening.play = async (_, game) => {
+    await game.askMove('turn', game.players[3], { schema, timeoutMs: 20_000 });
+    return {};
+  };
+  const pages = await evening.start(FIVE.slice(0, 4));
+  const player = pages.find(({ seat }) => seat.state.move.answer);
+  const [sender, reader] = pages.filter((page) => page !== player);
+  player.device.lateMs = { in: 1_500, out: 0 };
+  for (let second = 0; second < 25; second += 1) {
+    for (let count = 0; count < 10; count += 1)
+      void sender.seat.state.group.broadcast(`${second} ${count}`.padEnd(2_900));
+    await evening.pass(1_000);
+  }
+  const notice = (who) =>
+    `waits for ${player.name} to catch up, because ${who} sent a lot of data.*Open a new table`;
+  expect(reader.text).toMatch(new RegExp(notice(`${sender.name} has`)));
+  expect(sender.text).toMatch(new RegExp(notice('you have')));
+  player.moves = true;
+  await evening.until(() => reader.status.games === 1);
+  expect(reader.text).not.toContain('a lot of data');
+});

@@ -1,5 +1,6 @@
 // Who is away, and whether the table has stopped. Only the page reads this, never the rules. Nothing here depends on the game.
 import { listThresholds } from '../../group/lobby/table/list-thresholds.ts';
+import type { GroupStatus } from '../../group/member/types.ts';
 import type { Seat } from './seat.ts';
 
 /** An ordinary step, or a new connection, takes less than this. */
@@ -24,6 +25,8 @@ export interface Presence {
   readonly spare: number;
   /** The members for whose pages the game has waited for some seconds. */
   readonly awaited: readonly string[];
+  /** Whom a question awaits beyond its deadline, and whose messages they lack. */
+  readonly flood: GroupStatus['flood'];
   /** Why the table has stopped: this page has failed, pages ask different questions, too many are `away` or have `declined`, or a connected page withholds its part. */
   readonly halt: 'error' | 'conflict' | 'absence' | 'refusal' | 'stall' | undefined;
 }
@@ -66,7 +69,7 @@ export function presenceAt(seat: Seat): Presence {
   if (step === 'break' && !isPaused && hasLasted(`quorum ${fingerprint}`, PAUSE_MS))
     memory.arrived = fingerprint;
   const patienceMs = state.isListNew && memory.arrived !== fingerprint ? ARRIVAL_MS : PAUSE_MS;
-  const waitingFor = (isPlaying && state.group?.status().waitingFor) || [];
+  const { waitingFor = [], flood } = (isPlaying && state.group?.status()) || {};
   const wait = isPlaying ? state.secrets?.wait : undefined;
   // A liar can make the group wait for its own messages. That holds up nobody while the time for an answer runs.
   const isTimed = !unanimous && ((state.move ?? wait)?.dueAt ?? 0) > Date.now();
@@ -77,6 +80,8 @@ export function presenceAt(seat: Seat): Presence {
   let halt: Presence['halt'];
   if (isHeldUp && hasLasted(`stall ${waitingFor} ${wait?.number}`, stallMs)) halt = 'stall';
   if (wait?.isNeeded && !isPaused && hasLasted(`needed ${wait.number}`, stallMs)) halt = 'stall';
+  // That wait has a notice of its own, and ends by itself.
+  if (flood !== undefined) halt = undefined;
   // Without enough members no answer counts, so the question then awaits correct members too.
   const late = wait && !isPaused && hasLasted(`wait ${wait.number}`, MOMENT_MS) ? wait.awaited : [];
   const lacking = waitingFor.filter((member) => hasLasted(`awaited ${member}`, MOMENT_MS));
@@ -98,6 +103,7 @@ export function presenceAt(seat: Seat): Presence {
     declined,
     spare,
     awaited: lacking.length > 0 ? lacking : late,
+    flood,
     halt,
   };
 }
