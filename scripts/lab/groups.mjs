@@ -7,6 +7,7 @@
 //                    dice: questions with random until a quota ends, with liars that try to open each die early
 //                    unanimous: a game of a unanimous group, which must finish without liars, and be safe with up to n-1
 //                    relays: a dishonest relay beside an honest one, with f liars and reloads. No timely answer may be lost
+//                    floods: rivals flood a bidder on a narrow line, whose bid must count, or pretend to lag
 //   --tactic NAME    what liars do in the part times: trickle, withhold, almost-fast, rotate, lead, block or mixed. Default: the seed decides
 //   --members N      4 to 31, or from 2 with --only dice, unanimous or relays. Default: the seed decides
 //   --code CODE      what correct members run in the parts faults, asks, dice and unanimous: node or browser. Default: browser for every third seed
@@ -16,6 +17,7 @@ import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
 import { runDice } from '../../dist/lab/campaigns/groups/dice-run.js';
+import { runFloods } from '../../dist/lab/campaigns/groups/floods-run.js';
 import { runRelays } from '../../dist/lab/campaigns/groups/relays-run.js';
 import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
 import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
@@ -101,7 +103,15 @@ async function relays(seed) {
   return { n, liar: `liars: ${run.liars}`, run, summary: `reached ${run.reached.join(', ')}` };
 }
 
-const PARTS = { faults, times, asks, dice, unanimous, relays };
+async function floods(seed) {
+  const n = members ?? SIZES[seed % SIZES.length];
+  const run = await runFloods({ seed, n });
+  const { rivals, kbits, hasJunk, messages } = run.drawn;
+  const liar = `rivals ${rivals}, ${messages} messages, ${kbits} kbit/s${hasJunk ? ' with junk' : ''}`;
+  return { n, liar, run, summary: `closed after ${run.ms} ms` };
+}
+
+const PARTS = { faults, times, asks, dice, unanimous, relays, floods };
 const TEXT = { type: 'string' };
 const { values: flags, positionals } = flagsOf(
   () =>

@@ -1,0 +1,50 @@
+// A sample of `npm run lab -- groups --only floods`.
+import { expect, onTestFinished, test } from 'vitest';
+import { runFloods } from '../../../src/lab/campaigns/groups/floods-run.ts';
+import { variants } from '../../kit/runs.ts';
+import { loadPatched } from './patched.ts';
+
+const NARROW = {
+  seed: 1,
+  n: 4,
+  rivals: 'skip the victim',
+  kbits: 128,
+  hasJunk: false,
+  messages: 150,
+  thinkMs: 8_000,
+  reloads: true,
+};
+
+test('a bid on 128 kbit/s counts although the others reload, and their status names both sides', async () => {
+  const { violations, flood } = await runFloods(NARROW);
+  expect(violations).toEqual([]);
+  expect(flood).toEqual({ behind: [expect.any(String)], senders: [expect.any(String)] });
+  expect(flood.behind).not.toEqual(flood.senders);
+});
+
+test.each(variants([4, 10]))('among %i, pretenders gain at most a minute by a correct burst', async (n) => {
+  const { violations, flood } = await runFloods({ seed: 1, n, rivals: 'pretend to lag' });
+  expect([violations, flood === undefined]).toEqual([[], false]);
+});
+
+test.each(variants([7, 10]))(
+  'among %i, the victim does not drown in repeated votes and payloads',
+  async (n) => {
+    const scenario = { ...NARROW, n, rivals: 'ignore its requests too', thinkMs: 0, reloads: false };
+    const { violations, ms } = await runFloods(scenario);
+    expect(violations).toEqual([]);
+    // The payloads alone take 28 s.
+    expect(ms).toBeLessThan(75_000);
+  },
+);
+
+test('the campaign finds out that members vote while a flood excuses a peer', async () => {
+  const mutant = {
+    name: 'no peer is excused',
+    file: 'group/ask/deadline.js',
+    find: 'this.excusedPeers.length > 0',
+    replace: 'false',
+  };
+  const patched = await loadPatched('lab/campaigns/groups/floods-run.js', [mutant], onTestFinished);
+  expect((await patched.runFloods(NARROW)).violations[0]).toMatch(/lacks the bids/);
+});
