@@ -68,12 +68,11 @@ var LineWindow = class {
   /** The round trip without a queue: on the present route, and the least ever. */
   #baseMs = Number.POSITIVE_INFINITY;
   #leastMs = Number.POSITIVE_INFINITY;
-  /** When the window was last seen above its least size. */
-  #wideAtMs;
+  /** Since when every marker has shown a queue above the target. */
+  #longSinceMs;
   constructor(send, nowMs) {
     this.#send = send;
     this.#nowMs = nowMs;
-    this.#wideAtMs = nowMs();
     this.#mark();
   }
   get hasRoom() {
@@ -104,11 +103,13 @@ var LineWindow = class {
     this.#arrived += bytes;
     this.#baseMs = Math.min(this.#baseMs, roundTripMs);
     this.#leastMs = Math.min(this.#leastMs, roundTripMs);
+    if (roundTripMs - this.#baseMs <= TARGET_MS) this.#longSinceMs = void 0;
+    else this.#longSinceMs ??= this.#nowMs();
     if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(bytes, usedBytes, roundTripMs);
     else if (this.#bytes === 0 && usedBytes === LONE) {
       this.#baseMs = Math.min(roundTripMs, this.#leastMs + RISE_MS_MAX);
       this.#bytes = WINDOW_BYTES.min;
-      this.#wideAtMs = this.#nowMs();
+      this.#longSinceMs = void 0;
     }
     if (this.#arrived >= this.#marked) this.markIfFull();
   }
@@ -118,10 +119,9 @@ var LineWindow = class {
   }
   #adapt(arrivedBytes, usedBytes, roundTripMs) {
     const queueMs = roundTripMs - this.#baseMs;
-    if (this.#bytes > WINDOW_BYTES.min) this.#wideAtMs = this.#nowMs();
     const bytes = queueMs > TARGET_MS ? Math.min(this.#bytes, usedBytes * (this.#baseMs + TARGET_MS) / roundTripMs) : this.#bytes + arrivedBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
-    if (this.#bytes > WINDOW_BYTES.min || this.#nowMs() - this.#wideAtMs <= REMEASURE_MS) return;
+    if (this.#longSinceMs === void 0 || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
     this.#bytes = 0;
     if (this.#marked < this.#sent) this.#mark();
   }

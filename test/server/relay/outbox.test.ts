@@ -101,7 +101,7 @@ test.each([
   expect([line.bytesOf(1), line.outbox.bytes]).toEqual([400_000, 0]);
 });
 
-test.each([80, 350])('a window that a route of %i ms more has shrunk grows again', (moreMs) => {
+test.each([62, 70, 80, 350])('a window that a route of %i ms more has shrunk grows again', (moreMs) => {
   const line = lineOf(8_000, 10);
   line.flood(3_000);
   line.roundTripMs += moreMs;

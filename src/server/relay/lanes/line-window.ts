@@ -17,7 +17,7 @@ const PART_MS = 30;
 const WINDOW_BYTES = { first: 65_536, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 } as const;
 /** The queue at which the window aims. Below half of it, a window that is used doubles in each round trip. */
 const TARGET_MS = 60;
-/** A window that has been the least for this long may rest on the round trip of an earlier route. */
+/** A queue that stays above the target for this long may be a longer route. */
 const REMEASURE_MS = 5_000;
 /** Two connections on one line each measure the other's queue. This keeps them from driving each other up without end. */
 const RISE_MS_MAX = 400;
@@ -38,13 +38,12 @@ export class LineWindow {
   /** The round trip without a queue: on the present route, and the least ever. */
   #baseMs = Number.POSITIVE_INFINITY;
   #leastMs = Number.POSITIVE_INFINITY;
-  /** When the window was last seen above its least size. */
-  #wideAtMs: number;
+  /** Since when every marker has shown a queue above the target. */
+  #longSinceMs: number | undefined;
 
   constructor(send: (message: Uint8Array) => void, nowMs: () => number) {
     this.#send = send;
     this.#nowMs = nowMs;
-    this.#wideAtMs = nowMs();
     // This measures the round trip before anybody can fill the line.
     this.#mark();
   }
@@ -81,11 +80,13 @@ export class LineWindow {
     this.#arrived += bytes;
     this.#baseMs = Math.min(this.#baseMs, roundTripMs);
     this.#leastMs = Math.min(this.#leastMs, roundTripMs);
+    if (roundTripMs - this.#baseMs <= TARGET_MS) this.#longSinceMs = undefined;
+    else this.#longSinceMs ??= this.#nowMs();
     if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(bytes, usedBytes, roundTripMs);
     else if (this.#bytes === 0 && usedBytes === LONE) {
       this.#baseMs = Math.min(roundTripMs, this.#leastMs + RISE_MS_MAX);
       this.#bytes = WINDOW_BYTES.min;
-      this.#wideAtMs = this.#nowMs();
+      this.#longSinceMs = undefined;
     }
     // The window may have shrunk below what has left since the last marker.
     if (this.#arrived >= this.#marked) this.markIfFull();
@@ -98,13 +99,12 @@ export class LineWindow {
 
   #adapt(arrivedBytes: number, usedBytes: number, roundTripMs: number): void {
     const queueMs = roundTripMs - this.#baseMs;
-    if (this.#bytes > WINDOW_BYTES.min) this.#wideAtMs = this.#nowMs();
     const bytes =
       queueMs > TARGET_MS
         ? Math.min(this.#bytes, (usedBytes * (this.#baseMs + TARGET_MS)) / roundTripMs)
         : this.#bytes + arrivedBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
-    if (this.#bytes > WINDOW_BYTES.min || this.#nowMs() - this.#wideAtMs <= REMEASURE_MS) return;
+    if (this.#longSinceMs === undefined || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
     this.#bytes = 0;
     if (this.#marked < this.#sent) this.#mark();
   }
