@@ -2,11 +2,13 @@ import { expect, test } from 'vitest';
 import { replicate } from '../../../src/index.ts';
 import { createTestCluster } from '../../../src/testing.ts';
 
-/** Has a member add three items, restart, and add a fourth. */
-async function fourthAfterRestart(rules) {
+/** Has a member add three items, restart, and add a fourth. With `peerRules` a peer runs the machine too, so that they seal. */
+async function fourthAfterRestart(rules, peerRules = undefined) {
   const cluster = await createTestCluster({ ordered: true });
   const before = await replicate(cluster.node(0), rules);
+  if (peerRules) await replicate(cluster.node(1), peerRules);
   for (const item of ['pump', 'valve', 'pipe']) await before.submit(item);
+  if (peerRules) await cluster.run(5_000);
   await before.close();
   cluster.crash(0);
   cluster.restart(0);
@@ -22,7 +24,7 @@ test('a restart loses no Map in a state', async () => {
   expect(await fourthAfterRestart(withMap)).toBe(4);
 });
 
-test('a restart continues from the saved state, and applies no command again', async () => {
+test('a restart continues from the last seal, and applies no command again', async () => {
   const applied: string[] = [];
   const rules = {
     ...withMap,
@@ -30,7 +32,7 @@ test('a restart continues from the saved state, and applies no command again', a
     save: ({ items }) => [...items],
     load: (saved) => ({ items: new Map(saved) }),
   };
-  expect(await fourthAfterRestart(rules)).toBe(4);
+  expect(await fourthAfterRestart(rules, { ...rules, apply: withMap.apply })).toBe(4);
   expect(applied).toEqual(['pump', 'valve', 'pipe', 'hose']);
 });
 
