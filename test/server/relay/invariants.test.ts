@@ -305,6 +305,16 @@ test('a connection is closed if it claims no name in `joinMs`, or sends no probe
   await anna.closed;
 });
 
+test('a connection that stays silent in a full room is told after `joinMs` that it is full', async () => {
+  const { open, join } = await start({ limits: { connectionsPerRoom: 1, joinMs: 100_000 } });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  await join('anna');
+  const silent = await open();
+  vi.advanceTimersByTime(100_000);
+  expect(await silent.closed).toBe(1013);
+});
+
 test('a limit must be known, and a positive integer', async () => {
   for (const limits of [{ room: 1 }, { rooms: 0 }, { rooms: 1.5 }])
     await expect(start({ limits })).rejects.toThrow(RangeError);

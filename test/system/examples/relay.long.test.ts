@@ -58,7 +58,10 @@ test('a packet goes to every connection of the room that has claimed the name, a
 test('rooms and their connections are limited, and a seat is free again after its connection', async () => {
   const { relay, open, join } = await start({ rooms: 2, connectionsPerRoom: 2 });
   const [anna] = await Promise.all([join('anna'), join('ben'), join('anna', 'second')]);
-  expect(await open().closed).toBe('1013 the room is full');
+  const late = open();
+  await once(late.socket, 'open');
+  for (const message of [envelope('dan'), PROBE]) late.socket.send(message);
+  expect(await late.closed).toBe('1013 the room is full');
   expect(await open('third').closed).toBe('1013 too many rooms');
   expect(await open('x'.repeat(200)).closed).toMatch(/^1002 a room has/);
   anna.socket.close();
