@@ -45,13 +45,12 @@ test.each(['epoch', 'order', 'pastEpoch'] as const)(
     const say = await stranger(stage, 0, node);
     const frame = beginFrame(FRAME_KIND[kind], limits.payloadBytes).raw(new Uint8Array(limits.payloadBytes));
     const bytes = frame.take();
-    for (let i = 0; i < 60; i += 1) say(bytes);
-    await until(
-      () =>
-        node
-          .peers()
-          .find(({ name }) => name === 'p0')
-          ?.exceeded.includes('messages') === true,
-    );
+    // The allowance renews, so a flood of a fixed size may arrive too slowly to exceed it.
+    await until(() => {
+      const { exceeded = [] } = node.peers().find(({ name }) => name === 'p0') ?? {};
+      if (exceeded.includes('messages')) return true;
+      for (let i = 0; i < 10; i += 1) say(bytes);
+      return false;
+    });
   },
 );
