@@ -75,7 +75,7 @@ export class MachineHandle
   }
 
   get state(): unknown {
-    return this.#served.machine.state;
+    return this.#served.machine.lendState();
   }
 
   get index(): number {

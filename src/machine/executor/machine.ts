@@ -255,6 +255,11 @@ export class Machine {
     return this.#plain?.state;
   }
 
+  /** `state` for the program, which may hold on to it. */
+  lendState(): unknown {
+    return this.#plain?.lend();
+  }
+
   get isPlain(): boolean {
     return this.#plain !== undefined;
   }

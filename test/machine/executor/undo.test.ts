@@ -52,6 +52,71 @@ test.each([
   expect([order.machine.state === state, state]).toEqual([true, initial()]);
 });
 
+const NAMES = {
+  initial: () => new Set(),
+  apply(names, name) {
+    if (names instanceof Map) names.set(name, 1);
+    else names.add(name);
+    if (name === 'nobody') throw new Error('no');
+  },
+};
+
+test.each([
+  ['map', () => new Map()],
+  ['set', () => new Set()],
+])('a %s that a program holds follows the state through seals and throws', async (_, initial) => {
+  const order = orderOf({ ...NAMES, initial }, 9);
+  const held = order.machine.lendState();
+  order.submit('ben');
+  await order.seal();
+  order.submit('nobody');
+  order.submit('anna');
+  expect([[...held.keys()], order.members[0].warnings.join()]).toEqual([
+    ['ben', 'anna'],
+    expect.not.stringContaining('outdated'),
+  ]);
+});
+
+test.each([
+  ['without', {}],
+  ['with', { save: (names) => [...names], load: (names) => new Set(names) }],
+])('a constant that `initial` returns is left alone, %s `load`', async (_, more) => {
+  const none = new Set();
+  const order = orderOf({ ...NAMES, initial: () => none, ...more }, 9);
+  order.machine.lendState();
+  order.submit('ben');
+  await expectEqualLogs(order);
+  expect([none.size, Object.getPrototypeOf(none) === Set.prototype]).toEqual([0, true]);
+});
+
+class Counter {
+  #count: number;
+  constructor(count: number) {
+    this.#count = count;
+  }
+  add(more: number): number {
+    this.#count += more;
+    return this.#count;
+  }
+}
+
+test.each([
+  ['a field', (count) => ({ counter: new Counter(count) }), (state) => state.counter],
+  ['a method', (count) => new Counter(count), (state) => state],
+])('a program is warned once it reads %s of a state that `load` has replaced', async (_, load, counterOf) => {
+  const apply = (state, more) => counterOf(state).add(more);
+  const order = orderOf({ initial: () => load(0), apply, save: (state) => apply(state, 0), load }, 9);
+  order.submit(1);
+  const held = order.machine.lendState();
+  await order.seal();
+  order.submit(1);
+  expect([apply(order.machine.lendState(), 0), order.members[0].warnings]).toEqual([2, []]);
+  expect(apply(held, 0)).toBe(1);
+  order.submit(1);
+  expect(order.members[0].warnings).toEqual([expect.stringContaining('an outdated `state`')]);
+  await expectEqualLogs(order);
+});
+
 test('under version 7 of the order it keeps its changes, as in earlier releases', () => {
   const order = orderOf(BANK, 7);
   order.submit({ from: 'anna', to: 'bne', amount: 30 });

@@ -4,7 +4,6 @@ import { isError } from '../../../base/realm.ts';
 import { sortedJson } from '../../../proof/outcome.ts';
 import { quirksOf } from '../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
-import { accessorOf, classOf } from '../json/json-losses.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';
 import type { OrderedMessage } from '../model/steps.ts';
@@ -32,6 +31,7 @@ import {
   silence,
 } from '../transactions/applied.ts';
 import { isStackOverflow } from '../transactions/transaction.ts';
+import { inPlaceOf, watchReads } from './held-state.ts';
 
 /** The content of a `NAME.state.json` file from an earlier release. */
 export interface ImportedState {
@@ -91,6 +91,8 @@ export class PlainObject {
   /** The base, and the accepted commands since. Both are empty until throws are undone. */
   #base = '';
   #redo: Redo[] = [];
+  /** The object that the program has last been given, and may still hold. */
+  #lent: unknown;
 
   /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
   constructor(rules: PlainRules, parts: Parts, head: Head, source: 'initial' | 'store' | ImportedState) {
@@ -134,6 +136,29 @@ export class PlainObject {
     return false;
   }
 
+  /** Returns the object for the program, which is warned if it reads it after another has taken its place. */
+  lend(): unknown {
+    this.#lent = this.state;
+    return this.state;
+  }
+
+  /** Makes `loaded` the state. With `isConstant`, the rules also hold the present object, and may use it again. */
+  #goOnFrom(loaded: unknown, isConstant = false): void {
+    const { name, warn } = this.#parts;
+    const before = this.state;
+    // `load` may have made references to what it returns.
+    this.state = this.#rules.load === undefined ? inPlaceOf(before, loaded, isConstant) : loaded;
+    if (this.state === before || this.#lent !== before || isConstant) return;
+    this.#lent = undefined;
+    watchReads(before, () =>
+      warn('stale', {
+        code: 'QUORUMCAST_RULES',
+        message: `the program has read an outdated \`state\` of the state machine "${name}", which it has held on to`,
+        hint: 'read `machine.state` anew each time, also after an `await`',
+      }),
+    );
+  }
+
   /** Deletes the serialized object from the state, once a migration has converted it. */
   static drop(state: PendingState): void {
     for (const kind of ['object', 'base', 'redo']) deletePieces(state, ownKey(kind));
@@ -155,7 +180,6 @@ export class PlainObject {
   #takeFirstBase(): void {
     if (!this.save()) return;
     const text = readPieces(this.#parts.state, PIECES);
-    const before = this.state;
     try {
       const initial = this.#rules.initial();
       const isInitial = this.#textOf(initial, false).text === text;
@@ -163,7 +187,7 @@ export class PlainObject {
       const exact = this.#textOf(state, true).text;
       if (exact === undefined) return;
       // `initial` may return the same object each time, which the state must not share.
-      this.state = inPlaceOf(before, this.#load(readText(exact)), this.#rules);
+      this.#goOnFrom(this.#load(readText(exact)), this.state === initial);
       this.#rebase(exact);
       delete this.#head.awaitsUndo;
       this.#isChanged = true;
@@ -350,7 +374,8 @@ export class PlainObject {
   #rebuild(isInPlace: boolean): void {
     try {
       const loaded = this.#load(readText(this.#base));
-      this.state = isInPlace ? inPlaceOf(this.state, loaded, this.#rules) : loaded;
+      if (isInPlace) this.#goOnFrom(loaded);
+      else this.state = loaded;
       for (const { message, from, index } of this.#redo)
         silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
     } catch (cause) {
@@ -368,7 +393,7 @@ export class PlainObject {
   /** A base that `load` refuses would let the next throw stop every member. With `goesOn`, the loaded object becomes the state. */
   #rebaseIfLoadable(text: string, goesOn = this.#head.isFaithful): boolean {
     try {
-      if (goesOn === true) this.state = inPlaceOf(this.state, this.#load(readText(text)), this.#rules);
+      if (goesOn === true) this.#goOnFrom(this.#load(readText(text)));
       else this.#rules.load?.(readText(text));
     } catch (error) {
       this.#warnOfLoad(error);
@@ -443,31 +468,6 @@ export class PlainObject {
         );
       }
   }
-}
-
-/**
- * Moves the contents of `next` into `present`, so that a program that holds the state still sees it. Returns `next` where that
- * is impossible, or where `load` may have made references to it.
- */
-function inPlaceOf(present: unknown, next: unknown, rules: PlainRules): unknown {
-  if (rules.load !== undefined || !isOpen(present) || !isOpen(next)) return next;
-  if (classOf(present) !== classOf(next)) return next;
-  const [names, nextNames] = [Reflect.ownKeys(present), Reflect.ownKeys(next)];
-  const hasSameNames = names.length === nextNames.length && names.every((name, at) => name === nextNames[at]);
-  // Assigning is several times as fast as deleting and defining.
-  const isAssignable = hasSameNames && accessorOf(present) === undefined;
-  if (isAssignable && names.every((name) => Reflect.set(present, name, Reflect.get(next, name))))
-    return present;
-  if (Array.isArray(present)) present.length = 0;
-  const isEmptied = Reflect.ownKeys(present).every(
-    (name) => (name === 'length' && Array.isArray(present)) || Reflect.deleteProperty(present, name),
-  );
-  return isEmptied ? Object.defineProperties(present, Object.getOwnPropertyDescriptors(next)) : next;
-}
-
-function isOpen(value: unknown): value is object {
-  if (typeof value !== 'object' || value === null || !Object.isExtensible(value)) return false;
-  return ['Object', 'Array'].includes(classOf(value) ?? 'Object');
 }
 
 function warnOfAccident(name: string, error: Error, warn: Warn): void {
