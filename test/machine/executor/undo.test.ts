@@ -501,6 +501,17 @@ test.each([
   ['`save` reverses what is private', { ...HIDDEN, save: ({ queue }) => reversed(queue) }],
   ['`save` leaves out what is private', { ...HIDDEN, save: () => ({}) }],
   [
+    '`toJSON` of a result sorts it in place',
+    {
+      ...HIDDEN,
+      save: ({ queue }) => queue,
+      apply(state, command) {
+        const text = QUEUE.apply(state, command);
+        return { toJSON: () => [text, sortInPlace(state.queue)] };
+      },
+    },
+  ],
+  [
     'the rules know an object of the state',
     {
       apply(state, command) {

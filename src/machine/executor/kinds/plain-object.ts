@@ -376,8 +376,13 @@ export class PlainObject {
       const loaded = this.#load(readText(this.#base));
       if (isInPlace) this.#goOnFrom(loaded);
       else this.state = loaded;
-      for (const { message, from, index } of this.#redo)
-        silence(this.#rules.apply(this.state, (parseJson(message) as PlainCommand).command, { from, index }));
+      for (const { message, from, index } of this.#redo) {
+        const { command } = parseJson(message) as PlainCommand;
+        const result = this.#rules.apply(this.state, command, { from, index });
+        silence(result);
+        // A result's `toJSON` may have changed the object the first time.
+        if (this.#isConverted) resultText(this.#parts.name, result, SILENT);
+      }
     } catch (cause) {
       throw new QuorumcastError(
         'ERR_USAGE',
