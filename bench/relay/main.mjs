@@ -82,11 +82,15 @@ async function startRelay(checkout) {
   const onPacket = () => {
     packets += 1;
   };
-  function enter(room, size) {
+  /** The cards are signed first, so that a transport is connected only once the relay has checked its card. */
+  async function enter(room, size) {
     const senders = keys.slice(0, size).map(({ publicKey }) => fromHex(publicKey));
-    return Array.from({ length: size }, (_, seat) => {
+    const cards = await Promise.all(
+      keys.slice(0, size).map((key) => cardMaker(senders, key)(`${url}/${room}`)),
+    );
+    return cards.map((card, seat) => {
       const transport = webSocketTransport(`${url}/${room}`);
-      stops.push(transport.listen(onPacket, `p${seat}`, cardMaker(senders, keys[seat])));
+      stops.push(transport.listen(onPacket, `p${seat}`, async () => card));
       return transport;
     });
   }
@@ -95,16 +99,14 @@ async function startRelay(checkout) {
     countPackets: () => packets,
     /** Returns, for each table, its members' transports. */
     async connect(count, size) {
-      const tables = [];
+      const [tables, connecting] = [[], []];
       while (tables.length < count) {
-        const all = [...enter(tables.length, size), ...enter(`${tables.length}-lobby`, size)];
+        const all = [...(await enter(tables.length, size)), ...(await enter(`${tables.length}-lobby`, size))];
         tables.push(all.slice(0, size));
-        if (tables.length % TABLES_CONNECTING_MAX === 0 || tables.length >= count)
-          await waitUntil(
-            [child],
-            'all have connected',
-            async () => (await reading(url)).connections >= stops.length,
-          );
+        connecting.push(...all);
+        if (tables.length % TABLES_CONNECTING_MAX > 0 && tables.length < count) continue;
+        const batch = connecting.splice(0);
+        await waitUntil([child], 'all have connected', () => batch.every((one) => one.status().connected));
       }
       return tables;
     },
@@ -124,7 +126,6 @@ async function reading(url, countPackets) {
     atMs: performance.now(),
     processorMs: 1_000 * value('process_cpu_seconds_total'),
     memoryBytes: value('process_resident_memory_bytes'),
-    connections: value('quorumcast_relay_connections'),
     packets: countPackets?.() ?? value('quorumcast_relay_packets_total'),
   };
 }
@@ -174,50 +175,67 @@ async function reportIdle(count) {
   await relay.stop();
 }
 
-/** Has many tables send the traffic of `turn`, with the relay and the transports of a checkout. */
-async function play(size, turn, checkout) {
+/** Connects many tables, with the relay and the transports of a checkout. `play` has them send the traffic of `turn`. */
+async function seat(size, turn, checkout) {
   const relay = await startRelay(checkout);
   const count = Math.ceil((PACKETS_PER_SECOND * TURN_MS) / 1_000 / turn.packets);
+  const tables = await relay.connect(count, size);
   const packet = new Uint8Array(Math.round(turn.bytes / turn.packets));
   // In each step, every member sends one bundle. It has as many packets as those of pages have on average.
   const stepMs = (TURN_MS * size) / turn.messages;
-  const timers = [];
-  for (const members of await relay.connect(count, size)) {
-    let [steps, sent] = [0, 0];
-    const step = () => {
-      steps += 1;
-      for (; sent < (steps * turn.packets) / turn.messages; sent += 1)
-        for (const [own, member] of members.entries())
-          member.send(`p${(own + 1 + (sent % (size - 1))) % size}`, packet);
-    };
-    timers.push(setInterval(step, stepMs));
-    await sleep(stepMs / count);
+  async function play() {
+    const timers = [];
+    for (const members of tables) {
+      let [steps, sent] = [0, 0];
+      const step = () => {
+        steps += 1;
+        for (; sent < (steps * turn.packets) / turn.messages; sent += 1)
+          for (const [own, member] of members.entries())
+            member.send(`p${(own + 1 + (sent % (size - 1))) % size}`, packet);
+      };
+      timers.push(setInterval(step, stepMs));
+      await sleep(stepMs / count);
+    }
+    const load = await measure(relay, 'packetMs');
+    for (const timer of timers) clearInterval(timer);
+    return load;
   }
-  const load = await measure(relay, 'packetMs');
-  for (const timer of timers) clearInterval(timer);
-  await relay.stop();
-  return { count, load };
+  return { count, play, stop: relay.stop };
+}
+
+/** Relays that are compared run at the same time, so that other work on the machine slows them alike. */
+async function playTogether(size, ...casts) {
+  const seated = [];
+  for (const [turn, checkout] of casts) seated.push(await seat(size, turn, checkout));
+  const loads = await Promise.all(seated.map(async ({ count, play }) => ({ count, ...(await play()) })));
+  for (const { stop } of seated) await stop();
+  return loads;
 }
 
 async function reportPlaying(size) {
   const turn = trafficOf(size, Number(flags.runs));
-  const { count, load } = await play(size, turn, ROOT);
-  const tablesPerCore = Math.round(TURN_MS / (turn.packets * load.packetMs));
-  print(`${count} playing tables of ${size}`, load, {
+  const beside = flags.beside && resolve(flags.beside);
+  const otherTurn = beside && trafficOf(size, Number(flags.runs), beside);
+  const others = beside ? [turn, otherTurn].map((one) => [one, beside]) : [];
+  const [load, samePackets, ownPackets] = await playTogether(size, [turn, ROOT], ...others);
+  const turnMs = turn.packets * load.packetMs;
+  print(`${load.count} playing tables of ${size}`, load, {
     packetsPerTurn: Math.round(turn.packets),
     messagesPerTurn: Math.round(turn.messages),
-    tablesPerCore,
+    tablesPerCore: Math.round(TURN_MS / turnMs),
   });
-  if (flags.beside === undefined) return;
-  const ratio = Number(
-    (load.packetMs / (await play(size, turn, resolve(flags.beside))).load.packetMs).toFixed(3),
-  );
-  const figure = "the relay's processor time for a packet";
-  console.log(
-    flags.json
-      ? JSON.stringify({ load: `tables of ${size}`, figure, ratio })
-      : `tables of ${size}: ${figure} is ${ratio} times the other checkout's`,
-  );
+  if (beside === undefined) return;
+  for (const [unit, exact] of [
+    ['packet', load.packetMs / samePackets.packetMs],
+    ['turn', turnMs / (otherTurn.packets * ownPackets.packetMs)],
+  ]) {
+    const [figure, ratio] = [`the relay's processor time for a ${unit}`, Number(exact.toFixed(3))];
+    console.log(
+      flags.json
+        ? JSON.stringify({ load: `tables of ${size}`, figure, ratio })
+        : `tables of ${size}: ${figure} is ${ratio} times the other checkout's`,
+    );
+  }
 }
 
 /** Seats a table at the trusted server. Returns a function that plays a turn: all bid, and ask for the draw when they see the bids. */

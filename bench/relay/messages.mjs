@@ -30,8 +30,8 @@ function mediansOf(table, runs) {
 }
 
 /** The `messages` that the pages of a table send in one turn, and the `packets` and `bytes` that their relay forwards. */
-export function trafficOf(n, runs) {
-  return mediansOf({ ...VIRTUAL_PARTS.messages[`${n} members`], parts: ['traffic'] }, runs);
+export function trafficOf(n, runs, checkout) {
+  return mediansOf({ ...VIRTUAL_PARTS.messages[`${n} members`], parts: ['traffic'], checkout }, runs);
 }
 
 /** `beside` is the folder of another built checkout. */
