@@ -249,7 +249,9 @@ function pieceOf({ slot, at, end }, packet) {
 
 // src/server/relay/lanes/standing.ts
 var EXTRAS_PER_KEY = 8;
+var EXTRAS_PER_SEAT = 4;
 var STRANGERS = -1;
+var EXTRAS_PER_ROOM = 1024;
 function takeCard(self, card, path) {
   const { roster, proof } = card;
   if (self.roster !== void 0 || roster.length === 0) return void 0;
@@ -273,13 +275,40 @@ function strangerSource() {
 function provenSource(sender, reader) {
   return sender.roster === reader.roster ? sender.source : void 0;
 }
-function displacedBy(self, all) {
+function displacedBy(self, all, extrasMax) {
   if (!self.isExtra) return void 0;
-  const ofKey = all.filter(
-    (one) => one !== self && one.isExtra && provenSource(one, self)?.share === self.source?.share
-  );
+  const alike = all.filter((one) => one.isExtra && isAdmitted(one) === isAdmitted(self));
+  const isOver = alike.length > extrasMax;
+  if (!isAdmitted(self)) return isOver ? ofBusiestAddress(alike)[0] : void 0;
+  const ofKey = alike.filter((one) => one !== self && provenSource(one, self)?.share === self.source?.share);
   const twin = ofKey.find((one) => one.source?.lane === self.source?.lane);
-  return twin ?? (ofKey.length < EXTRAS_PER_KEY ? void 0 : ofKey[0]);
+  const replaced = twin ?? (ofKey.length < EXTRAS_PER_KEY ? void 0 : ofKey[0]);
+  return replaced ?? (isOver ? ofBusiestAddress(unvouched(alike, all)).at(-1) ?? self : void 0);
+}
+function unvouched(extras, all) {
+  const rosters = /* @__PURE__ */ new Map();
+  for (const { isExtra, roster, source } of all) {
+    if (isExtra || source === void 0) continue;
+    const sharesMax = (rosters.get(roster)?.sharesMax ?? 0) + EXTRAS_PER_SEAT;
+    rosters.set(roster, { sharesMax, shares: /* @__PURE__ */ new Set() });
+  }
+  return extras.filter(({ roster, source }) => {
+    const seated = rosters.get(roster);
+    if (seated === void 0 || seated.shares.size === seated.sharesMax || seated.shares.has(source?.share))
+      return true;
+    seated.shares.add(source?.share);
+    return false;
+  });
+}
+function ofBusiestAddress(peers) {
+  const counts = /* @__PURE__ */ new Map();
+  let most = 0;
+  for (const { address } of peers) {
+    const count = (counts.get(address) ?? 0) + 1;
+    counts.set(address, count);
+    most = Math.max(most, count);
+  }
+  return peers.filter(({ address }) => counts.get(address) === most);
 }
 function freeSeats(all, seats) {
   return seats - all.filter(({ isExtra }) => !isExtra).length;
@@ -291,6 +320,7 @@ function seatExtras(all, seats) {
   return seated;
 }
 export {
+  EXTRAS_PER_ROOM,
   FIRST_PIECE,
   LAST_PIECE,
   MARKER,

@@ -1,4 +1,5 @@
 // Reads the Worker's variables. README.md explains each.
+import { EXTRAS_PER_ROOM } from './lanes.js';
 
 /**
  * @typedef {object} Env
@@ -10,7 +11,7 @@
 
 const DEFAULT_LIMITS = {
   connectionsPerRoom: 128,
-  extrasPerRoom: 1_024,
+  extrasPerRoom: EXTRAS_PER_ROOM,
   packetBytes: 64 * 1_024,
   bytesPerSecond: 2 * 2 ** 20,
   backlogBytes: 2 ** 20,

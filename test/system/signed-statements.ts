@@ -349,7 +349,7 @@ export const STATEMENTS = {
       return { roster, proof: { publicKey, site, signature } };
     },
     accepts(_, card) {
-      const { publicKey, statement, signature } = takeCard({ isExtra: false }, card, '/room');
+      const { publicKey, statement, signature } = takeCard({ address: '', isExtra: false }, card, '/room');
       return crypto.verify(publicKey, statement, signature);
     },
   },

@@ -1,4 +1,5 @@
 import { OPEN_FILES_HINT } from '../../host/platform/open-files-hint.ts';
+import { EXTRAS_PER_ROOM } from './lanes/standing.ts';
 
 /** The limits of a relay. `docs/guides/relay.md` says what happens beyond each. */
 export interface RelayLimits {
@@ -7,6 +8,8 @@ export interface RelayLimits {
   /** Default 4,096, or as many as the limit on open files allows. */
   readonly connections: number;
   readonly connectionsPerRoom: number;
+  /** The connections beyond `connectionsPerRoom` that have proven a key. As many more may be about to prove one. */
+  readonly extrasPerRoom: number;
   readonly connectionsPerAddress: number;
   readonly packetBytes: number;
   /** Of one sender. */
@@ -23,6 +26,7 @@ export const RELAY_LIMITS: RelayLimits = {
   connections: 4_096,
   // A lobby of 64 needs room for those whom it turns away, and for connections that a change of network has left behind.
   connectionsPerRoom: 128,
+  extrasPerRoom: EXTRAS_PER_ROOM,
   connectionsPerAddress: 256,
   packetBytes: 64 * 1_024,
   bytesPerSecond: 16 * 2 ** 20,

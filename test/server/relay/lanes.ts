@@ -202,6 +202,62 @@ export function testLanes(start: Start): void {
     expect(outcomes).toEqual(['open', 1013, 'open', 1013, ...Array(8).fill('open')]);
   });
 
+  /** A relay whose room has these limits, and a way to reach it from the address with a number. Number 1 is a /64. */
+  async function startCrowded(connectionsPerRoom, extrasPerRoom) {
+    const relay = await start({ limits: { connectionsPerRoom, extrasPerRoom }, proxies: ['127.0.0.1'] });
+    let host = 0;
+    return (number) => {
+      host += 1;
+      const address = number === 1 ? `2001:db8::${host}` : `192.0.2.${number}`;
+      const headers = { 'x-forwarded-for': address, 'cf-connecting-ip': address };
+      return { open: () => relay.open('/room', { headers }) };
+    };
+  }
+  const madeUp = (from, name, roster = [name]) => withCard(from, 'x', cardOf(name, undefined, roster));
+  const outcomesOf = (all) => Promise.all(all.map((one) => one.probe()));
+
+  test('a room has at most `extrasPerRoom` admitted extras, and tells of those that it turns away', async () => {
+    const from = await startCrowded(1, 2);
+    const all = [await withCard(from(2), 'x', EMPTY_CARD)];
+    for (const name of ['x', 'y', 'z']) all.push(await madeUp(from(2), name));
+    expect(await outcomesOf(all)).toEqual(['open', 'open', 'open', 1013]);
+    expect(all.map(({ notices }) => notices)).toEqual([1, 1, 1, 1]);
+  });
+
+  test('a room has as many extras that have yet to send their card, and the busiest address loses its oldest', async () => {
+    const from = await startCrowded(1, 3);
+    await withCard(from(2), 'x', EMPTY_CARD);
+    const silent = [];
+    for (const address of [2, 1, 1, 1, 1]) silent.push(await from(address).open());
+    expect([await silent[1].closed, await silent[2].closed]).toEqual([1013, 1013]);
+    const anna = await withCard({ open: () => silent[0] }, 'anna', cardOf('anna'));
+    expect(anna.outcome).toBe('open');
+  });
+
+  test('a seat keeps a place for its group, although a rival has all other seats and extras, at many addresses', async () => {
+    const from = await startCrowded(2, 8);
+    const keys = Array.from({ length: 12 }, (_, at) => `x${at}`);
+    await withCard(from(2), 'ben', cardOf('ben'));
+    for (const [at, key] of keys.entries()) await madeUp(from(10 + at), key, keys);
+    const anna = await withCard(from(2), 'anna', cardOf('anna'));
+    for (let site = 0; site < 5; site += 1)
+      await withCard(from(30 + site), 'mal', cardOf('mal', `wss://r${site}.example/room`));
+    for (const key of keys) await madeUp(from(2), key);
+    expect(await anna.probe()).toBe('open');
+  });
+
+  test('a group without a seat gets in, although a rival with few addresses has come first', async () => {
+    const from = await startCrowded(1, 8);
+    const keys = Array.from({ length: 12 }, (_, at) => `x${at}`);
+    for (const key of keys) await madeUp(from(1), key, keys);
+    const members = [
+      await withCard(from(2), 'anna', cardOf('anna')),
+      await withCard(from(3), 'ben', cardOf('ben')),
+    ];
+    for (const key of keys) await madeUp(from(1), key);
+    expect(await outcomesOf(members)).toEqual(['open', 'open']);
+  });
+
   test('a transport gets packets of every length whole and in order, also beyond the default limit', async () => {
     const relay = await start({ limits: { ...RATE, packetBytes: 200_000 } });
     const anna = await relay.join('anna');

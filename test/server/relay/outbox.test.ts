@@ -101,6 +101,23 @@ test.each([
   expect([line.bytesOf(1), line.outbox.bytes]).toEqual([400_000, 0]);
 });
 
+test('when too much waits, the longest lane of the largest share loses its newest packet', () => {
+  const line = lineOf(100_000, 20);
+  for (let count = 0; count < 4; count += 1) line.add(sourceOf(0), 20_000);
+  const marks = (first, count) => Array.from({ length: count }, (_, at) => first + at);
+  // The longest lane of all is in the smaller share, and that share's packets come last.
+  const lanes = [
+    [sourceOf(1, 0), marks(10, 5)],
+    [sourceOf(1, 1), marks(20, 9)],
+    [sourceOf(2), marks(30, 10)],
+  ];
+  const kept = lanes.flatMap(([source, all]) => all.map((mark) => line.add(source, 47_000, mark)));
+  line.pass(2_000);
+  expect(kept.slice(-3)).toEqual([true, false, false]);
+  const got = line.got.map(({ mark }) => mark).filter((mark) => mark > 0);
+  expect(got.sort()).toEqual([...marks(10, 5), ...marks(20, 7), ...marks(30, 10)]);
+});
+
 test.each([62, 70, 80, 350])('a window that a route of %i ms more has shrunk grows again', (moreMs) => {
   const line = lineOf(8_000, 10);
   line.flood(3_000);

@@ -9,7 +9,7 @@ import { ROOT, read } from '../../kit/tree.ts';
 import { until } from '../../kit/until.ts';
 import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
-import { cardOf, EMPTY_CARD, withCard } from './lanes.ts';
+import { cardOf, withCard } from './lanes.ts';
 import { openTable } from './table.mjs';
 import { EXAMPLE, hasWorkerd, startWorkerd } from './workerd.ts';
 
@@ -159,14 +159,6 @@ describe('examples/relay-worker', { skip: !hasWorkerd() }, () => {
       expect(slow.packets.length).toBeLessThan(500);
     },
   );
-
-  test('beyond `extrasPerRoom` even a proven key is turned away', async () => {
-    const relay = await start({ limits: { connectionsPerRoom: 1, extrasPerRoom: 1 } });
-    const [inside] = [await withCard(relay, 'x', EMPTY_CARD), await withCard(relay, 'anna', cardOf('anna'))];
-    expect((await withCard(relay, 'ben', cardOf('ben'))).outcome).toBe(1013);
-    await inside.probe();
-    expect(inside.notices).toBe(1);
-  });
 
   test.each(['joinMs', 'idleMs'])(
     'a connection that exceeds %s gives its seat to a newcomer',

@@ -5,6 +5,7 @@
  * Invariants:
  * - Each key of a reader's roster has one share, however many connections prove it. All other connections together have one.
  * - An extra needs a proven key, and meets only connections with its roster.
+ * - A room has at most `extrasPerRoom` admitted extras, and as many that have yet to send their card.
  * - A card that another relay has seen neither enters the lane of its signer, nor displaces it.
  */
 
@@ -13,10 +14,15 @@ import type { Source } from './outbox.ts';
 
 /** As many as the relays of a member, each of which may have a card of its key. */
 const EXTRAS_PER_KEY = 8;
+/** For how many extras a seat vouches. By default all seats together vouch for half of the extras, so a rival's seats cannot claim all. */
+const EXTRAS_PER_SEAT = 4;
 const STRANGERS = -1;
+
+export const EXTRAS_PER_ROOM = 1_024;
 
 /** Plain data, so that the Worker can keep it while it hibernates. */
 export interface Standing {
+  readonly address: string;
   isExtra: boolean;
   /** That of its first card that has one, as a text. */
   roster?: string;
@@ -63,14 +69,53 @@ export function provenSource(sender: Standing, reader: Standing): Source | undef
   return sender.roster === reader.roster ? sender.source : undefined;
 }
 
-/** Returns the extra that must go for one that has just been admitted. `all` are the connections of the room, the oldest first. */
-export function displacedBy<Peer extends Standing>(self: Peer, all: readonly Peer[]): Peer | undefined {
+/**
+ * Returns the extra that must go for one that has just entered, or has just been admitted. It can be that one itself.
+ * `all` are the connections of the room, the oldest first.
+ */
+export function displacedBy<Peer extends Standing>(
+  self: Peer,
+  all: readonly Peer[],
+  extrasMax: number,
+): Peer | undefined {
   if (!self.isExtra) return undefined;
-  const ofKey = all.filter(
-    (one) => one !== self && one.isExtra && provenSource(one, self)?.share === self.source?.share,
-  );
+  const alike = all.filter((one) => one.isExtra && isAdmitted(one) === isAdmitted(self));
+  const isOver = alike.length > extrasMax;
+  // The oldest has had the most time to send its card.
+  if (!isAdmitted(self)) return isOver ? ofBusiestAddress(alike)[0] : undefined;
+  const ofKey = alike.filter((one) => one !== self && provenSource(one, self)?.share === self.source?.share);
   const twin = ofKey.find((one) => one.source?.lane === self.source?.lane);
-  return twin ?? (ofKey.length < EXTRAS_PER_KEY ? undefined : ofKey[0]);
+  const replaced = twin ?? (ofKey.length < EXTRAS_PER_KEY ? undefined : ofKey[0]);
+  return replaced ?? (isOver ? (ofBusiestAddress(unvouched(alike, all)).at(-1) ?? self) : undefined);
+}
+
+/** Each proven seat vouches for some keys of its roster, and so for the oldest extra of each. Returns the other extras. */
+function unvouched<Peer extends Standing>(extras: readonly Peer[], all: readonly Peer[]): Peer[] {
+  const rosters = new Map<string | undefined, { sharesMax: number; shares: Set<number | undefined> }>();
+  for (const { isExtra, roster, source } of all) {
+    if (isExtra || source === undefined) continue;
+    const sharesMax = (rosters.get(roster)?.sharesMax ?? 0) + EXTRAS_PER_SEAT;
+    rosters.set(roster, { sharesMax, shares: new Set() });
+  }
+  return extras.filter(({ roster, source }) => {
+    const seated = rosters.get(roster);
+    if (seated === undefined || seated.shares.size === seated.sharesMax || seated.shares.has(source?.share))
+      return true;
+    seated.shares.add(source?.share);
+    return false;
+  });
+}
+
+/** Returns those whose address has the most, or as many as any other, in their order. */
+function ofBusiestAddress<Peer extends Standing>(peers: readonly Peer[]): Peer[] {
+  const counts = new Map<string, number>();
+  let most = 0;
+  for (const { address } of peers) {
+    const count = (counts.get(address) ?? 0) + 1;
+    counts.set(address, count);
+    most = Math.max(most, count);
+  }
+  return peers.filter(({ address }) => counts.get(address) === most);
 }
 
 /** Returns how many seats are free, less than one if none is. */
