@@ -50,7 +50,8 @@ function placeIn(roster, key) {
 // src/server/relay/lanes/line-window.ts
 var PARTS = 3;
 var PART_MS = 30;
-var WINDOW_BYTES = { first: 65536, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 };
+var WINDOW_BYTES = { first: 65536, burst: 16384, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 };
+var NARROW_BYTES_PER_MS = 16;
 var TARGET_MS = 60;
 var REMEASURE_MS = 5e3;
 var RISE_MS_MAX = 400;
@@ -70,6 +71,8 @@ var LineWindow = class {
   #leastMs = Number.POSITIVE_INFINITY;
   /** Since when every marker has shown a queue above the target. */
   #longSinceMs;
+  /** When a narrow line would have carried all that was offered. Undefined after the first burst. */
+  #narrowUntilMs = 0;
   constructor(send, nowMs) {
     this.#send = send;
     this.#nowMs = nowMs;
@@ -87,6 +90,16 @@ var LineWindow = class {
   /** A window that is hardly used says nothing of the line. */
   get #isUsed() {
     return 2 * (this.#sent - this.#arrived) >= this.#bytes;
+  }
+  /** Call it for each envelope that arrives. The first window would let a burst hold a narrow line for seconds. */
+  offer(bytes) {
+    if (this.#narrowUntilMs === void 0) return;
+    const nowMs = this.#nowMs();
+    this.#narrowUntilMs = Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
+    if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
+    this.#narrowUntilMs = void 0;
+    if (this.#marked < this.#sent) this.#mark();
+    this.#bytes = Math.min(this.#bytes, WINDOW_BYTES.burst);
   }
   write(message) {
     this.#send(message);
@@ -155,6 +168,7 @@ var Outbox = class {
   }
   /** Sends or queues an envelope. Returns false if any packet was dropped, so that at most `bytesMax` wait. */
   add(source, envelope, bytesMax) {
+    this.#window.offer(envelope.length);
     if (this.#lanes.size === 0 && this.#window.hasRoom && envelope.length <= this.#window.pieceBytes) {
       this.#window.write(envelope);
       return true;
@@ -163,7 +177,7 @@ var Outbox = class {
     const isCrowded = known === void 0 && this.#lanes.size === LANES_MAX;
     if (isCrowded) this.#remove(this.#longestBy("lanes"));
     const lane = known ?? this.#open(source);
-    lane.packets.push(new Uint8Array(envelope));
+    lane.packets.push(envelope);
     this.#count(lane, envelope.length + MEMORY_OVERHEAD_BYTES);
     if (known === void 0) this.#schedule(lane);
     this.#pump();
@@ -172,6 +186,7 @@ var Outbox = class {
       const longest = this.#longestBy("bytes");
       this.#forget(longest, longest.packets.pop());
     }
+    if (lane.packets.at(-1) === envelope) lane.packets.splice(-1, 1, new Uint8Array(envelope));
     return !isOver && !isCrowded;
   }
   /** Call it with the packet of each probe. Returns whether that is a returned marker, which gets no response. */
@@ -250,6 +265,7 @@ function pieceOf({ slot, at, end }, packet) {
 // src/server/relay/lanes/standing.ts
 var EXTRAS_PER_KEY = 8;
 var EXTRAS_PER_SEAT = 4;
+var EARLY = { bytes: 8192, ms: 1e4 };
 var STRANGERS = -1;
 var EXTRAS_PER_ROOM = 1024;
 function takeCard(self, card, path) {
@@ -261,6 +277,15 @@ function takeCard(self, card, path) {
   const { publicKey, site, signature } = proof;
   const source = { share, lane: String.fromCharCode(share, ...site) };
   return { publicKey, statement: laneStatement(path, site, roster), signature, source };
+}
+function noteHeard(self, isName, nowMs) {
+  self.early = isName ? { bytes: 0, untilMs: nowMs() + EARLY.ms } : void 0;
+}
+function fitsBeforeCard({ early }, bytes, nowMs) {
+  if (early === void 0 || nowMs() > early.untilMs) return true;
+  const fits = early.bytes + bytes <= EARLY.bytes;
+  if (fits) early.bytes += bytes + LINE_OVERHEAD_BYTES;
+  return fits;
 }
 function isAdmitted(self) {
   return !self.isExtra || self.source !== void 0;
@@ -335,10 +360,12 @@ export {
   decodeCard,
   displacedBy,
   encodeCard,
+  fitsBeforeCard,
   freeSeats,
   isAdmitted,
   laneStatement,
   meet,
+  noteHeard,
   placeIn,
   provenSource,
   rosterOf,

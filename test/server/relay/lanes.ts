@@ -125,7 +125,6 @@ export function testLanes(start: Start): void {
       await withCard(relay, 'anna', cardOf('anna')),
       await withCard(relay, 'ben', cardOf('ben')),
     ];
-    // The first window holds four.
     expect(await junkBefore(ben, await many(20, (at) => connect(relay, at)), anna, 5, 50_000)).toBeLessThan(
       8,
     );
@@ -150,6 +149,22 @@ export function testLanes(start: Start): void {
     ];
     anna.socket.send(await cardOf('anna'));
     expect(await junkBefore(ben, await many(20, () => relay.join('mal')), anna, 2, 50_000)).toBeLessThan(8);
+  });
+
+  test('junk that comes between a name and its card cannot fill the line', async () => {
+    const relay = await start({ limits: RATE });
+    const [mal, ben] = [await relay.join('mal'), await relay.open()];
+    ben.socket.send(envelope('ben'));
+    await expect
+      .poll(() => {
+        mal.socket.send(envelope('ben', 1));
+        return ben.packets.length;
+      })
+      .toBeGreaterThan(0);
+    for (let count = 0; count < 20; count += 1) mal.socket.send(envelope('ben', 3_000));
+    await mal.probe();
+    expect(await ben.probe()).toBe('backlogBytes');
+    expect(ben.packets.filter(({ length }) => length > 3_000)).toHaveLength(2);
   });
 
   test('a probe that only resembles a card comes back unchanged', async () => {
@@ -278,7 +293,7 @@ export function testLanes(start: Start): void {
     const [anna, deaf] = [await relay.join('anna'), await withCard(relay, 'deaf', EMPTY_CARD)];
     const ben = await withCard(relay, 'ben', EMPTY_CARD);
     for (let count = 0; count < 100; count += 1) anna.socket.send(envelope('deaf', JUNK_BYTES));
-    anna.socket.send(envelope('ben', JUNK_BYTES));
+    anna.socket.send(envelope('ben', 15_000));
     await anna.probe();
     expect([await deaf.probe(), await ben.probe(), ben.got.length]).toEqual(['allBacklogBytes', 'open', 1]);
   });

@@ -39,10 +39,15 @@ function lineOf(kbits, roundTripMs) {
 }
 
 test('the first marker and a last piece are those of the specification', () => {
-  const { underWay, add } = lineOf(1_000, 50);
-  add(sourceOf(0), 21_847);
-  const messages = underWay.map(({ message }) => Buffer.from(message));
-  expect([messages[0], messages.at(-1)]).toEqual([hex('03 00000000000003e800000000'), hex('04 00 02 0000')]);
+  const { underWay, add, pass } = lineOf(1_000, 50);
+  const first = underWay[0].message;
+  add(sourceOf(0), 16_385);
+  pass(120);
+  const last = underWay.findLast(({ message }) => message[0] === 4).message;
+  expect([Buffer.from(first), Buffer.from(last)]).toEqual([
+    hex('03 00000000000003e800000000'),
+    hex('04 00 02 0000'),
+  ]);
 });
 
 test.each([
@@ -59,6 +64,23 @@ test.each([
     expect(line.bytesOf(mark)).toBe(200);
   }
 });
+
+test.each([
+  [65_000, 0],
+  [20, 0],
+  [65_000, 20],
+  [20, 20],
+])(
+  'a first burst of junk of %i bytes, after %i calm seconds, holds 128 kbit/s for less than 1.5 s',
+  (bytes, seconds) => {
+    const line = lineOf(128, 50);
+    line.pass(1_000 * seconds, () => line.nowMs % 1_000 === 0 && line.add(sourceOf(1), 900));
+    for (let count = 0; count < 400; count += 1) {
+      line.flood(10, bytes);
+      expect(line.freeMs - line.nowMs).toBeLessThan(1_500);
+    }
+  },
+);
 
 test('junk that stays below the rate of the line does not widen the window for a burst', () => {
   const line = lineOf(1_000, 50);
@@ -78,6 +100,16 @@ test('shares that wait get equal parts of the line, however many lanes each has,
   const lanes = Array.from({ length: 10 }, (_, at) => (line.bytesOf(10 + at, sinceMs) * 380) / 300);
   expect(Math.min(...lanes) / Math.max(...lanes)).toBeGreaterThan(0.9);
   expect((10 * lanes[0]) / line.bytesOf(1, sinceMs)).toBeCloseTo(1, 0.5);
+});
+
+test('a packet that waits keeps no view of the buffer in which it arrived', () => {
+  const line = lineOf(1_000, 20);
+  const arrived = new Uint8Array(60_000).fill(7).fill(1, 0, 1);
+  line.add(sourceOf(0), 60_000);
+  line.outbox.add(sourceOf(0), arrived.subarray(0, 100), BYTES_MAX);
+  arrived.fill(0);
+  line.pass(2_000);
+  expect(line.bytesOf(7)).toBe(100);
 });
 
 test('the packets of a lane keep their order', () => {
@@ -103,7 +135,7 @@ test.each([
 
 test('when too much waits, the longest lane of the largest share loses its newest packet', () => {
   const line = lineOf(100_000, 20);
-  for (let count = 0; count < 4; count += 1) line.add(sourceOf(0), 20_000);
+  for (let count = 0; count < 5; count += 1) line.add(sourceOf(0), 3_300);
   const marks = (first, count) => Array.from({ length: count }, (_, at) => first + at);
   // The longest lane of all is in the smaller share, and that share's packets come last.
   const lanes = [

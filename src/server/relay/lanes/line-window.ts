@@ -13,8 +13,15 @@ import { MARKER, MARKER_BYTES, PIECE_BYTES_MIN } from '../../../base/codec/lanes
 const PARTS = 3;
 /** A returned marker lets a whole part leave at once. On a long route a third would look like a queue, so a part lasts at most this long. */
 const PART_MS = 30;
-/** The first window is what the links of a member send at once, so it holds back no correct group. */
-const WINDOW_BYTES = { first: 65_536, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 } as const;
+/** The first window is wide, so that ordinary play causes few markers. It lasts only until the first burst. */
+const WINDOW_BYTES = {
+  first: 65_536,
+  burst: 16_384,
+  min: PARTS * PIECE_BYTES_MIN,
+  max: 4 * 2 ** 20,
+} as const;
+/** 128 kbit/s. A burst is what would leave more than `WINDOW_BYTES.burst` waiting on such a line. */
+const NARROW_BYTES_PER_MS = 16;
 /** The queue at which the window aims. Below half of it, a window that is used doubles in each round trip. */
 const TARGET_MS = 60;
 /** A queue that stays above the target for this long may be a longer route. */
@@ -40,6 +47,8 @@ export class LineWindow {
   #leastMs = Number.POSITIVE_INFINITY;
   /** Since when every marker has shown a queue above the target. */
   #longSinceMs: number | undefined;
+  /** When a narrow line would have carried all that was offered. Undefined after the first burst. */
+  #narrowUntilMs: number | undefined = 0;
 
   constructor(send: (message: Uint8Array) => void, nowMs: () => number) {
     this.#send = send;
@@ -62,6 +71,19 @@ export class LineWindow {
   /** A window that is hardly used says nothing of the line. */
   get #isUsed(): boolean {
     return 2 * (this.#sent - this.#arrived) >= this.#bytes;
+  }
+
+  /** Call it for each envelope that arrives. The first window would let a burst hold a narrow line for seconds. */
+  offer(bytes: number): void {
+    if (this.#narrowUntilMs === undefined) return;
+    const nowMs = this.#nowMs();
+    this.#narrowUntilMs =
+      Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
+    if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
+    this.#narrowUntilMs = undefined;
+    // What has left since the last marker may have arrived long ago. In the smaller window it would count as use, and widen that.
+    if (this.#marked < this.#sent) this.#mark();
+    this.#bytes = Math.min(this.#bytes, WINDOW_BYTES.burst);
   }
 
   write(message: Uint8Array): void {

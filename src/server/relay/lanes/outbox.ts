@@ -65,6 +65,7 @@ export class Outbox {
 
   /** Sends or queues an envelope. Returns false if any packet was dropped, so that at most `bytesMax` wait. */
   add(source: Source, envelope: Uint8Array, bytesMax: number): boolean {
+    this.#window.offer(envelope.length);
     if (this.#lanes.size === 0 && this.#window.hasRoom && envelope.length <= this.#window.pieceBytes) {
       this.#window.write(envelope);
       return true;
@@ -73,8 +74,7 @@ export class Outbox {
     const isCrowded = known === undefined && this.#lanes.size === LANES_MAX;
     if (isCrowded) this.#remove(this.#longestBy('lanes'));
     const lane = known ?? this.#open(source);
-    // A view would keep alive the whole buffer in which it arrived.
-    lane.packets.push(new Uint8Array(envelope));
+    lane.packets.push(envelope);
     this.#count(lane, envelope.length + MEMORY_OVERHEAD_BYTES);
     if (known === undefined) this.#schedule(lane);
     this.#pump();
@@ -83,6 +83,8 @@ export class Outbox {
       const longest = this.#longestBy('bytes');
       this.#forget(longest, longest.packets.pop() as Uint8Array);
     }
+    // A view would keep alive the whole buffer in which it arrived. Junk that was dropped at once needs no copy.
+    if (lane.packets.at(-1) === envelope) lane.packets.splice(-1, 1, new Uint8Array(envelope));
     return !isOver && !isCrowded;
   }
 

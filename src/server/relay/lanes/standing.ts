@@ -10,12 +10,15 @@
  */
 
 import { type Card, laneStatement, placeIn } from '../../../base/codec/lanes.ts';
+import { LINE_OVERHEAD_BYTES } from './line-window.ts';
 import type { Source } from './outbox.ts';
 
 /** As many as the relays of a member, each of which may have a card of its key. */
 const EXTRAS_PER_KEY = 8;
 /** For how many extras a seat vouches. By default all seats together vouch for half of the extras, so a rival's seats cannot claim all. */
 const EXTRAS_PER_SEAT = 4;
+/** What a connection gets between its name and its next message, and how long that bound lasts for one that only listens. */
+const EARLY = { bytes: 8_192, ms: 10_000 } as const;
 const STRANGERS = -1;
 
 export const EXTRAS_PER_ROOM = 1_024;
@@ -28,6 +31,8 @@ export interface Standing {
   roster?: string;
   /** Present once it has proven a key of that roster. The share is the key's place, and each site has a lane. */
   source?: Source;
+  /** Present between its name and its next message. */
+  early?: { bytes: number; readonly untilMs: number } | undefined;
 }
 
 /** What must be checked before a connection gets `source`. */
@@ -48,6 +53,19 @@ export function takeCard(self: Standing, card: Card, path: string): Claim | unde
   const { publicKey, site, signature } = proof;
   const source = { share, lane: String.fromCharCode(share, ...site) };
   return { publicKey, statement: laneStatement(path, site, roster), signature, source };
+}
+
+/** Call it for each envelope of a connection. */
+export function noteHeard(self: Standing, isName: boolean, nowMs: () => number): void {
+  self.early = isName ? { bytes: 0, untilMs: nowMs() + EARLY.ms } : undefined;
+}
+
+/** A reader whose card may be under way has no window yet, so junk could fill its line for minutes. Returns whether a packet may go. */
+export function fitsBeforeCard({ early }: Standing, bytes: number, nowMs: () => number): boolean {
+  if (early === undefined || nowMs() > early.untilMs) return true;
+  const fits = early.bytes + bytes <= EARLY.bytes;
+  if (fits) early.bytes += bytes + LINE_OVERHEAD_BYTES;
+  return fits;
 }
 
 export function isAdmitted(self: Standing): boolean {
