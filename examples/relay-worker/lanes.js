@@ -50,7 +50,12 @@ function placeIn(roster, key) {
 // src/server/relay/lanes/line-window.ts
 var PARTS = 3;
 var PART_MS = 30;
-var WINDOW_BYTES = { first: 65536, burst: 16384, min: PARTS * PIECE_BYTES_MIN, max: 4 * 2 ** 20 };
+var WINDOW_BYTES = {
+  first: 65536,
+  burst: 16384,
+  min: PARTS * PIECE_BYTES_MIN,
+  max: 4 * 2 ** 20
+};
 var NARROW_BYTES_PER_MS = 16;
 var TARGET_MS = 60;
 var REMEASURE_MS = 5e3;
@@ -267,7 +272,6 @@ var EXTRAS_PER_KEY = 8;
 var EXTRAS_PER_SEAT = 4;
 var EARLY = { bytes: 8192, ms: 1e4 };
 var STRANGERS = -1;
-var EXTRAS_PER_ROOM = 1024;
 function takeCard(self, card, path) {
   const { roster, proof } = card;
   if (self.roster !== void 0 || roster.length === 0) return void 0;
@@ -281,7 +285,8 @@ function takeCard(self, card, path) {
 function noteHeard(self, isName, nowMs) {
   self.early = isName ? { bytes: 0, untilMs: nowMs() + EARLY.ms } : void 0;
 }
-function fitsBeforeCard({ early }, bytes, nowMs) {
+function fitsBeforeCard(self, bytes, nowMs) {
+  const { early } = self;
   if (early === void 0 || nowMs() > early.untilMs) return true;
   const fits = early.bytes + bytes <= EARLY.bytes;
   if (fits) early.bytes += bytes + LINE_OVERHEAD_BYTES;
@@ -345,7 +350,6 @@ function seatExtras(all, seats) {
   return seated;
 }
 export {
-  EXTRAS_PER_ROOM,
   FIRST_PIECE,
   LAST_PIECE,
   MARKER,

@@ -1,5 +1,4 @@
 // Reads the Worker's variables. README.md explains each.
-import { EXTRAS_PER_ROOM } from './lanes.js';
 
 /**
  * @typedef {object} Env
@@ -11,7 +10,7 @@ import { EXTRAS_PER_ROOM } from './lanes.js';
 
 const DEFAULT_LIMITS = {
   connectionsPerRoom: 128,
-  extrasPerRoom: EXTRAS_PER_ROOM,
+  extrasPerRoom: 1_024,
   packetBytes: 64 * 1_024,
   bytesPerSecond: 2 * 2 ** 20,
   backlogBytes: 2 ** 20,

@@ -1,5 +1,4 @@
 import { OPEN_FILES_HINT } from '../../host/platform/open-files-hint.ts';
-import { EXTRAS_PER_ROOM } from './lanes/standing.ts';
 
 /** The limits of a relay. `docs/guides/relay.md` says what happens beyond each. */
 export interface RelayLimits {
@@ -26,7 +25,7 @@ export const RELAY_LIMITS: RelayLimits = {
   connections: 4_096,
   // A lobby of 64 needs room for those whom it turns away, and for connections that a change of network has left behind.
   connectionsPerRoom: 128,
-  extrasPerRoom: EXTRAS_PER_ROOM,
+  extrasPerRoom: 1_024,
   connectionsPerAddress: 256,
   packetBytes: 64 * 1_024,
   bytesPerSecond: 16 * 2 ** 20,

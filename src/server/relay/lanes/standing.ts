@@ -21,8 +21,6 @@ const EXTRAS_PER_SEAT = 4;
 const EARLY = { bytes: 8_192, ms: 10_000 } as const;
 const STRANGERS = -1;
 
-export const EXTRAS_PER_ROOM = 1_024;
-
 /** Plain data, so that the Worker can keep it while it hibernates. */
 export interface Standing {
   readonly address: string;
@@ -61,7 +59,8 @@ export function noteHeard(self: Standing, isName: boolean, nowMs: () => number):
 }
 
 /** A reader whose card may be under way has no window yet, so junk could fill its line for minutes. Returns whether a packet may go. */
-export function fitsBeforeCard({ early }: Standing, bytes: number, nowMs: () => number): boolean {
+export function fitsBeforeCard(self: Standing, bytes: number, nowMs: () => number): boolean {
+  const { early } = self;
   if (early === undefined || nowMs() > early.untilMs) return true;
   const fits = early.bytes + bytes <= EARLY.bytes;
   if (fits) early.bytes += bytes + LINE_OVERHEAD_BYTES;
