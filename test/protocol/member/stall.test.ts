@@ -70,6 +70,27 @@ test.each([
   expect(asks(member, 400)).toEqual(ticks);
 });
 
+test('a member of a group repeats few votes behind a withheld instance, unless a link or a payload was lost', () => {
+  const member = connected({ limits: LIMITS_DEFAULT, isArriving: () => false }, WIRE_VERSION_LENGTHS);
+  const payload = encodeBatch([Uint8Array.of(1)]);
+  for (let instance = 2; instance <= 100; instance += 1) {
+    member.handle(p1, { kind: 'instance', sender: p1, instance, body: { kind: 'initial', payload } });
+    member.submit(Uint8Array.of(instance));
+    member.flush();
+  }
+  function repeated(): number[] {
+    asks(member, 10);
+    const effects = member.handle(2, { kind: 'status', bases: [1, 1, 1, 1], resync: true });
+    const about = (sender) => effects.filter(({ message }) => message?.sender === sender);
+    return [0, 1].map((sender) => new Set(about(sender).map(({ message }) => message.instance)).size);
+  }
+  const [own, others] = repeated();
+  member.linkUp(2, WIRE_VERSION_LENGTHS);
+  expect([others, repeated()]).toEqual([15, [own, 99]]);
+  expect(own).toBeGreaterThan(16);
+  expect(member.undeliveredOf(p1)).toEqual({ instances: 99, bytes: 99 * payload.length });
+});
+
 describe('while the line has a queue', () => {
   const payload = encodeBatch([Uint8Array.of(1)]);
   const about = (instance, body) => ({ kind: 'instance', sender: p1, instance, body });

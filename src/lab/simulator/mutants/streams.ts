@@ -110,7 +110,7 @@ export const STREAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'no-resync',
     file: MEMBER,
-    find: 'this.#sendOwed(peer, sender, peer.bases[sender] ?? 1, effects);\n        }\n    }\n    /** Sends `peer` what',
+    find: 'this.#sendOwed(peer, sender, peer.bases[sender] ?? 1, effects, openMax);\n        }\n    }\n    /** Sends `peer` what',
     replace:
       'peer.horizon[sender] = (peer.bases[sender] ?? 1) + this.#options.limits.window;\n        }\n    }\n    /** Sends `peer` what',
     wrong: 'a new link begins where the old one broke, without what was lost',
