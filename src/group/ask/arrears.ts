@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - No sender is slowed, and no message or timer is added.
- * - Time that is bought runs out, whether it is used or not.
+ * - Time that deliveries have bought runs out, whether it is used or not. Stuck instances buy theirs once in each spell of lagging.
  * - A peer that has been silent for `SILENT_MS` is not awaited.
  */
 
@@ -12,9 +12,10 @@ import { at } from '../../base/assert.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { thresholdsOf } from '../../base/committee/thresholds.ts';
 import { type Keeping, PEER_RENEWAL } from '../../node/engine/backlog/renewing-quota.ts';
+import type { Undelivered } from '../../protocol/stream/stream.ts';
 import type { Added } from '../policy/quota.ts';
 import type { ForwardClock } from './forward-clock.ts';
-import { Loads, NarrowLine, narrowBytesPerMs } from './narrow-line.ts';
+import { Loads, NarrowLine, narrowBytesPerMs, Stuck } from './narrow-line.ts';
 
 /** A peer lags if it has not reported what this member had delivered so long ago. */
 const LAG_MS = 1_000;
@@ -47,6 +48,7 @@ export interface ArrearsPorts extends Partial<Record<keyof Keeping, number | und
   readonly notes: { arrears: readonly StoredArrears[]; save(): void };
   /** By sender: what has been delivered since the last call. */
   takeAdded(): readonly Added[];
+  undeliveredOf(sender: NodeId): Undelivered;
   /** By sender: the lowest instance that a member has not delivered, as far as this member knows. */
   basesOf(member: NodeId): readonly number[];
 }
@@ -56,9 +58,11 @@ interface Account {
   /** This member's bases at `goalAt`. */
   goal: readonly number[];
   goalAt: number;
-  /** When the peer last lagged while its line was not free, and for how long it has. */
+  /** When the peer last lagged while a flood explained it, and for how long it has. */
   excusedAt: number;
   lostMs: number;
+  /** For how long only stuck instances have explained it. */
+  stuckMs: number;
   heardAt: number;
 }
 
@@ -68,8 +72,10 @@ export class Arrears {
   /** What the quotas of f members take on the narrow line; undefined if they are unlimited, or renew faster than it carries them. */
   readonly #quotasMs: number | undefined;
   readonly #loads: Loads;
+  readonly #stuck: Stuck;
   readonly #accounts = new Map<NodeId, Account>();
   #updatedAt: number;
+  #sampledAt = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ArrearsPorts) {
     const { committee, self, time, notes, quotaBytes = Infinity, keepMs = Infinity } = ports;
@@ -77,6 +83,7 @@ export class Arrears {
     const quotasMs = (thresholdsOf(committee).liars * quotaBytes) / narrowBytesPerMs(committee);
     this.#ports = ports;
     this.#loads = new Loads(committee);
+    this.#stuck = new Stuck(committee);
     this.#quotasMs = PEER_RENEWAL * quotasMs < keepMs ? quotasMs : undefined;
     this.#updatedAt = now;
     // The limits matter if the wall clock was set back between two processes.
@@ -92,6 +99,7 @@ export class Arrears {
         goalAt: now - LAG_MS,
         excusedAt: restored(excusedAt + STORED_MS, 0),
         lostMs,
+        stuckMs: 0,
         heardAt: now,
       });
     }
@@ -129,12 +137,18 @@ export class Arrears {
   }
 
   #update(): void {
-    const { self, time, takeAdded, basesOf } = this.#ports;
+    const { committee, self, time, takeAdded, undeliveredOf, basesOf } = this.#ports;
     const [since, now] = [this.#updatedAt, time.now()];
     if (now - since < UPDATE_MS) return;
     this.#updatedAt = now;
     const load = this.#loads.of(takeAdded());
     const bases = basesOf(self);
+    if (now - this.#sampledAt >= LAG_MS) {
+      this.#sampledAt = now;
+      this.#stuck.sample(
+        committee.ids.map((id) => (id === self ? { instances: 0, bytes: 0 } : undeliveredOf(id))),
+      );
+    }
     for (const [peer, one] of this.#accounts) {
       const { line } = one;
       line.add(load, since, now);
@@ -142,13 +156,26 @@ export class Arrears {
       const reported = basesOf(peer);
       if (one.goal.every((base, sender) => base <= at(reported, sender)))
         [one.goal, one.goalAt] = [bases, now];
-      if (line.freeAt <= now || now - one.goalAt < LAG_MS) continue;
       // A spell is forgotten after a pause as long as itself.
       const pauseMs = now - one.excusedAt;
-      one.lostMs = pauseMs > one.lostMs + GAP_MS ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
+      const isForgotten = pauseMs > one.lostMs + GAP_MS;
+      const lags = now - one.goalAt >= LAG_MS;
+      if (!lags && isForgotten) one.stuckMs = 0;
+      if (!lags || (line.freeAt <= now && !this.#spendStuck(peer, one, Math.min(now - since, GAP_MS))))
+        continue;
+      one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
       one.excusedAt = now;
     }
     this.#store(now);
+  }
+
+  /** Returns whether stuck instances explain that the peer has lagged for `ms` more. */
+  #spendStuck(peer: NodeId, one: Account, ms: number): boolean {
+    const boughtMs = this.#stuck.msFor(peer);
+    if (one.stuckMs >= boughtMs.reduce((sum, each) => sum + each, 0)) return false;
+    one.stuckMs += ms;
+    for (const [sender, each] of boughtMs.entries()) one.line.boughtMs[sender] = each;
+    return true;
   }
 
   /** Only a peer that is heard and lags causes writes, so a busy group has none. */

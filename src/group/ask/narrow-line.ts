@@ -10,6 +10,7 @@
 import { at } from '../../base/assert.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import type { Undelivered } from '../../protocol/stream/stream.ts';
 import type { Added } from '../policy/quota.ts';
 
 /** 128 kbit/s, of which requests, headers and second copies take a fifth. */
@@ -27,7 +28,7 @@ export function narrowBytesPerMs(committee: Committee): number {
   return (LINE_BYTES_PER_MS * (thresholdsOf(committee).present - 1)) / committee.n / 2;
 }
 
-/** By sender, the bytes on a reader's line. `common` is free for each, because a correct member has added as much. */
+/** By sender, the bytes on a reader's line. `common` is free for each, because n-f members have added as much, as in ordinary play. */
 interface Load {
   readonly bytes: readonly number[];
   readonly common: number;
@@ -46,24 +47,60 @@ export class Loads {
   /** Rounds are charged to the senders of messages, since a flooder would otherwise gain time by the marks of others. */
   of(added: readonly Added[]): Load {
     const { n } = this.#committee;
-    const rounds = this.#ofCorrect(added.map(({ marks }) => marks));
+    const { witnesses, present } = thresholdsOf(this.#committee);
+    const rounds = reachedBy(
+      witnesses,
+      added.map(({ marks }) => marks),
+    );
     const allBatches = added.reduce((sum, { batches }) => sum + batches, 0);
     const bytes = added.map(({ payloadBytes, batches, marks }) => {
       const charged = Math.max(0, marks - rounds) + (n * batches * rounds) / Math.max(1, rounds, allBatches);
       return payloadBytes + (batches + charged) * n * VOTE_BYTES + charged * MARK_BYTES;
     });
     const open = bytes.map((each, sender) => Math.min(BURST_BYTES, each + (this.#unmatched[sender] ?? 0)));
-    const common = this.#ofCorrect(open);
+    // With f+1, rivals could match one busy member, and make both its bytes and their own free.
+    const common = reachedBy(present, open);
     this.#unmatched = open.map((each) => Math.max(0, each - common));
     return { bytes, common };
   }
+}
 
-  /** The most that f+1 members have reached. */
-  #ofCorrect(values: readonly number[]): number {
-    return at(
-      [...values].sort((a, b) => b - a),
-      thresholdsOf(this.#committee).liars,
+/** The most that so many members have reached. */
+function reachedBy(members: number, values: readonly number[]): number {
+  return at(
+    [...values].sort((a, b) => b - a),
+    members - 1,
+  );
+}
+
+/**
+ * The instances that senders keep undelivered, as behind one that they withhold. Correct members send their votes, shards and
+ * payloads all the same, at a time that rivals choose.
+ */
+export class Stuck {
+  readonly #committee: Committee;
+  /** By sender: the bytes on a line at the last sample, and the least of the last two. */
+  #sampled: readonly number[] = [];
+  #bytes: readonly number[] = [];
+
+  constructor(committee: Committee) {
+    this.#committee = committee;
+  }
+
+  /** Leave time between two calls, so that what is merely under way does not count. */
+  sample(undelivered: readonly Undelivered[]): void {
+    const sampled = undelivered.map(
+      ({ instances, bytes }) => bytes + instances * this.#committee.n * VOTE_BYTES,
     );
+    this.#bytes = sampled.map((bytes, sender) => Math.min(bytes, this.#sampled[sender] ?? 0));
+    this.#sampled = sampled;
+  }
+
+  /** By sender: how long they take on this reader's line. Empty if all together are within one allowance. */
+  msFor(reader: NodeId): readonly number[] {
+    const bytes = this.#bytes.map((each, sender) => (sender === reader ? 0 : each));
+    if (bytes.reduce((sum, each) => sum + each, 0) <= BURST_BYTES) return [];
+    return bytes.map((each) => each / narrowBytesPerMs(this.#committee));
   }
 }
 

@@ -12,6 +12,8 @@ class Script {
   nowMs = 1_800_000_000_000;
   lagging = [1];
   silent = [];
+  /** By sender. */
+  undelivered = {};
   notes = { arrears: [], writes: 0, save: () => (this.notes.writes += 1) };
 
   constructor({ n = 4, ...limits } = {}) {
@@ -30,6 +32,7 @@ class Script {
       time: new ForwardClock({ nowMs: () => this.nowMs, wallMs: () => this.nowMs }),
       notes: this.notes,
       takeAdded: () => this.#takeAdded(),
+      undeliveredOf: (sender) => this.undelivered[sender] ?? { instances: 0, bytes: 0 },
       basesOf: (member) => this.bases.map((base) => (this.lagging.includes(member) ? 1 : base)),
     });
     return this;
@@ -79,17 +82,29 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
 
   test('shuffles of 108 cards in turn buy nothing, however many follow each other', () => {
     const script = new Script({ n });
-    for (let turn = 0; turn < 20 * n; turn += 1) script.send(turn % n, 23_000).pass(250);
+    const shufflers = n - script.committee.f;
+    for (let turn = 0; turn < 20 * n; turn += 1) script.send(turn % shufflers, 23_000).pass(250);
     expect([script.overtime(), script.notes.writes]).toEqual([0, 0]);
   });
 
-  test('quick play buys nothing', () => {
+  test('quick play buys nothing, even if f members take no part', () => {
     const script = new Script({ n });
     for (let turn = 0; turn < 100; turn += 1) {
-      for (let sender = 0; sender < n; sender += 1) script.send(sender, 6_000);
+      for (let sender = script.committee.f; sender < n; sender += 1) script.send(sender, 6_000);
       script.pass(250);
     }
     expect(script.overtime()).toBe(0);
+  });
+
+  test.each([0, 1])('rivals that match the busy member %i buy time all the same', (busy) => {
+    const script = new Script({ n });
+    const rivals = script.committee.ids.slice(-script.committee.f);
+    for (let turn = 0; turn < 20; turn += 1) {
+      for (const sender of [busy, ...rivals]) script.send(sender, 15_000);
+      script.pass(250);
+    }
+    expect(script.overtime()).toBeGreaterThan(30);
+    expect(script.arrears.sendersFor(1)).toEqual(expect.arrayContaining(rivals));
   });
 
   test('a byte never buys time for its sender, nor do the rounds that it causes', () => {
@@ -102,6 +117,33 @@ test('a byte buys time once, and that runs out whether it is used or not', () =>
   const script = new Script().send(2, 360_000);
   expect([script.overtime() > 0, script.overtime()]).toEqual([true, 0]);
   expect(new Script().send(2, 360_000).pass(80_000).overtime()).toBe(0);
+});
+
+describe('instances that stay undelivered', () => {
+  const STUCK = { instances: 100, bytes: 300_000 };
+  const stuck = (undelivered) => Object.assign(new Script(), { undelivered });
+
+  test('buy time from whenever the peer begins to lag, once in each spell, and their sender is named', () => {
+    const script = stuck({ 2: STUCK }).pass(600_000).send(3, 1);
+    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([99, [2]]);
+    expect(script.pass(600_000).overtime()).toBe(0);
+    script.lagging = [];
+    script.pass(1_000).lagging = [1];
+    expect(script.send(3, 1).overtime()).toBe(99);
+  });
+
+  test.each([
+    ['for their sender', { 1: STUCK }],
+    ["if they are this member's own", { 0: STUCK }],
+    ['within the allowance', { 2: { instances: 1, bytes: 30_000 } }],
+  ])('buy nothing %s', (_, undelivered) => {
+    expect(stuck(undelivered).send(3, 1).overtime()).toBe(0);
+  });
+
+  test('buy nothing if each sender has them for less than a second', () => {
+    const script = new Script().send(3, 1);
+    expect(script.overtime(1, (second) => (script.undelivered = { [2 + (second % 2)]: STUCK }))).toBe(0);
+  });
 });
 
 test('a longer flood buys time at half the rate', () => {
