@@ -16,6 +16,7 @@ import type { Undelivered } from '../../protocol/stream/stream.ts';
 import type { Added } from '../policy/quota.ts';
 import type { ForwardClock } from './forward-clock.ts';
 import { Loads, NarrowLine, narrowBytesPerMs, Stuck } from './narrow-line.ts';
+import { SmallFloods } from './small-floods.ts';
 
 /** A peer lags if it has not reported what this member had delivered so long ago. */
 const LAG_MS = 1_000;
@@ -72,6 +73,7 @@ export class Arrears {
   /** What the quotas of f members take on the narrow line; undefined if they are unlimited, or renew faster than it carries them. */
   readonly #quotasMs: number | undefined;
   readonly #loads: Loads;
+  readonly #smallFloods: SmallFloods;
   readonly #stuck: Stuck;
   readonly #accounts = new Map<NodeId, Account>();
   #updatedAt: number;
@@ -83,6 +85,7 @@ export class Arrears {
     const quotasMs = (thresholdsOf(committee).liars * quotaBytes) / narrowBytesPerMs(committee);
     this.#ports = ports;
     this.#loads = new Loads(committee);
+    this.#smallFloods = new SmallFloods(committee);
     this.#stuck = new Stuck(committee);
     this.#quotasMs = PEER_RENEWAL * quotasMs < keepMs ? quotasMs : undefined;
     this.#updatedAt = now;
@@ -114,14 +117,20 @@ export class Arrears {
 
   /**
    * How much longer a question with this limit waits for a peer, as things stand; at most 0 if it does not. `overtimeMs` has passed
-   * since its deadline. After its lag the peer gets the time that it has lost, up to the whole limit.
+   * since its deadline. The deadline moves by the time that the peer has lost since the opening, and is no sooner than as long after its
+   * lag, up to the whole limit.
    */
   leftMs(peer: NodeId, timeoutMs: number, overtimeMs: number): number {
     this.#update();
     const now = this.#ports.time.now();
     const account = this.#accounts.get(peer);
     if (account === undefined || now - account.heardAt >= SILENT_MS) return 0;
-    const excusedMs = account.excusedAt + Math.max(GAP_MS, Math.min(account.lostMs, timeoutMs)) - now;
+    const { excusedAt, lostMs } = account;
+    const openedAt = now - overtimeMs - timeoutMs;
+    const excusedMs = Math.max(
+      Math.min(lostMs, excusedAt - openedAt) - overtimeMs,
+      excusedAt + Math.max(GAP_MS, Math.min(lostMs, timeoutMs)) - now,
+    );
     return Math.min(excusedMs, (this.#quotasMs ?? ENDLESS.limits * timeoutMs) - overtimeMs);
   }
 
@@ -141,7 +150,9 @@ export class Arrears {
     const [since, now] = [this.#updatedAt, time.now()];
     if (now - since < UPDATE_MS) return;
     this.#updatedAt = now;
-    const load = this.#loads.of(takeAdded());
+    const added = takeAdded();
+    const load = this.#loads.of(added);
+    this.#smallFloods.add(added, since, now);
     const bases = basesOf(self);
     if (now - this.#sampledAt >= LAG_MS) {
       this.#sampledAt = now;
@@ -161,20 +172,23 @@ export class Arrears {
       const isForgotten = pauseMs > one.lostMs + GAP_MS;
       const lags = now - one.goalAt >= LAG_MS;
       if (!lags && isForgotten) one.stuckMs = 0;
-      if (!lags || (line.freeAt <= now && !this.#spendStuck(peer, one, Math.min(now - since, GAP_MS))))
-        continue;
+      if (!lags || !this.#explainsLag(peer, one, since, now)) continue;
       one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
       one.excusedAt = now;
     }
     this.#store(now);
   }
 
-  /** Returns whether stuck instances explain that the peer has lagged for `ms` more. */
-  #spendStuck(peer: NodeId, one: Account, ms: number): boolean {
-    const boughtMs = this.#stuck.msFor(peer);
-    if (one.stuckMs >= boughtMs.reduce((sum, each) => sum + each, 0)) return false;
-    one.stuckMs += ms;
-    for (const [sender, each] of boughtMs.entries()) one.line.boughtMs[sender] = each;
+  /** Call it once for each period in which the peer has lagged. */
+  #explainsLag(peer: NodeId, one: Account, since: number, now: number): boolean {
+    if (one.line.freeAt > now) return true;
+    let boughtMs = this.#smallFloods.msFor(peer, now);
+    if (boughtMs.length === 0) {
+      boughtMs = this.#stuck.msFor(peer);
+      if (one.stuckMs >= boughtMs.reduce((sum, each) => sum + each, 0)) return false;
+      one.stuckMs += Math.min(now - since, GAP_MS);
+    }
+    for (const [sender, ms] of boughtMs.entries()) one.line.boughtMs[sender] = ms;
     return true;
   }
 

@@ -16,7 +16,7 @@ import type { Added } from '../policy/quota.ts';
 /** 128 kbit/s, of which requests, headers and second copies take a fifth. */
 const LINE_BYTES_PER_MS = 16 / 1.25;
 /** What a sender may add at once. */
-const BURST_BYTES = 32_768;
+export const BURST_BYTES = 32_768;
 /** What one member's votes in an instance take on the line, and what a mark takes beside its votes. */
 const VOTE_BYTES = 32;
 const MARK_BYTES = 64;
@@ -66,7 +66,7 @@ export class Loads {
 }
 
 /** The most that so many members have reached. */
-function reachedBy(members: number, values: readonly number[]): number {
+export function reachedBy(members: number, values: readonly number[]): number {
   return at(
     [...values].sort((a, b) => b - a),
     members - 1,
@@ -96,12 +96,20 @@ export class Stuck {
     this.#sampled = sampled;
   }
 
-  /** By sender: how long they take on this reader's line. Empty if all together are within one allowance. */
+  /** As `msOnLine`. */
   msFor(reader: NodeId): readonly number[] {
-    const bytes = this.#bytes.map((each, sender) => (sender === reader ? 0 : each));
-    if (bytes.reduce((sum, each) => sum + each, 0) <= BURST_BYTES) return [];
-    return bytes.map((each) => each / narrowBytesPerMs(this.#committee));
+    return msOnLine(this.#committee, reader, this.#bytes);
   }
+}
+
+/** By sender: how long its bytes take on this reader's line. Empty if f copies of them all are within one allowance. */
+export function msOnLine(committee: Committee, reader: NodeId, bytes: readonly number[]): readonly number[] {
+  if (thresholdsOf(committee).liars * sumBeside(reader, bytes) <= BURST_BYTES) return [];
+  return bytes.map((each, sender) => (sender === reader ? 0 : each / narrowBytesPerMs(committee)));
+}
+
+export function sumBeside(reader: number, bySender: readonly number[]): number {
+  return bySender.reduce((sum, each, sender) => (sender === reader ? sum : sum + each), 0);
 }
 
 /** The line of one reader. */

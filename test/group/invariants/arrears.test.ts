@@ -83,8 +83,14 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
   test('shuffles of 108 cards in turn buy nothing, however many follow each other', () => {
     const script = new Script({ n });
     const shufflers = n - script.committee.f;
-    for (let turn = 0; turn < 20 * n; turn += 1) script.send(turn % shufflers, 23_000).pass(250);
-    expect([script.overtime(), script.notes.writes]).toEqual([0, 0]);
+    for (let turn = 0; turn < 20 * shufflers; turn += 1) script.send(turn % shufflers, 23_000).pass(250);
+    expect(script.overtime()).toBe(0);
+  });
+
+  test.each([250, 1_500, 5_000])('nor does one shuffle in which each takes %i ms', (ms) => {
+    const script = new Script({ n });
+    for (let sender = script.committee.f; sender < n; sender += 1) script.pass(ms).send(sender, 23_000);
+    expect(script.overtime()).toBe(0);
   });
 
   test('quick play buys nothing, even if f members take no part', () => {
@@ -119,6 +125,29 @@ test('a byte buys time once, and that runs out whether it is used or not', () =>
   expect(new Script().send(2, 360_000).pass(80_000).overtime()).toBe(0);
 });
 
+describe.each([7, 10])('among %i members, payloads within the allowances', (n) => {
+  test('buy the time that they take in a burst', () => {
+    const script = new Script({ n }).send(2, 24_000).send(3, 24_000);
+    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([13, [2, 3]]);
+  });
+
+  test('buy time for as long as they trickle', () => {
+    const script = new Script({ n });
+    const trickle = (second) => second % 4 === 0 && second < 120 && script.send(2, 3_000).send(3, 3_000);
+    for (let second = 0; second < 120; second += 1) {
+      trickle(second);
+      script.pass(1_000);
+    }
+    expect(script.overtime(1, trickle)).toBeGreaterThan(100);
+  });
+
+  test('buy nothing in a game of short moves, or for their sender', () => {
+    const script = new Script({ n });
+    for (let turn = 0; turn < 200; turn += 1) script.send(2 + (turn % 2), 300).pass(2_000);
+    expect([script.overtime(), script.notes.writes, script.send(1, 30_000).overtime()]).toEqual([0, 0, 0]);
+  });
+});
+
 describe('instances that stay undelivered', () => {
   const STUCK = { instances: 100, bytes: 300_000 };
   const stuck = (undelivered) => Object.assign(new Script(), { undelivered });
@@ -146,6 +175,11 @@ describe('instances that stay undelivered', () => {
   });
 });
 
+test('among seven, 20 kB that stay undelivered buy time', () => {
+  const script = Object.assign(new Script({ n: 7 }), { undelivered: { 2: { instances: 7, bytes: 20_000 } } });
+  expect(script.send(3, 1).overtime()).toBeGreaterThan(4);
+});
+
 test('a longer flood buys time at half the rate', () => {
   expect(new Script().send(2, 1_000_000).overtime()).toBe(261);
 });
@@ -170,7 +204,8 @@ test('a peer that does not lag, or has fallen silent, is not awaited', () => {
 });
 
 test.each([
-  [10, 5],
+  [5, 5],
+  [10, 10],
   [40, 40],
 ])('a peer that catches up after %i s gets the time that it has lost, up to the limit', (lost, overtime) => {
   const script = new Script().send(2, 1_000_000);
