@@ -120,9 +120,9 @@ describe('a liar', () => {
   });
 
   test.each([
-    ['costs it its turns if they can be long', 65_536, 12, {}],
+    ['costs it a turn if they can be long', 65_536, 12, {}],
     ['costs it no turn if `payloadBytes` is 3,000', 3_000, 175, { p03: 3 }],
-  ])('that trickles its messages to a player %s', async (_, payloadBytes, count, answers) => {
+  ])('that trickles its messages to a player %s', async (_, payloadBytes, count, first) => {
     const world = new GroupWorld(4, 23);
     const { cluster } = planOf('test', {
       name: 'virtual',
@@ -144,7 +144,7 @@ describe('a liar', () => {
       world,
       members.map((member) => play(member, 3, options)),
     );
-    expect(results.map((result) => result.answers)).toEqual([answers, answers, answers]);
+    expect(results.map((result) => result.answers)).toEqual([first, { p03: 3 }, { p03: 3 }]);
   });
 
   test('that blocks its own stream does not make questions take three times as long', async () => {
