@@ -4,13 +4,14 @@ import { connect, createServer } from 'node:net';
 const QUEUED_BYTES_MAX = 4 * 2 ** 20;
 const CONNECTIONS_MAX = 256;
 const CONNECT_MS = 5_000;
-/** Members probe each other far more often. */
-const SILENCE_MS = 30_000;
+/** A connection that brings nothing from one check to the next is closed. Members send each other packets far more often. */
+const CHECK_MS = 15_000;
 
 /** `addressOf(name)` returns `{ host, port }`. This member listens at `own`, and `onListening` gets the port. */
 export function tcpTransport({ own, addressOf, onListening = () => {} }) {
   const outgoing = new Map();
-  const incoming = new Set();
+  /** Each connection, with the bytes that it had brought at the last check. */
+  const incoming = new Map();
 
   function dial(name) {
     const socket = connect({ ...addressOf(name), noDelay: true });
@@ -26,8 +27,7 @@ export function tcpTransport({ own, addressOf, onListening = () => {} }) {
 
   function read(socket, onPacket) {
     let rest = Buffer.alloc(0);
-    incoming.add(socket);
-    socket.setTimeout(SILENCE_MS, () => socket.destroy());
+    incoming.set(socket, undefined);
     socket.on('error', () => {}).on('close', () => incoming.delete(socket));
     socket.on('data', (data) => {
       rest = rest.length === 0 ? data : Buffer.concat([rest, data]);
@@ -37,6 +37,13 @@ export function tcpTransport({ own, addressOf, onListening = () => {} }) {
         rest = rest.subarray(end);
       }
     });
+  }
+
+  /** Cheaper than `socket.setTimeout`, which restarts a timer for each packet. */
+  function closeSilent() {
+    for (const [socket, bytes] of incoming)
+      if (socket.bytesRead === bytes) socket.destroy();
+      else incoming.set(socket, socket.bytesRead);
   }
 
   return {
@@ -52,9 +59,11 @@ export function tcpTransport({ own, addressOf, onListening = () => {} }) {
       const server = createServer((socket) => read(socket, onPacket));
       server.maxConnections = CONNECTIONS_MAX;
       server.listen(own, () => onListening(server.address().port));
+      const checks = setInterval(closeSilent, CHECK_MS);
       return () => {
+        clearInterval(checks);
         server.close();
-        for (const socket of incoming) socket.destroy();
+        for (const socket of incoming.keys()) socket.destroy();
         for (const socket of outgoing.values()) socket.unref().end();
       };
     },

@@ -83,7 +83,9 @@ export class GroupClock implements NodeClock {
       const missed = everyMs === undefined ? 0 : Math.floor((nowMs - dueMs) / everyMs);
       if (missed >= MISSED_MIN) this.#repeat(timer, Math.min(missed, MISSED_MAX));
     }
-    for (const { dueMs } of this.#timers) this.#setAlarm(dueMs);
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const { dueMs } of this.#timers) nextMs = Math.min(nextMs, dueMs);
+    this.#setAlarm(nextMs);
   }
 
   /** Each run waits for the work that the one before has scheduled, since the engine drops a tick while another waits. */
