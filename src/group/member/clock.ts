@@ -58,7 +58,7 @@ export class GroupClock implements NodeClock {
     const timer = { dueMs: this.nowMs() + ms, everyMs, run };
     this.#timers.add(timer);
     this.#setAlarm(timer.dueMs);
-    return () => void this.#timers.delete(timer);
+    return () => this.#remove(timer);
   }
 
   #setAlarm(dueMs: number): void {
@@ -83,9 +83,21 @@ export class GroupClock implements NodeClock {
       const missed = everyMs === undefined ? 0 : Math.floor((nowMs - dueMs) / everyMs);
       if (missed >= MISSED_MIN) this.#repeat(timer, Math.min(missed, MISSED_MAX));
     }
+    this.#setAlarm(this.#nextMs);
+  }
+
+  get #nextMs(): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#timers) nextMs = Math.min(nextMs, dueMs);
-    this.#setAlarm(nextMs);
+    return nextMs;
+  }
+
+  /** An alarm for nothing would wake the process, which costs more than setting another. */
+  #remove(timer: Timer): void {
+    if (!this.#timers.delete(timer) || this.#alarm?.dueMs !== timer.dueMs) return;
+    this.#alarm.cancel();
+    this.#alarm = undefined;
+    this.#setAlarm(this.#nextMs);
   }
 
   /** Each run waits for the work that the one before has scheduled, since the engine drops a tick while another waits. */

@@ -141,6 +141,18 @@ describe('a member', () => {
   });
 });
 
+test('a cancelled timer wakes nobody, and the later ones still run', async () => {
+  const world = new GroupWorld(0, 1);
+  const events = [];
+  const after = (ms, run) => world.after(ms, () => events.push(`wakes at ${world.nowMs}`) && run());
+  const clock = new GroupClock({ nowMs: () => world.nowMs, after });
+  const startMs = world.nowMs;
+  clock.after(50, () => events.push('runs'));
+  clock.after(25, () => events.push('cancelled'))();
+  await world.pass(100);
+  expect(events).toEqual([`wakes at ${startMs + 50}`, 'runs']);
+});
+
 describe('the clock of a hidden tab', () => {
   /** The platform's timers never run. */
   function hidden() {
