@@ -152,6 +152,24 @@ describe('while an acknowledgement waits for its timer', () => {
     expect([anna.sent.length, ben.links.queuedBytes(0)]).toEqual([1, 0]);
   });
 
+  test('replies move that timer, so at most one fires for each exchange', async () => {
+    const { world, clock, anna, ben } = await measured();
+    const fired = vi.fn();
+    clock.after = (ms, run) =>
+      world.after(ms, () => {
+        fired();
+        run();
+      });
+    for (let turn = 0; turn < 20; turn += 1) {
+      ben.links.send(0, FRAME);
+      await world.pass(6);
+      anna.links.send(1, FRAME);
+      await world.pass(14);
+    }
+    expect(anna.frames + ben.frames).toBe(42);
+    expect(fired.mock.calls.length).toBeLessThanOrEqual(20);
+  });
+
   test('a packet that shows a loss starts the repair without that timer', async () => {
     const pair = await measured();
     const { world, anna, ben } = pair;

@@ -82,3 +82,12 @@ test('a loss that a waiting STATUS would have revealed is repaired before the ti
   }
   expect(await repairMs(STATUS)).toBeLessThan(await repairMs());
 });
+
+test('a rider leaves when other links make the uplink busy', async () => {
+  const [world, anna, ben] = await linked(3, () => 25);
+  ben.links.send(0, frameOf([STATUS]));
+  for (let instance = 1; instance <= 6; instance += 1)
+    ben.links.send(2, frameOf([about(1, instance, { kind: 'initial', payload: new Uint8Array(4_000) })]));
+  await world.pass(300);
+  expect(anna.got[1]).toEqual([STATUS]);
+});
