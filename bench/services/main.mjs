@@ -15,6 +15,8 @@ import { short } from '../kit/numbers.mjs';
 
 const SYSTEMS = ['unordered', 'ordered', 'jetstream'];
 const RATE = 50;
+// One collection of garbage costs as much as seconds of idling, so idling is measured for longer than a load.
+const IDLE_FACTOR = 5;
 const FIGURES = {
   rate: 'messages a second at full load',
   loadedMs: 'processor ms of a message at full load',
@@ -113,12 +115,12 @@ async function measure(system, n) {
     const paced = await phase({ command: 'pace', rate: RATE, n, ms });
     await sleep(2_000);
     const spentMs = processorMs(all);
-    await sleep(ms);
+    await sleep(IDLE_FACTOR * ms);
     return {
       rate: loaded.rate,
       loadedMs: loaded.eachMs,
       pacedMs: paced.eachMs,
-      idleMs: (1_000 * (processorMs(all) - spentMs)) / ms,
+      idleMs: (1_000 * (processorMs(all) - spentMs)) / (IDLE_FACTOR * ms),
     };
   } finally {
     await stopAll(
