@@ -97,6 +97,8 @@ describe('a full disk refuses a definition that replaces one that is being store
   async function scene() {
     const cluster = new VirtualEpochs(4);
     await cluster.run();
+    // A full disk would end a member that is still saving its first checkpoint.
+    await cluster.pass(2_000);
     const before = cluster.cluster;
     const [first, replacement] = [windowOf(64), { givenUp: ['p3'] }].map((changes) => {
       let next = nextCluster(before, changes);

@@ -78,7 +78,8 @@ test('a voter whose log has lost the beginning does not vote for a second, until
   await scene.trim([0, 2, 3]);
   await scene.start([1]);
   await scene.trim([0, 1]);
-  scene.impersonate(3, ({ asks }) => (asks ? HAS_NONE : undefined));
+  // Its greeting claims a state, and may come after an answer, so it answers every message.
+  scene.impersonate(3, () => HAS_NONE);
   const begun = [1, 2].map((id) => scene.begin(id, counter()));
   await scene.pass(10_000);
   expect(await scene.submit(0, 1)).toBe(6);
