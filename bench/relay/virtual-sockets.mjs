@@ -22,13 +22,17 @@ export async function virtualRelays(checkout) {
   const [{ Rooms }, { RELAY_LIMITS }, { noRefusals }] = await Promise.all(
     ['rooms', 'limits', 'refusals'].map((name) => importBuilt(checkout, `server/relay/${name}.js`)),
   );
-  const rooms = new Rooms({ ...RELAY_LIMITS, ...UNLIMITED }, noRefusals());
+  let clock;
+  const rooms = new Rooms({ ...RELAY_LIMITS, ...UNLIMITED }, noRefusals(), () => clock.nowMs);
   const relays = {
     rooms,
     messages: 0,
     loss: 0,
     kbits: Number.POSITIVE_INFINITY,
-    socketsOf: (world) => (page) => socketClass({ world, page, rooms, relays }),
+    socketsOf(world) {
+      clock = world;
+      return (page) => socketClass({ world, page, rooms, relays });
+    },
   };
   return relays;
 }
