@@ -1,19 +1,21 @@
 /**
  * Decides how much may be under way to one reader, so that only a short queue stands in its line. The relay puts *markers* between
- * the packets, and the reader returns each. A marker holds all that its return must tell, so nothing is kept for it, and no timer runs.
+ * the packets, and the reader returns them. A marker holds all that its return must tell, so nothing is kept for it, and no timer runs.
+ * While the window is hardly used, a marker may wait for the reader's next message. Any other is *urgent*.
  *
  * Invariants:
- * - While the window is full, a marker is under way.
+ * - While the window is full, an urgent marker is under way.
+ * - A marker that waits does not widen the window.
  * - A window that a longer route has shrunk grows again.
  */
 
-import { MARKER, MARKER_BYTES, PIECE_BYTES_MIN } from '../../../base/codec/lanes.ts';
+import { MARKER, MARKER_BYTES, MARKER_USE_AT, PIECE_BYTES_MIN } from '../../../base/codec/lanes.ts';
 
 /** A marker follows each such part of the window. */
 const PARTS = 3;
 /** A returned marker lets a whole part leave at once. On a long route a third would look like a queue, so a part lasts at most this long. */
 const PART_MS = 30;
-/** The first window is wide, so that ordinary play causes few markers. It lasts only until the first burst. */
+/** The first window is wide, so that ordinary play causes no urgent markers. It lasts only until the first burst. */
 const WINDOW_BYTES = {
   first: 65_536,
   burst: 16_384,
@@ -30,7 +32,7 @@ const REMEASURE_MS = 5_000;
 const RISE_MS_MAX = 400;
 /** What WebSocket, TLS, TCP and IP add to a message. */
 export const LINE_OVERHEAD_BYTES = 80;
-/** In the place of the bytes under way, this says that the marker measures an empty line. */
+/** In the place of the bytes under way, this makes a marker urgent that says nothing of the window. It can measure an empty line. */
 const LONE = 1;
 
 export class LineWindow {
@@ -38,10 +40,13 @@ export class LineWindow {
   readonly #nowMs: () => number;
   /** 0 while the line drains, so that a lone marker can measure it again. */
   #bytes: number = WINDOW_BYTES.first;
-  /** Counts of bytes: all that has left, that before the last marker, and that before the last returned marker. */
+  /** Counts of bytes: all that has left, and that before the last marker, the last urgent one and the last returned one. */
   #sent = 0;
   #marked = 0;
+  #urged = 0;
   #arrived = 0;
+  /** The time in the last returned marker. */
+  #arrivedStampMs = 0;
   /** The round trip without a queue: on the present route, and the least ever. */
   #baseMs = Number.POSITIVE_INFINITY;
   #leastMs = Number.POSITIVE_INFINITY;
@@ -54,7 +59,7 @@ export class LineWindow {
     this.#send = send;
     this.#nowMs = nowMs;
     // This measures the round trip before anybody can fill the line.
-    this.#mark();
+    this.#mark(LONE);
   }
 
   get hasRoom(): boolean {
@@ -81,9 +86,10 @@ export class LineWindow {
       Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
     if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
     this.#narrowUntilMs = undefined;
-    // What has left since the last marker may have arrived long ago. In the smaller window it would count as use, and widen that.
-    if (this.#marked < this.#sent) this.#mark();
-    this.#bytes = Math.min(this.#bytes, WINDOW_BYTES.burst);
+    if (this.#bytes <= WINDOW_BYTES.burst) return;
+    this.#bytes = WINDOW_BYTES.burst;
+    // What is unconfirmed may have arrived long ago. In the smaller window it would count as use, and widen that.
+    if (this.#arrived < this.#sent) this.#mark(LONE);
   }
 
   write(message: Uint8Array): void {
@@ -97,21 +103,25 @@ export class LineWindow {
     const view = new DataView(marker.buffer, marker.byteOffset, MARKER_BYTES);
     const bytes = (view.getUint32(1) - this.#arrived) >>> 0;
     if (bytes > this.#sent - this.#arrived) return;
-    const roundTripMs = (Math.floor(this.#nowMs()) - view.getUint32(5)) >>> 0;
-    const usedBytes = view.getUint32(9);
+    const stampMs = view.getUint32(5);
+    const roundTripMs = (Math.floor(this.#nowMs()) - stampMs) >>> 0;
+    const usedBytes = view.getUint32(MARKER_USE_AT);
+    // After a longer pause, the window has looked used only because the reader kept the marker before.
+    const isSteady = (stampMs - this.#arrivedStampMs) >>> 0 <= roundTripMs + PART_MS;
     this.#arrived += bytes;
+    this.#arrivedStampMs = stampMs;
     this.#baseMs = Math.min(this.#baseMs, roundTripMs);
     this.#leastMs = Math.min(this.#leastMs, roundTripMs);
     if (roundTripMs - this.#baseMs <= TARGET_MS) this.#longSinceMs = undefined;
-    else this.#longSinceMs ??= this.#nowMs();
-    if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(bytes, usedBytes, roundTripMs);
+    else if (usedBytes > 0) this.#longSinceMs ??= this.#nowMs();
+    if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(isSteady ? bytes : 0, usedBytes, roundTripMs);
     else if (this.#bytes === 0 && usedBytes === LONE) {
       this.#baseMs = Math.min(roundTripMs, this.#leastMs + RISE_MS_MAX);
       this.#bytes = WINDOW_BYTES.min;
       this.#longSinceMs = undefined;
     }
-    // The window may have shrunk below what has left since the last marker.
-    if (this.#arrived >= this.#marked) this.markIfFull();
+    // The window may have shrunk below what has left since the last urgent marker.
+    if (this.#arrived >= this.#urged) this.markIfFull();
   }
 
   /** Call it for each ordinary probe too, since either side may have had to drop the last marker. */
@@ -119,27 +129,27 @@ export class LineWindow {
     if (!this.hasRoom) this.#mark();
   }
 
-  #adapt(arrivedBytes: number, usedBytes: number, roundTripMs: number): void {
+  #adapt(gainBytes: number, usedBytes: number, roundTripMs: number): void {
     const queueMs = roundTripMs - this.#baseMs;
     const bytes =
       queueMs > TARGET_MS
         ? Math.min(this.#bytes, (usedBytes * (this.#baseMs + TARGET_MS)) / roundTripMs)
-        : this.#bytes + arrivedBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
+        : this.#bytes + gainBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
     if (this.#longSinceMs === undefined || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
     this.#bytes = 0;
-    if (this.#marked < this.#sent) this.#mark();
+    if (this.#urged < this.#sent) this.#mark();
   }
 
-  #mark(): void {
+  #mark(usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0): void {
     const marker = new Uint8Array(MARKER_BYTES);
     const view = new DataView(marker.buffer);
-    const usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0;
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
     view.setUint32(5, Math.floor(this.#nowMs()));
-    view.setUint32(9, usedBytes);
+    view.setUint32(MARKER_USE_AT, usedBytes);
     this.#marked = this.#sent;
+    if (usedBytes > 0) this.#urged = this.#sent;
     this.#send(marker);
   }
 }
