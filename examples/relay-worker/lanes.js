@@ -6,6 +6,7 @@ var MARKER = 3;
 var PIECE = 4;
 var ROOM_FULL = 5;
 var MARKER_BYTES = 13;
+var MARKER_USE_AT = 9;
 var PIECE_HEADER_BYTES = 3;
 var FIRST_PIECE = 1;
 var LAST_PIECE = 2;
@@ -47,6 +48,52 @@ function placeIn(roster, key) {
   return void 0;
 }
 
+// src/server/network-of.ts
+function networkOf(address) {
+  const url = `http://[${address.replace(/%.*/, "")}]`;
+  if (!address.includes(":") || !URL.canParse(url)) return address.split(".").join(".");
+  const [head = [], tail = []] = new URL(url).hostname.slice(1, -1).split("::").map((part) => part === "" ? [] : part.split(":"));
+  const groups = [...head, ...Array(8 - head.length - tail.length).fill("0"), ...tail];
+  if (groups.slice(0, 6).join(":") !== "0:0:0:0:0:ffff") return `${groups.slice(0, 4).join(":")}::/64`;
+  const [high = 0, low = 0] = groups.slice(6).map((group) => Number.parseInt(group, 16));
+  return [high >> 8, high & 255, low >> 8, low & 255].join(".");
+}
+
+// src/server/relay/lanes/backlog.ts
+var Backlog = class {
+  /** What the outboxes hold, and whatever else the relay adds. */
+  bytes = 0;
+  #limits;
+  constructor(limits) {
+    this.#limits = limits;
+  }
+  get isFull() {
+    return this.bytes > this.#limits.allBacklogBytes;
+  }
+  /** Adds an envelope to the outbox of one among `readers`. Returns the limit by which a packet was dropped, if any was. */
+  add(outbox, source, envelope, readers) {
+    const { allBacklogBytes, backlogBytes } = this.#limits;
+    const { isFull } = this;
+    const before = outbox.bytes;
+    const bytesMax = isFull ? Math.min(backlogBytes, allBacklogBytes / readers) : backlogBytes;
+    const isKept = outbox.add(source, envelope, bytesMax);
+    this.bytes += outbox.bytes - before;
+    if (isKept) return void 0;
+    return isFull ? "allBacklogBytes" : "backlogBytes";
+  }
+  /** As `Outbox.onProbe`. */
+  onProbe(outbox, packet) {
+    const before = outbox.bytes;
+    const isMarker = outbox.onProbe(packet);
+    this.bytes += outbox.bytes - before;
+    return isMarker;
+  }
+  /** Call it once, when the reader has gone. */
+  forget(outbox) {
+    this.bytes -= outbox.bytes;
+  }
+};
+
 // src/server/relay/lanes/line-window.ts
 var PARTS = 3;
 var PART_MS = 30;
@@ -67,10 +114,13 @@ var LineWindow = class {
   #nowMs;
   /** 0 while the line drains, so that a lone marker can measure it again. */
   #bytes = WINDOW_BYTES.first;
-  /** Counts of bytes: all that has left, that before the last marker, and that before the last returned marker. */
+  /** Counts of bytes: all that has left, and that before the last marker, the last urgent one and the last returned one. */
   #sent = 0;
   #marked = 0;
+  #urged = 0;
   #arrived = 0;
+  /** The time in the last returned marker. */
+  #arrivedStampMs = 0;
   /** The round trip without a queue: on the present route, and the least ever. */
   #baseMs = Number.POSITIVE_INFINITY;
   #leastMs = Number.POSITIVE_INFINITY;
@@ -81,7 +131,7 @@ var LineWindow = class {
   constructor(send, nowMs) {
     this.#send = send;
     this.#nowMs = nowMs;
-    this.#mark();
+    this.#mark(LONE);
   }
   get hasRoom() {
     return this.#sent - this.#arrived < this.#bytes;
@@ -103,8 +153,9 @@ var LineWindow = class {
     this.#narrowUntilMs = Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
     if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
     this.#narrowUntilMs = void 0;
-    if (this.#marked < this.#sent) this.#mark();
-    this.#bytes = Math.min(this.#bytes, WINDOW_BYTES.burst);
+    if (this.#bytes <= WINDOW_BYTES.burst) return;
+    this.#bytes = WINDOW_BYTES.burst;
+    if (this.#arrived < this.#sent) this.#mark(LONE);
   }
   write(message) {
     this.#send(message);
@@ -116,42 +167,45 @@ var LineWindow = class {
     const view = new DataView(marker.buffer, marker.byteOffset, MARKER_BYTES);
     const bytes = view.getUint32(1) - this.#arrived >>> 0;
     if (bytes > this.#sent - this.#arrived) return;
-    const roundTripMs = Math.floor(this.#nowMs()) - view.getUint32(5) >>> 0;
-    const usedBytes = view.getUint32(9);
+    const stampMs = view.getUint32(5);
+    const roundTripMs = Math.floor(this.#nowMs()) - stampMs >>> 0;
+    const usedBytes = view.getUint32(MARKER_USE_AT);
+    const isSteady = stampMs - this.#arrivedStampMs >>> 0 <= roundTripMs + PART_MS;
     this.#arrived += bytes;
+    this.#arrivedStampMs = stampMs;
     this.#baseMs = Math.min(this.#baseMs, roundTripMs);
     this.#leastMs = Math.min(this.#leastMs, roundTripMs);
     if (roundTripMs - this.#baseMs <= TARGET_MS) this.#longSinceMs = void 0;
-    else this.#longSinceMs ??= this.#nowMs();
-    if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(bytes, usedBytes, roundTripMs);
+    else if (usedBytes > 0) this.#longSinceMs ??= this.#nowMs();
+    if (this.#bytes > 0 && usedBytes > LONE) this.#adapt(isSteady ? bytes : 0, usedBytes, roundTripMs);
     else if (this.#bytes === 0 && usedBytes === LONE) {
       this.#baseMs = Math.min(roundTripMs, this.#leastMs + RISE_MS_MAX);
       this.#bytes = WINDOW_BYTES.min;
       this.#longSinceMs = void 0;
     }
-    if (this.#arrived >= this.#marked) this.markIfFull();
+    if (this.#arrived >= this.#urged) this.markIfFull();
   }
   /** Call it for each ordinary probe too, since either side may have had to drop the last marker. */
   markIfFull() {
     if (!this.hasRoom) this.#mark();
   }
-  #adapt(arrivedBytes, usedBytes, roundTripMs) {
+  #adapt(gainBytes, usedBytes, roundTripMs) {
     const queueMs = roundTripMs - this.#baseMs;
-    const bytes = queueMs > TARGET_MS ? Math.min(this.#bytes, usedBytes * (this.#baseMs + TARGET_MS) / roundTripMs) : this.#bytes + arrivedBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
+    const bytes = queueMs > TARGET_MS ? Math.min(this.#bytes, usedBytes * (this.#baseMs + TARGET_MS) / roundTripMs) : this.#bytes + gainBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
     if (this.#longSinceMs === void 0 || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
     this.#bytes = 0;
-    if (this.#marked < this.#sent) this.#mark();
+    if (this.#urged < this.#sent) this.#mark();
   }
-  #mark() {
+  #mark(usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0) {
     const marker = new Uint8Array(MARKER_BYTES);
     const view = new DataView(marker.buffer);
-    const usedBytes = this.#isUsed ? Math.max(LONE, this.#sent - this.#arrived) : 0;
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
     view.setUint32(5, Math.floor(this.#nowMs()));
-    view.setUint32(9, usedBytes);
+    view.setUint32(MARKER_USE_AT, usedBytes);
     this.#marked = this.#sent;
+    if (usedBytes > 0) this.#urged = this.#sent;
     this.#send(marker);
   }
 };
@@ -299,6 +353,15 @@ function meet(one, other) {
   if (!one.isExtra && !other.isExtra) return true;
   return one.roster === other.roster && isAdmitted(one) && isAdmitted(other);
 }
+function byName(all, nameOf) {
+  const named = /* @__PURE__ */ new Map();
+  for (const one of all) {
+    const alike = named.get(nameOf(one)) ?? [];
+    alike.push(one);
+    named.set(nameOf(one), alike);
+  }
+  return named;
+}
 function strangerSource() {
   return { share: STRANGERS, lane: {} };
 }
@@ -350,10 +413,12 @@ function seatExtras(all, seats) {
   return seated;
 }
 export {
+  Backlog,
   FIRST_PIECE,
   LAST_PIECE,
   MARKER,
   MARKER_BYTES,
+  MARKER_USE_AT,
   Outbox,
   PIECE,
   PIECED_BYTES_MAX,
@@ -361,6 +426,7 @@ export {
   PIECE_HEADER_BYTES,
   ROOM_FULL,
   SITE_BYTES,
+  byName,
   decodeCard,
   displacedBy,
   encodeCard,
@@ -369,6 +435,7 @@ export {
   isAdmitted,
   laneStatement,
   meet,
+  networkOf,
   noteHeard,
   placeIn,
   provenSource,

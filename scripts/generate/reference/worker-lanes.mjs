@@ -2,7 +2,13 @@
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 
-const SOURCES = ['base/codec/lanes.ts', 'server/relay/lanes/outbox.ts', 'server/relay/lanes/standing.ts'];
+const SOURCES = [
+  'base/codec/lanes.ts',
+  'server/network-of.ts',
+  'server/relay/lanes/backlog.ts',
+  'server/relay/lanes/outbox.ts',
+  'server/relay/lanes/standing.ts',
+];
 
 export const text = buildSync({
   absWorkingDir: fileURLToPath(new URL('../../../', import.meta.url)),

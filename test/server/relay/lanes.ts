@@ -217,13 +217,14 @@ export function testLanes(start: Start): void {
     expect(outcomes).toEqual(['open', 1013, 'open', 1013, ...Array(8).fill('open')]);
   });
 
-  /** A relay whose room has these limits, and a way to reach it from the address with a number. Number 1 is a /64. */
+  /** A relay whose room has these limits, and a way to reach it from the address with a number, or as a text. Number 1 is a /64. */
   async function startCrowded(connectionsPerRoom, extrasPerRoom) {
     const relay = await start({ limits: { connectionsPerRoom, extrasPerRoom }, proxies: ['127.0.0.1'] });
     let host = 0;
     return (number) => {
       host += 1;
-      const address = number === 1 ? `2001:db8::${host}` : `192.0.2.${number}`;
+      const numbered = number === 1 ? `2001:db8::${host}` : `192.0.2.${number}`;
+      const address = typeof number === 'string' ? number : numbered;
       const headers = { 'x-forwarded-for': address, 'cf-connecting-ip': address };
       return { open: () => relay.open('/room', { headers }) };
     };
@@ -247,6 +248,19 @@ export function testLanes(start: Start): void {
     expect([await silent[1].closed, await silent[2].closed]).toEqual([1013, 1013]);
     const anna = await withCard({ open: () => silent[0] }, 'anna', cardOf('anna'));
     expect(anna.outcome).toBe('open');
+  });
+
+  test.each([
+    ['2001:db8:0:1::1', '2001:0DB8::1:0:0:0:2', 'one address'],
+    ['192.0.2.7', '::ffff:192.0.2.7', 'one address'],
+    ['::ffff:192.0.2.7', '::ffff:192.0.2.8', 'two'],
+    ['no:address', '192.0.2.8', 'two'],
+  ])('a full room counts %s and %s as %s', async (first, second, count) => {
+    const from = await startCrowded(1, 2);
+    await withCard(from(2), 'x', EMPTY_CARD);
+    const extras = [];
+    for (const address of [first, second, 3]) extras.push(await madeUp(from(address), `x${extras.length}`));
+    expect((await outcomesOf(extras)).indexOf(1013)).toBe(count === 'two' ? 2 : 1);
   });
 
   test('a seat keeps a place for its group, although a rival has all other seats and extras, at many addresses', async () => {
@@ -296,5 +310,19 @@ export function testLanes(start: Start): void {
     anna.socket.send(envelope('ben', 15_000));
     await anna.probe();
     expect([await deaf.probe(), await ben.probe(), ben.got.length]).toEqual(['allBacklogBytes', 'open', 1]);
+  });
+
+  test('what has waited for a reader that is gone no longer counts for `allBacklogBytes`', async () => {
+    const relay = await start({ limits: { ...RATE, backlogBytes: 2 ** 30, allBacklogBytes: 2 ** 20 } });
+    const anna = await relay.join('anna');
+    for (let reader = 0; reader < 4; reader += 1) {
+      const deaf = await withCard(relay, 'deaf', EMPTY_CARD);
+      for (let count = 0; count < 20; count += 1) anna.socket.send(envelope('deaf', JUNK_BYTES));
+      await anna.probe();
+      expect(await deaf.probe()).toBe('open');
+      if (reader % 2 === 0) deaf.socket.close(1000);
+      else deaf.socket.terminate();
+      await deaf.closed;
+    }
   });
 }

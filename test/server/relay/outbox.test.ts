@@ -7,7 +7,7 @@ import { hex } from './lanes.ts';
 const BYTES_MAX = 2 ** 20;
 const sourceOf = (share, lane = 0) => ({ share, lane: `${share} ${lane}` });
 
-/** A reader behind a line with a deep buffer. `got` has the second byte of each envelope, its length, and when it came. */
+/** A reader behind a line with a deep buffer, which sends nothing but markers, as late as it may. `got` has the second byte of each envelope, its length, and when it came. */
 function lineOf(kbits, roundTripMs) {
   const line = { nowMs: 1_000, kbits, roundTripMs, freeMs: 0, got: [], losesMarkers: false };
   const [underWay, pieces] = [[], new Pieces()];
@@ -16,6 +16,11 @@ function lineOf(kbits, roundTripMs) {
     underWay.push({ atMs: line.freeMs + line.roundTripMs, message });
   }
   const outbox = new Outbox(send, () => line.nowMs);
+  let kept = [];
+  function returnMarker(marker) {
+    if (Buffer.from(marker).readUInt32BE(9) === 0) kept = [marker];
+    else for (const one of [...kept.splice(0), marker]) outbox.onProbe(one);
+  }
   function pass(ms, eachMs = () => {}) {
     for (const endMs = line.nowMs + ms; line.nowMs < endMs; line.nowMs += 1) {
       eachMs();
@@ -23,7 +28,7 @@ function lineOf(kbits, roundTripMs) {
         const { message } = underWay.shift();
         const whole = message[0] === 4 ? pieces.add(message) : message;
         if (whole?.[0] === 1) line.got.push({ mark: whole[1], bytes: whole.length, atMs: line.nowMs });
-        if (message[0] === 3 && !line.losesMarkers) outbox.onProbe(message);
+        if (message[0] === 3 && !line.losesMarkers) returnMarker(message);
       }
     }
   }
@@ -42,10 +47,10 @@ test('the first marker and a last piece are those of the specification', () => {
   const { underWay, add, pass } = lineOf(1_000, 50);
   const first = underWay[0].message;
   add(sourceOf(0), 16_385);
-  pass(120);
+  pass(150);
   const last = underWay.findLast(({ message }) => message[0] === 4).message;
   expect([Buffer.from(first), Buffer.from(last)]).toEqual([
-    hex('03 00000000000003e800000000'),
+    hex('03 00000000000003e8 00000001'),
     hex('04 00 02 0000'),
   ]);
 });
@@ -82,7 +87,7 @@ test.each([
   },
 );
 
-test('junk that stays below the rate of the line does not widen the window for a burst', () => {
+test('a marker that waits does not widen the window, so junk below the rate of the line prepares no burst', () => {
   const line = lineOf(1_000, 50);
   line.pass(60_000, () => line.nowMs % 20 === 0 && line.add(sourceOf(0), 2_000));
   line.flood(1);
@@ -158,7 +163,7 @@ test.each([62, 70, 80, 350])('a window that a route of %i ms more has shrunk gro
   expect(line.bytesOf(0, line.nowMs - 5_000)).toBeGreaterThan(4_500_000);
 });
 
-test('while the window is full, a marker is under way, even after the window has shrunk', () => {
+test('while the window is full, an urgent marker is under way, even after the window has shrunk', () => {
   const line = lineOf(100_000, 10);
   line.flood(500, 100);
   line.kbits = 1_000;

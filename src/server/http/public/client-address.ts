@@ -1,5 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { networkOf } from '../../network-of.ts';
 
 /** Determines the client address of a request, also behind proxies. */
 export class ClientAddresses {
@@ -42,22 +43,4 @@ export class ClientAddresses {
 
 function familyOf(address: string): 'ipv4' | 'ipv6' {
   return address.includes(':') ? 'ipv6' : 'ipv4';
-}
-
-/**
- * Returns the name under which an IP address is rate-limited. A provider gives one customer a whole /64 of IPv6, which
- * therefore counts as one address.
- */
-function networkOf(address: string): string {
-  // Copy the string. It is kept for long, and a substring would keep the whole header in memory.
-  if (!address.includes(':')) return address.split('.').join('.');
-  // `URL` normalises the address to one spelling, with hexadecimal groups only.
-  const [head = [], tail = []] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname
-    .slice(1, -1)
-    .split('::')
-    .map((part) => (part === '' ? [] : part.split(':')));
-  const groups = [...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail];
-  if (groups.slice(0, 6).join(':') !== '0:0:0:0:0:ffff') return `${groups.slice(0, 4).join(':')}::/64`;
-  const [high = 0, low = 0] = groups.slice(6).map((group) => Number.parseInt(group, 16));
-  return [high >> 8, high & 255, low >> 8, low & 255].join('.');
 }

@@ -76,6 +76,20 @@ export function meet(one: Standing, other: Standing): boolean {
   return one.roster === other.roster && isAdmitted(one) && isAdmitted(other);
 }
 
+/** Returns the connections that have claimed each name, in their order. So no packet causes a search of its room. */
+export function byName<Connection>(
+  all: Iterable<Connection>,
+  nameOf: (one: Connection) => string | undefined,
+): ReadonlyMap<string | undefined, readonly Connection[]> {
+  const named = new Map<string | undefined, Connection[]>();
+  for (const one of all) {
+    const alike = named.get(nameOf(one)) ?? [];
+    alike.push(one);
+    named.set(nameOf(one), alike);
+  }
+  return named;
+}
+
 /** The source of a connection's packets for readers who do not know its key. */
 export function strangerSource(): Source {
   return { share: STRANGERS, lane: {} };
