@@ -1,34 +1,44 @@
 // Lets simulated members run the code that browsers get: the built bundle, with its stand-ins.
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { NODE_CODE } from '../../dist/lab/virtual/group-world.js';
+import { BUNDLED } from '../build/bundled-files.mjs';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** The fields of `GroupCode`. The bundle has them under these names, but does not export them. */
-const INTERNALS = ['startGroup', 'logStorage', 'PLATFORM'];
+
+/** The name of the one part of the bundle that contains a text. @param {string} text */
+export function partWith(text) {
+  const isIt = (name) =>
+    name.startsWith('group-part-') && readFileSync(join(BUNDLED, name), 'utf8').includes(text);
+  const names = readdirSync(BUNDLED).filter(isIt);
+  if (names.length !== 1)
+    throw new Error(`${names.length} parts of the bundle contain ${JSON.stringify(text)}`);
+  return names[0];
+}
 
 /**
- * Loads a copy of the bundle that differs by one more export.
+ * Loads a copy of the bundle's engine and platform.
  *
- * @param {(text: string) => string} change Lets a test plant a bug in the copy.
+ * @param {(text: string, name: string) => string} change Lets a test plant a bug in a file of the copy.
  * @returns {import('../../src/lab/virtual/group-world.ts').GroupCode}
  */
 export function loadBrowserCode(change = (text) => text) {
-  const built = readFileSync(join(ROOT, 'dist/bundled/group-shared.mjs'), 'utf8');
   // The copy lies outside the package, whose `imports` give Node this module.
   const crypto = new URL('../../dist/host/platform/node-crypto.js', import.meta.url).href;
-  const bundle = change(built.replaceAll('#runtime-crypto', crypto));
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-browser-code-'));
   try {
-    const copy = join(folder, 'group-shared.mjs');
     symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
-    copyFileSync(join(ROOT, 'dist/bundled/has-own.mjs'), join(folder, 'has-own.mjs'));
-    writeFileSync(copy, `${bundle}\nexport const GROUP_CODE = { ${INTERNALS.join(', ')} };\n`);
+    for (const name of readdirSync(BUNDLED).filter((each) => /^(group|has-own)/.test(each))) {
+      const built = readFileSync(join(BUNDLED, name), 'utf8');
+      writeFileSync(join(folder, name), change(built.replaceAll('#runtime-crypto', crypto), name));
+    }
     // Unlike `import`, this avoids a test runner's loader, which would transform the bundle and slow it down.
-    return createRequire(copy)(copy).GROUP_CODE;
+    const load = createRequire(join(folder, 'group.mjs'));
+    const { PLATFORM } = load(`./${partWith('durableStorage: "indexeddb"')}`);
+    return { ...load('./group-engine.mjs'), PLATFORM };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -8,6 +8,7 @@ import { act, createElement } from 'react';
 import { createRoot } from 'react-dom/client';
 import { expect, onTestFinished, vi } from 'vitest';
 import { App } from '../../src/screens/page/app.tsx';
+import * as rest from '../../src/screens/page/rest.ts';
 import { draw as drawScreens } from '../../src/screens/page/text.ts';
 import { boardOf } from '../../src/screens/table/board.ts';
 import { fakeSeat } from './fake-seat.ts';
@@ -68,7 +69,7 @@ export function openPage({ version, Board = () => null }, names?: string[]) {
   async function draw(): Promise<string> {
     for (const [at, one] of mains.entries())
       await inBoth(() => {
-        drawScreens(h(App, { setup: seat, seat, ways }), one.firstChild);
+        drawScreens(h(App, { setup: seat, seat, rest, ways }), one.firstChild);
         boards[at].render(createElement(Board, { board: boardOf(seat) }));
       });
     await inBoth(() => {});

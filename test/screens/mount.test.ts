@@ -1,5 +1,5 @@
 // The entry point in Node, and the errors of `mountTable`.
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
@@ -7,6 +7,14 @@ import { QuorumcastError } from '../../dist/group.js';
 
 const require = createRequire(import.meta.url);
 const { mountTable, ...others } = require('quorumcast/screens');
+
+const BUNDLED = new URL('../../dist/bundled/', import.meta.url);
+/** An entry point with its parts. */
+const textOf = (entry: string): string =>
+  readdirSync(BUNDLED)
+    .filter((name) => name === `${entry}.mjs` || name.startsWith(`${entry}-part-`))
+    .map((name) => readFileSync(new URL(name, BUNDLED), 'utf8'))
+    .join('');
 
 const GAME = { version: 'test 1', play: async () => ({}), onChange() {} };
 const WATCHERS = { schema: v.null(), sceneOf: () => null, onChange() {} };
@@ -22,18 +30,15 @@ test('it loads in Node, where mountTable names what is missing', () => {
 test.each(['de', 'es', 'fr', 'ja'])('it accepts the language %s, and does not contain it', (tag) => {
   const language = require(`quorumcast/screens/${tag}`)[tag];
   expect(() => mountTable(null, { ...GAME, language })).toThrow('needs a browser');
-  const localesIn = (entry) =>
-    readFileSync(new URL(`../../dist/bundled/${entry}.mjs`, import.meta.url), 'utf8').match(
-      /(?<=locale: ")\w+/g,
-    );
+  const localesIn = (entry) => textOf(entry).match(/(?<=locale: ")\w+/g);
   expect([localesIn('screens'), localesIn(`screens-${tag}`)]).toEqual([['en'], [tag]]);
 });
 
 test('it carries the licences of what it bundles, and imports none of that', () => {
-  const text = readFileSync(new URL('../../dist/bundled/screens.mjs', import.meta.url), 'utf8');
+  const text = textOf('screens');
   expect(text.match(/(?<=^## )\S+/gm)).toEqual(['quorumcast', 'preact', 'uqr', 'valibot']);
-  const imported = new Set(text.match(/(?<=^(?:import .*|\}) from ")(?!@noble\/)[^"]+/gm));
-  expect([...imported].sort()).toEqual(['quorumcast/group', 'quorumcast/lobby']);
+  const imported = new Set(text.match(/(?<=^(?:import .*|\}) from ")(?!@noble\/|\.\/screens-part-)[^"]+/gm));
+  expect([...imported].sort()).toEqual(['./lobby-staged.mjs', 'quorumcast/group']);
 });
 
 test.each([

@@ -7,6 +7,7 @@ import * as v from 'valibot';
 import { onTestFinished, vi } from 'vitest';
 import { openTable } from '../../src/group/lobby/table/open.ts';
 import { App } from '../../src/screens/page/app.tsx';
+import * as rest from '../../src/screens/page/rest.ts';
 import { draw } from '../../src/screens/page/text.ts';
 import { takeSeat } from '../../src/screens/table/seat.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
@@ -72,7 +73,7 @@ class Page {
     const update = () => {
       const { seat } = this;
       if (seat === undefined || !life.isAlive) return;
-      draw(h(App, { setup, seat, ways }), this.element);
+      draw(h(App, { setup, seat, rest, ways }), this.element);
       if (this.moves) seat.state.move?.answer?.('go').catch(ignore);
     };
     const join = (options) => openTable(options, life.platform);

@@ -16,7 +16,7 @@ test('with a hostile relay, crashes and a liar, the bundle keeps every promise, 
 });
 
 test.each(variants(BROWSER_MUTANTS))('the campaign finds out that $name', async (mutant) => {
-  const code = loadBrowserCode((text) => mutate(text, mutant));
+  const code = loadBrowserCode((text, name) => (mutant.file.endsWith(name) ? mutate(text, mutant) : text));
   expect((await runOnBrowserCode(runGroup, SCENARIO, code)).violations[0]).toMatch(mutant.checker);
 });
 

@@ -1,3 +1,4 @@
+import { partWith } from '../../../scripts/lab/browser-code.mjs';
 import { HONEST } from '../../../src/lab/campaigns/groups/tactics.ts';
 
 /** Bugs that show only at a group's limits or at its end. Each has the scenario that exposes it, and the violation. */
@@ -34,7 +35,12 @@ export const BROWSER_MUTANTS = [
     replace: 'from += 1; let crc = ~before,',
     checker: /other bytes in |cannot restart/,
   },
-].map((mutant) => ({ ...mutant, file: 'bundled/group-shared.mjs' }));
+].map((mutant) => ({
+  ...mutant,
+  get file() {
+    return `bundled/${partWith(mutant.find)}`;
+  },
+}));
 
 /** Liars make the only player doubted. After each of its moves they begin a round, before the move is delivered. */
 export const ACCUSING = {

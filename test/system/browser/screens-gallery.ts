@@ -5,6 +5,7 @@ import { es } from '../../../src/screens/es.ts';
 import { fr } from '../../../src/screens/fr.ts';
 import { ja } from '../../../src/screens/ja.ts';
 import { App } from '../../../src/screens/page/app.tsx';
+import * as rest from '../../../src/screens/page/rest.ts';
 import { addStyle } from '../../../src/screens/page/shadow.ts';
 import { draw } from '../../../src/screens/page/text.ts';
 import { ENGLISH } from '../../../src/screens/texts/english.ts';
@@ -73,7 +74,7 @@ globalThis.openGallery = (tag: string) => {
     const element = document.body.appendChild(Object.assign(document.createElement('main'), { id }));
     const root = element.attachShadow({ mode: 'open' });
     return (isOpen: boolean) => {
-      draw(h(App, { setup: seat, seat, ways: {}, pageLang: 'en' }), root);
+      draw(h(App, { setup: seat, seat, rest, ways: {}, pageLang: 'en' }), root);
       addStyle(root);
       for (const fold of root.querySelectorAll('details')) fold.open = isOpen;
     };

@@ -7,7 +7,7 @@ import { startRelay } from '../../../dist/relay.js';
 import { ROOT } from '../../kit/tree.ts';
 
 /** `mount(element)` starts a game in which the higher hand wins. */
-const GAME = `
+export const GAME = `
   import { mountTable } from 'quorumcast/screens';
   import { de } from 'quorumcast/screens/de';
   import { fr } from 'quorumcast/screens/fr';
