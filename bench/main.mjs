@@ -7,6 +7,10 @@ const BENCHMARKS = {
   services: ['bench/services/main.mjs', 'rate and processor time of services, beside NATS JetStream'],
   broadcaster: ['bench/broadcaster/main.mjs', 'processor time of createBroadcaster, also beside hbbft'],
   features: ['bench/features/main.mjs', 'each feature of groups and games, at a small and a large input'],
+  page: [
+    'bench/page/main.mjs',
+    "the size of a game's page, and the time to a seat on a narrow and a fast line",
+  ],
   cards: ['bench/cards/main.mjs', 'processor time and delay of hidden cards and roles, in Chromium'],
   signing: ['bench/signing/main.mjs', 'delays of one round of a protocol on a group, in virtual time'],
   'timing-rules': [

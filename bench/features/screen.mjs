@@ -1,55 +1,34 @@
 // What the games of the guides load and compute until their first button shows. The page is served from memory, and has no relay.
-import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
+import { transformSync } from 'esbuild';
 import { chromium } from 'playwright-core';
+import { buildPage, bytesOf } from '../../test/kit/built-page.mjs';
 import { findBrowser } from '../../test/kit/find-browser.mjs';
-import { ROOT } from '../kit/checkout.mjs';
 import { SOURCES } from './guides.mjs';
 
-const HTML = '<!doctype html><main id="table"></main><script type="module" src="stdin.js"></script>';
 const MOUNT = `import { mountTable } from 'quorumcast/screens';
 mountTable(document.getElementById('table'), { version: VERSION, play, onChange() {} });`;
-
-/** By path. */
-async function filesOf(rules) {
-  const stdin = { contents: `${rules}\n${MOUNT}`, loader: 'ts', resolveDir: ROOT };
-  const form = {
-    bundle: true,
-    splitting: true,
-    minify: true,
-    format: 'esm',
-    target: 'es2022',
-    tsconfigRaw: '{}',
-  };
-  const { outputFiles } = await build({ ...form, stdin, outdir: '/', write: false });
-  return new Map(outputFiles.map(({ path, text }) => [path, text]));
-}
 
 export async function measure(row) {
   const browser = await chromium.launch({ executablePath: findBrowser() });
   for (const name of ['race', 'moles']) {
-    const [files, page] = [await filesOf(SOURCES[name]), await browser.newPage()];
-    const isLater = (path) => path.startsWith('/libsodium');
+    const { code } = transformSync(`${SOURCES[name]}\n${MOUNT}`, { loader: 'ts' });
+    const [built, page] = [await buildPage('vite', code), await browser.newPage()];
     await page.route('**/*', (route) => {
-      const { pathname } = new URL(route.request().url());
-      // It never arrives, so the button shows without it.
-      if (isLater(pathname)) return undefined;
-      const script = files.get(pathname);
-      return route.fulfill({ contentType: script ? 'text/javascript' : 'text/html', body: script ?? HTML });
+      const file = new URL(route.request().url()).pathname.slice(1);
+      if (file === '') return route.fulfill({ contentType: 'text/html', body: built.html });
+      // The later stages never arrive, so the button shows without them.
+      if (!built.first.has(file)) return undefined;
+      return route.fulfill({ contentType: 'text/javascript', body: built.scripts.get(file) });
     });
     const session = await page.context().newCDPSession(page);
     await session.send('Performance.enable', { timeDomain: 'threadTicks' });
     await page.goto('http://localhost/', { waitUntil: 'commit' });
     await page.getByRole('button').first().waitFor({ timeout: 90_000 });
     const { metrics } = await session.send('Performance.getMetrics');
-    const kilobytesOf = (later) =>
-      [...files].reduce(
-        (sum, [path, text]) => sum + (isLater(path) === later ? gzipSync(text).length / 1e3 : 0),
-        0,
-      );
+    const firstBytes = bytesOf(built, built.first);
     row('the first screen', `the ${name}`, {
-      'kB gzipped': kilobytesOf(false),
-      'more afterwards': kilobytesOf(true),
+      'kB gzipped': firstBytes / 1e3,
+      'more afterwards': (bytesOf(built) - firstBytes) / 1e3,
       'processor ms of the main thread': 1_000 * metrics.find((one) => one.name === 'TaskDuration').value,
     });
     await page.close();
