@@ -3,11 +3,16 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { NarrowLine } from '../../src/group/ask/narrow-line.ts';
 import { played, table } from './kit.ts';
 
-test('four members shuffle 108 cards, and none exceeds its allowance, in whatever sequence they send', async () => {
-  const add = vi.spyOn(NarrowLine.prototype, 'add');
-  onTestFinished(() => add.mockRestore());
+test('four members shuffle 108 cards, and no line is ever flooded', async () => {
+  const { add } = NarrowLine.prototype;
+  let [heaviest, wasFlooded] = [0, false];
+  const spy = vi.spyOn(NarrowLine.prototype, 'add').mockImplementation(function (period, passedMs) {
+    add.call(this, period, passedMs);
+    heaviest = Math.max(heaviest, ...period.loads.map(({ bytes }) => bytes));
+    wasFlooded ||= this.isFlooded;
+  });
+  onTestFinished(() => spy.mockRestore());
   await played((secrets) => secrets.shuffle(Array(108).keys()), table(4));
-  const heaviest = Math.max(...add.mock.calls.flatMap(([{ bytes }]) => bytes));
   expect(heaviest).toBeGreaterThan(20_000);
-  expect(heaviest).toBeLessThan(32_768);
+  expect(wasFlooded).toBe(false);
 });

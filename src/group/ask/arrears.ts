@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - No sender is slowed, and no message or timer is added.
- * - Time that deliveries have bought runs out, whether it is used or not. Stuck instances buy theirs once in each spell of lagging.
+ * - Time that is bought runs out, whether it is used or not. Only a new link buys that of stuck instances again, once in a spell of lagging.
  * - A peer that has been silent for `SILENT_MS` is not awaited.
  */
 
@@ -15,8 +15,8 @@ import { type Keeping, PEER_RENEWAL } from '../../node/engine/backlog/renewing-q
 import type { Undelivered } from '../../protocol/stream/stream.ts';
 import type { Added } from '../policy/quota.ts';
 import type { ForwardClock } from './forward-clock.ts';
-import { Loads, NarrowLine, narrowBytesPerMs, Stuck } from './narrow-line.ts';
-import { SmallFloods } from './small-floods.ts';
+import { Loads, NONE_STUCK } from './loads.ts';
+import { NarrowLine, narrowBytesPerMs } from './narrow-line.ts';
 
 /** A peer lags if it has not reported what this member had delivered so long ago. */
 const LAG_MS = 1_000;
@@ -62,8 +62,10 @@ interface Account {
   /** When the peer last lagged while a flood explained it, and for how long it has. */
   excusedAt: number;
   lostMs: number;
-  /** For how long only stuck instances have explained it. */
-  stuckMs: number;
+  /** The line's `boughtMs` at `excusedAt`. */
+  boughtMs: readonly number[];
+  /** Whether a new link has bought time in this spell of lagging. */
+  isRelinked: boolean;
   heardAt: number;
 }
 
@@ -73,11 +75,8 @@ export class Arrears {
   /** What the quotas of f members take on the narrow line; undefined if they are unlimited, or renew faster than it carries them. */
   readonly #quotasMs: number | undefined;
   readonly #loads: Loads;
-  readonly #smallFloods: SmallFloods;
-  readonly #stuck: Stuck;
   readonly #accounts = new Map<NodeId, Account>();
   #updatedAt: number;
-  #sampledAt = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ArrearsPorts) {
     const { committee, self, time, notes, quotaBytes = Infinity, keepMs = Infinity } = ports;
@@ -85,24 +84,24 @@ export class Arrears {
     const quotasMs = (thresholdsOf(committee).liars * quotaBytes) / narrowBytesPerMs(committee);
     this.#ports = ports;
     this.#loads = new Loads(committee);
-    this.#smallFloods = new SmallFloods(committee);
-    this.#stuck = new Stuck(committee);
     this.#quotasMs = PEER_RENEWAL * quotasMs < keepMs ? quotasMs : undefined;
     this.#updatedAt = now;
+    const msMax = this.#quotasMs ?? ENDLESS.boughtMs;
     // The limits matter if the wall clock was set back between two processes.
     const restored = (wallMs: number, aheadMs: number): number =>
       now + Math.min(aheadMs, wallMs - time.toWall(now));
     for (const id of committee.ids) {
       if (id === self) continue;
-      const [, freeAt = 0, excusedAt = 0, lostMs = 0, boughtMs] =
+      const [, freeAt = 0, excusedAt = 0, lostMs = 0, boughtMs = []] =
         notes.arrears.find(([peer]) => peer === id) ?? [];
       this.#accounts.set(id, {
-        line: new NarrowLine(committee, id, restored(freeAt, this.#boughtMsMax), boughtMs),
+        line: new NarrowLine(committee, id, msMax, restored(freeAt, msMax) - now, boughtMs),
         goal: ports.basesOf(self),
         goalAt: now - LAG_MS,
         excusedAt: restored(excusedAt + STORED_MS, 0),
         lostMs,
-        stuckMs: 0,
+        boughtMs,
+        isRelinked: false,
         heardAt: now,
       });
     }
@@ -113,6 +112,15 @@ export class Arrears {
     const account = this.#accounts.get(peer);
     if (account !== undefined) account.heardAt = this.#ports.time.now();
     this.#update();
+  }
+
+  /** Call it for each new link. */
+  linked(peer: NodeId): void {
+    const account = this.#accounts.get(peer);
+    if (account === undefined || account.isRelinked) return;
+    this.#update();
+    account.line.add(this.#loads.repeated, 0);
+    account.isRelinked = account.line.isFlooded;
   }
 
   /**
@@ -136,13 +144,9 @@ export class Arrears {
 
   /** The members that have sent the flood which excuses this peer. */
   sendersFor(peer: NodeId): readonly NodeId[] {
-    const boughtMs = this.#accounts.get(peer)?.line.boughtMs ?? [];
+    const boughtMs = this.#accounts.get(peer)?.boughtMs ?? [];
     const leastMs = NAMED_SHARE * Math.max(0, ...boughtMs);
     return this.#ports.committee.ids.filter((sender) => (boughtMs[sender] ?? 0) > leastMs);
-  }
-
-  get #boughtMsMax(): number {
-    return this.#quotasMs ?? ENDLESS.boughtMs;
   }
 
   #update(): void {
@@ -150,46 +154,25 @@ export class Arrears {
     const [since, now] = [this.#updatedAt, time.now()];
     if (now - since < UPDATE_MS) return;
     this.#updatedAt = now;
-    const added = takeAdded();
-    const load = this.#loads.of(added);
-    this.#smallFloods.add(added, since, now);
+    // Its own instances stand still whenever this member is cut off.
+    const stuck = committee.ids.map((id) => (id === self ? NONE_STUCK : undeliveredOf(id)));
+    const period = this.#loads.next(takeAdded(), stuck, now);
     const bases = basesOf(self);
-    if (now - this.#sampledAt >= LAG_MS) {
-      this.#sampledAt = now;
-      this.#stuck.sample(
-        committee.ids.map((id) => (id === self ? { instances: 0, bytes: 0 } : undeliveredOf(id))),
-      );
-    }
     for (const [peer, one] of this.#accounts) {
       const { line } = one;
-      line.add(load, since, now);
-      line.freeAt = Math.min(line.freeAt, now + this.#boughtMsMax);
+      line.add(period, now - since);
       const reported = basesOf(peer);
       if (one.goal.every((base, sender) => base <= at(reported, sender)))
         [one.goal, one.goalAt] = [bases, now];
       // A spell is forgotten after a pause as long as itself.
       const pauseMs = now - one.excusedAt;
       const isForgotten = pauseMs > one.lostMs + GAP_MS;
-      const lags = now - one.goalAt >= LAG_MS;
-      if (!lags && isForgotten) one.stuckMs = 0;
-      if (!lags || !this.#explainsLag(peer, one, since, now)) continue;
+      if (isForgotten && !line.isFlooded) one.isRelinked = false;
+      if (!line.isFlooded || now - one.goalAt < LAG_MS) continue;
       one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
-      one.excusedAt = now;
+      [one.excusedAt, one.boughtMs] = [now, line.boughtMs];
     }
     this.#store(now);
-  }
-
-  /** Call it once for each period in which the peer has lagged. */
-  #explainsLag(peer: NodeId, one: Account, since: number, now: number): boolean {
-    if (one.line.freeAt > now) return true;
-    let boughtMs = this.#smallFloods.msFor(peer, now);
-    if (boughtMs.length === 0) {
-      boughtMs = this.#stuck.msFor(peer);
-      if (one.stuckMs >= boughtMs.reduce((sum, each) => sum + each, 0)) return false;
-      one.stuckMs += Math.min(now - since, GAP_MS);
-    }
-    for (const [sender, ms] of boughtMs.entries()) one.line.boughtMs[sender] = ms;
-    return true;
   }
 
   /** Only a peer that is heard and lags causes writes, so a busy group has none. */
@@ -199,12 +182,12 @@ export class Arrears {
     const next = [...this.#accounts]
       .filter(([, { excusedAt, lostMs }]) => now < excusedAt + lostMs)
       .map(
-        ([peer, { line, excusedAt, lostMs }]): StoredArrears => [
+        ([peer, { line, excusedAt, lostMs, boughtMs }]): StoredArrears => [
           peer,
-          wall(line.freeAt),
+          wall(line.isFlooded ? now + line.queuedMs : excusedAt),
           wall(excusedAt),
           Math.round(lostMs),
-          line.boughtMs.map(Math.round),
+          boughtMs.map(Math.round),
         ],
       );
     const isNew = ([peer, freeAt, excusedAt]: StoredArrears): boolean => {

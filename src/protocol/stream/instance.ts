@@ -34,6 +34,8 @@ export interface StreamOptions {
   readonly isArriving?: ((sender: NodeId, instance: number) => boolean) | undefined;
   /** As in `MemberOptions`. */
   readonly isLineSlow?: ((sender: NodeId, instance: number) => boolean) | undefined;
+  /** As in `MemberOptions`. */
+  readonly isQueued?: (() => boolean) | undefined;
   /** With `isArriving`: whether this peer states the lengths of long payloads. Default: none does. */
   readonly statesLengths?: (peer: NodeId) => boolean;
   /**

@@ -19,6 +19,8 @@ const MANY = 32;
 const GAIN = 4;
 /** A response that takes so long stands in a queue. */
 const LATE_TICKS = 15;
+/** In a queue, holders finish at about the same time. So the first one waits as long as its last response took, and at most this. */
+const REST_TICKS = 40;
 
 interface Holder {
   /** By instance, the tick of each request that has no response, in their sequence. */
@@ -26,6 +28,8 @@ interface Holder {
   /** What has been added to `MANY` and to `FEW`. */
   firstGain: number;
   furtherGain: number;
+  /** Until when it takes no further copies, after a response from a queue. */
+  restTick: number;
 }
 
 export class OwedResponses {
@@ -55,12 +59,20 @@ export class OwedResponses {
 
   /** Whether this holder may be asked for a payload that another has been asked for. */
   takesFurther(id: NodeId, tick: number): boolean {
-    const count = this.countOf(id);
-    return count === 0 || (count < FEW + (this.#holders.get(id)?.furtherGain ?? 0) && !this.isQueued(tick));
+    const holder = this.#holders.get(id);
+    if (holder === undefined) return true;
+    const count = holder.askedTicks.size;
+    if (tick < holder.restTick) return false;
+    return count === 0 || (count < FEW + holder.furtherGain && !this.#hasAnyQueue(tick));
   }
 
   asked(id: NodeId, instance: number, tick: number): void {
-    const holder = this.#holders.get(id) ?? { askedTicks: new Map(), firstGain: 0, furtherGain: 0 };
+    const holder = this.#holders.get(id) ?? {
+      askedTicks: new Map(),
+      firstGain: 0,
+      furtherGain: 0,
+      restTick: 0,
+    };
     const { askedTicks } = holder;
     this.#holders.set(id, holder);
     if (!askedTicks.has(instance)) askedTicks.set(instance, tick);
@@ -77,6 +89,10 @@ export class OwedResponses {
     holder.askedTicks.delete(instance);
     holder.firstGain = isLate ? 0 : holder.firstGain + GAIN;
     holder.furtherGain = isLate || !isStandIn ? 0 : holder.furtherGain + GAIN;
+    // It has promptly sent all that it owed, so it may take over the share of a silent holder.
+    if (holder.askedTicks.size === 0) holder.furtherGain = Math.max(holder.furtherGain, holder.firstGain);
+    const rests = !isStandIn && this.#hasAnyQueue(tick);
+    holder.restTick = rests ? tick + Math.min(tick - askedTick, REST_TICKS) : 0;
     return true;
   }
 
@@ -88,5 +104,10 @@ export class OwedResponses {
   /** Call it when nothing is missing. */
   clear(): void {
     if (this.#holders.size > 0) this.#holders.clear();
+  }
+
+  /** The links notice a queue sooner than responses do. */
+  #hasAnyQueue(tick: number): boolean {
+    return this.#options.isQueued?.() === true || this.isQueued(tick);
   }
 }

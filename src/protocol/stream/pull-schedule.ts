@@ -126,12 +126,15 @@ export class PullSchedule {
    * response would wait behind others. Only the first request for a long payload never pauses, since no holder is due for it.
    */
   isPausing(instance: number, holder: NodeId, sources: PayloadSources | undefined, tick: number): boolean {
+    const isLineQueued = this.#options.isQueued?.() === true;
     const isFurther =
       this.isRequested(instance) || sources?.holders.some((id) => this.isShort(instance, id, sources.digest));
     // The sender is asked for no first copies, so it would always have room.
     const isBusy =
-      !this.#owed.takesFurther(holder, tick) || (holder === this.#options.sender && this.isQueued(tick));
-    if (isFurther === true && isBusy && !this.#isStuck(instance, tick)) return true;
+      !this.#owed.takesFurther(holder, tick) ||
+      (holder === this.#options.sender && (isLineQueued || this.isQueued(tick)));
+    const isSpare = isLineQueued && sources !== undefined && this.#hasAskedEnough(instance, sources);
+    if (isFurther === true && (isBusy || isSpare) && !this.#isStuck(instance, tick)) return true;
     const askedTick = this.#waits.get(instance)?.askedTick ?? Number.NEGATIVE_INFINITY;
     return tick > askedTick && tick < askedTick + RESPONSE_TICKS;
   }
@@ -153,6 +156,11 @@ export class PullSchedule {
     if (this.#owed.responded(from, instance, tick, isStandIn) && isNeeded) this.#heardTick = tick;
   }
 
+  /** Records that a payload is needed, although nobody is asked yet. */
+  need(instance: number, digest: Digest, tick: number): void {
+    this.#wait(instance, digest, tick);
+  }
+
   /** Records a request that is sent. */
   asked(instance: number, holder: NodeId, digest: Digest, tick: number): void {
     const wait = this.#wait(instance, digest, tick);
@@ -168,7 +176,6 @@ export class PullSchedule {
   due(instance: number, { digest, holders, needed }: PayloadSources, tick: number): readonly NodeId[] {
     const { committee, self, sender } = this.#options;
     const wait = this.#wait(instance, digest, tick);
-    const wanted = needed + thresholdsOf(committee).liars - (this.#abandoned.has(instance) ? 0 : 1);
     const others = holders.filter((id) => id !== sender);
     // Members begin at different holders, which spreads the load.
     const inTurn = [...others.filter((id) => id > self), ...others.filter((id) => id < self)];
@@ -183,7 +190,7 @@ export class PullSchedule {
       .filter(
         (id, at) => isStuck || (asked + at < needed ? takesFirst(id) : this.#owed.takesFurther(id, tick)),
       )
-      .slice(0, Math.max(0, wanted - asked));
+      .slice(0, Math.max(0, this.#wanted(instance, needed) - asked));
     // Shards are forwarded after the votes, and a second copy would only slow the first one down.
     return next.length > 0 && this.#options.isLineSlow?.(sender, instance) === true ? [] : next;
   }
@@ -225,6 +232,16 @@ export class PullSchedule {
     this.#statements.delete(instance);
     this.#abandoned.delete(instance);
     if (this.#waits.size === 0) this.#owed.clear();
+  }
+
+  /** How many holders other than the sender include `needed` correct ones. */
+  #wanted(instance: number, needed: number): number {
+    return needed + thresholdsOf(this.#options.committee).liars - (this.#abandoned.has(instance) ? 0 : 1);
+  }
+
+  #hasAskedEnough(instance: number, { holders, needed }: PayloadSources): boolean {
+    const asked = holders.filter((id) => id !== this.#options.sender && this.hasAsked(instance, id));
+    return asked.length >= this.#wanted(instance, needed);
   }
 
   /** Whether nothing comes any more, and this is the first payload that is missing. */

@@ -32,7 +32,7 @@ class Script {
       time: new ForwardClock({ nowMs: () => this.nowMs, wallMs: () => this.nowMs }),
       notes: this.notes,
       takeAdded: () => this.#takeAdded(),
-      undeliveredOf: (sender) => this.undelivered[sender] ?? { instances: 0, bytes: 0 },
+      undeliveredOf: (sender) => this.undelivered[sender] ?? { instances: 0, longBytes: 0 },
       basesOf: (member) => this.bases.map((base) => (this.lagging.includes(member) ? 1 : base)),
     });
     return this;
@@ -74,10 +74,57 @@ class Script {
 }
 
 describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
-  test('a burst of 360 kB buys more than it takes at 128 kbit/s, and at most 60 s', () => {
+  test('a burst of 360 kB buys about what it takes at 128 kbit/s beside junk', () => {
     const seconds = new Script({ n }).send(2, 360_000, 3).overtime();
-    expect(seconds).toBeGreaterThan(45);
-    expect(seconds).toBeLessThanOrEqual(60);
+    expect(seconds).toBe({ 4: 58, 5: 52, 7: 67, 10: 93, 12: 91 }[n]);
+  });
+
+  test('quick play buys nothing although one member needs fewer instances', () => {
+    const script = new Script({ n });
+    for (let turn = 0; turn < 400; turn += 1) {
+      for (let sender = script.committee.f; sender < n; sender += 1)
+        script.send(sender, sender === n - 1 ? 3_000 : 3_400, 0);
+      script.pass(250);
+    }
+    expect(script.overtime()).toBe(0);
+  });
+
+  test('quick moves of two players buy nothing', () => {
+    const script = new Script({ n });
+    for (let turn = 0; turn < 100; turn += 1) {
+      for (const sender of script.committee.ids) script.send(sender, 100, Number(sender === 0));
+      script
+        .pass(250)
+        .send(2 + (turn % 2), 100)
+        .pass(250);
+    }
+    expect([script.overtime(), script.notes.writes]).toEqual([0, 0]);
+  });
+
+  test('a trickle of tiny messages buys time for as long as its rounds fill the line', () => {
+    const script = new Script({ n });
+    const trickle = (second) => second < 60 && script.send(2, 1).pass(500).send(2, 1);
+    for (let second = 0; second < 30; second += 1) {
+      trickle(second);
+      script.pass(500);
+    }
+    expect(script.overtime(1, trickle)).toBeGreaterThan(45);
+    expect(script.arrears.sendersFor(1)).toEqual([2]);
+  });
+
+  test('rounds that follow a message count for its sender, and later ones for nobody', () => {
+    const roundsAfter = (ms) => new Script({ n }).send(2, 1, 0).pass(ms).send(3, 0, 20).overtime();
+    expect([roundsAfter(1_000) > 10, roundsAfter(3_000)]).toEqual([true, 0]);
+  });
+
+  test('rivals cannot match what correct members sent long ago', () => {
+    const script = new Script({ n });
+    const { ids, f } = script.committee;
+    for (const sender of ids.slice(0, n - 2 * f)) script.send(sender, 32_000);
+    script.lagging = [];
+    script.pass(100_000).lagging = [1];
+    for (const sender of ids.slice(-f)) script.send(sender, 32_000);
+    expect(script.overtime()).toBeGreaterThan(5);
   });
 
   test('shuffles of 108 cards in turn buy nothing, however many follow each other', () => {
@@ -125,10 +172,10 @@ test('a byte buys time once, and that runs out whether it is used or not', () =>
   expect(new Script().send(2, 360_000).pass(80_000).overtime()).toBe(0);
 });
 
-describe.each([7, 10])('among %i members, payloads within the allowances', (n) => {
+describe.each([7, 10])('among %i members, a few payloads', (n) => {
   test('buy the time that they take in a burst', () => {
-    const script = new Script({ n }).send(2, 24_000).send(3, 24_000);
-    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([13, [2, 3]]);
+    const script = new Script({ n }).send(2, 6_000).send(3, 6_000);
+    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([n === 7 ? 3 : 5, [2, 3]]);
   });
 
   test('buy time for as long as they trickle', () => {
@@ -141,50 +188,46 @@ describe.each([7, 10])('among %i members, payloads within the allowances', (n) =
     expect(script.overtime(1, trickle)).toBeGreaterThan(100);
   });
 
-  test('buy nothing in a game of short moves, or for their sender', () => {
+  test('buy nothing if they are short and seldom, or for their sender', () => {
     const script = new Script({ n });
-    for (let turn = 0; turn < 200; turn += 1) script.send(2 + (turn % 2), 300).pass(2_000);
+    for (let turn = 0; turn < 200; turn += 1) script.send(2 + (turn % 2), 300).pass(4_000);
     expect([script.overtime(), script.notes.writes, script.send(1, 30_000).overtime()]).toEqual([0, 0, 0]);
   });
 });
 
 describe('instances that stay undelivered', () => {
-  const STUCK = { instances: 100, bytes: 300_000 };
-  const stuck = (undelivered) => Object.assign(new Script(), { undelivered });
+  const STUCK = { instances: 100, longBytes: 300_000 };
+  const stuck = (undelivered) => Object.assign(new Script(), { undelivered }).send(3, 1);
 
-  test('buy time from whenever the peer begins to lag, once in each spell, and their sender is named', () => {
-    const script = stuck({ 2: STUCK }).pass(600_000).send(3, 1);
-    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([99, [2]]);
-    expect(script.pass(600_000).overtime()).toBe(0);
+  test('buy time once, however often the peer begins to lag, and their sender is named', () => {
+    const script = stuck({ 2: STUCK });
+    expect([script.overtime(), script.arrears.sendersFor(1)]).toEqual([51, [2]]);
     script.lagging = [];
-    script.pass(1_000).lagging = [1];
-    expect(script.send(3, 1).overtime()).toBe(99);
+    script.pass(600_000).lagging = [1];
+    expect(script.send(3, 1).overtime()).toBe(0);
+  });
+
+  test('buy time again for a peer with a new link, once in a spell of lagging', () => {
+    const script = stuck({ 2: STUCK }).pass(600_000);
+    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(47);
+    expect(script.pass(600_000).overtime(1, () => script.arrears.linked(3))).toBe(0);
+    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(47);
   });
 
   test.each([
     ['for their sender', { 1: STUCK }],
     ["if they are this member's own", { 0: STUCK }],
-    ['within the allowance', { 2: { instances: 1, bytes: 30_000 } }],
+    ['if they are few', { 2: { instances: 4, longBytes: 30_000 } }],
   ])('buy nothing %s', (_, undelivered) => {
-    expect(stuck(undelivered).send(3, 1).overtime()).toBe(0);
+    expect(stuck(undelivered).overtime()).toBe(0);
   });
-
-  test('buy nothing if each sender has them for less than a second', () => {
-    const script = new Script().send(3, 1);
-    expect(script.overtime(1, (second) => (script.undelivered = { [2 + (second % 2)]: STUCK }))).toBe(0);
-  });
-});
-
-test('among seven, 20 kB that stay undelivered buy time', () => {
-  const script = Object.assign(new Script({ n: 7 }), { undelivered: { 2: { instances: 7, bytes: 20_000 } } });
-  expect(script.send(3, 1).overtime()).toBeGreaterThan(4);
 });
 
 test('a longer flood buys time at half the rate', () => {
-  expect(new Script().send(2, 1_000_000).overtime()).toBe(261);
+  expect(new Script().send(2, 1_000_000).overtime()).toBe(264);
 });
 
-test('rivals that each stay just above their allowance buy time together', () => {
+test('rivals that each stay below the rate of the line buy time together', () => {
   const script = new Script({ n: 10 });
   for (let second = 0; second < 60; second += 1)
     script.send(2, 3_000).send(3, 3_000).send(4, 3_000).pass(1_000);
@@ -216,7 +259,7 @@ test.each([
 test('a reload neither ends nor renews the wait, and keeps the names', () => {
   const script = new Script().send(2, 1_000_000);
   const seconds = script.overtime(1, (second) => second % 20 === 19 && script.load());
-  expect(Math.abs(seconds - 261)).toBeLessThanOrEqual(2);
+  expect(Math.abs(seconds - 264)).toBeLessThanOrEqual(2);
   expect(script.arrears.sendersFor(1)).toEqual([2]);
 });
 

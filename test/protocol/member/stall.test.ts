@@ -84,11 +84,12 @@ test('a member of a group repeats few votes behind a withheld instance, unless a
     const about = (sender) => effects.filter(({ message }) => message?.sender === sender);
     return [0, 1].map((sender) => new Set(about(sender).map(({ message }) => message.instance)).size);
   }
+  expect(member.undeliveredOf(p1).instances).toBe(0);
   const [own, others] = repeated();
   member.linkUp(2, WIRE_VERSION_LENGTHS);
   expect([others, repeated()]).toEqual([15, [own, 99]]);
   expect(own).toBeGreaterThan(16);
-  expect(member.undeliveredOf(p1)).toEqual({ instances: 99, bytes: 99 * payload.length });
+  expect(member.undeliveredOf(p1)).toEqual({ instances: 99, longBytes: 0 });
 });
 
 describe('while the line has a queue', () => {

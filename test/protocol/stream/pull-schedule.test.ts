@@ -172,8 +172,8 @@ describe.each([4, 7, 10])('among %i members, a window of missing payloads', (n) 
   const instances = range(1, 1 + LIMITS_DEFAULT.window);
 
   /** `isAnswered` says whether a request gets its response in the present tick. */
-  function fetched(isAnswered) {
-    const victim = victimAmong(n, { isArriving: () => false });
+  function fetched(isAnswered, options = {}) {
+    const victim = victimAmong(n, { isArriving: () => false, ...options });
     const { stream, pulls, handle, decide, pass } = victim;
     for (const instance of instances) decide(digestOf(SHORT, instance), undefined, instance);
     const answered = new Set();
@@ -198,9 +198,40 @@ describe.each([4, 7, 10])('among %i members, a window of missing payloads', (n) 
       expect(asked().filter((id) => id === holder).length).toBeGreaterThan(instances.length / (n - 2) / 2);
   });
 
-  test('arrives within a few round trips if the sender and f−1 holders ignore all requests', () => {
-    expect(fetched(({ to }) => to >= faultyMax(n)).stream.tick).toBeLessThanOrEqual(n === 4 ? 1 : 4);
+  test('is requested exactly once, but for its first payloads, if the links know of the queue', () => {
+    const usedTicks = new Set();
+    const { pulls } = fetched((_, tick) => !usedTicks.has(tick) && usedTicks.add(tick), {
+      isQueued: () => true,
+    });
+    expect(pulls.length).toBeLessThan(instances.length + n);
   });
+
+  test('arrives within two round trips if the sender and f−1 holders ignore all requests', () => {
+    expect(fetched(({ to }) => to >= faultyMax(n)).stream.tick).toBeLessThanOrEqual(n === 4 ? 1 : 2);
+  });
+});
+
+test.each([4, 7])(
+  'among %i, few payloads are requested behind an undecided instance, and all once it is decided',
+  (n) => {
+    const { pulls, decide, pass } = victimAmong(n, { isArriving: () => false });
+    const requested = () => [...new Set(pulls.map(({ instance }) => instance))].sort((a, b) => a - b);
+    for (const instance of range(2, 20)) decide(digestOf(SHORT, instance), undefined, instance);
+    pass(200);
+    expect(requested()).toEqual([2, 3]);
+    decide(digestOf(SHORT));
+    pass(1);
+    expect(requested()).toEqual(range(1, 20));
+  },
+);
+
+test('on a line with a queue, more than f holders are asked only after a silence', () => {
+  const { f, asked, decide, pass } = victimAmong(7, { isArriving: () => false, isQueued: () => true });
+  decide(digestOf(SHORT));
+  pass(59);
+  expect(asked()).toHaveLength(f);
+  pass(10);
+  expect(asked().length).toBeGreaterThan(f);
 });
 
 test('a long payload that was passed off as short cannot exceed the budget', () => {
