@@ -106,8 +106,8 @@ async function relays(seed) {
 async function floods(seed) {
   const n = members ?? SIZES[seed % SIZES.length];
   const run = await runFloods({ seed, n });
-  const { rivals, kbits, hasJunk, messages } = run.drawn;
-  const liar = `rivals ${rivals}, ${messages} messages, ${kbits} kbit/s${hasJunk ? ' with junk' : ''}`;
+  const { rivals, kbits, hasJunk, messages, trickles } = run.drawn;
+  const liar = `rivals ${rivals}, ${messages} messages${trickles ? ' in a trickle' : ''}, ${kbits} kbit/s${hasJunk ? ' with junk' : ''}`;
   return { n, liar, run, summary: `closed after ${run.ms} ms` };
 }
 

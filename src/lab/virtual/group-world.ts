@@ -176,7 +176,12 @@ export class GroupWorld {
 
   /** Whether a process waits for a write to a file with this text in its path. */
   isWriting(id: number, text: string): boolean {
-    return [...this.#openDisks].some((calls) => calls.isOf(this.disks[id]) && calls.path.includes(text));
+    return this.writeOf(id, text) !== undefined;
+  }
+
+  /** The calls of a process whose next one is such a write. */
+  writeOf(id: number, text: string): DiskCalls | undefined {
+    return [...this.#openDisks].find((calls) => calls.isOf(this.disks[id]) && calls.path.includes(text));
   }
 
   /** Starts a process of the member with this number. */

@@ -1,6 +1,6 @@
 // A sample of `npm run lab -- groups --only floods`.
 import { expect, onTestFinished, test } from 'vitest';
-import { runFloods } from '../../../src/lab/campaigns/groups/floods-run.ts';
+import { MISHAPS, runFloods } from '../../../src/lab/campaigns/groups/floods-run.ts';
 import { variants } from '../../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 
@@ -13,6 +13,8 @@ const NARROW = {
   messages: 150,
   thinkMs: 8_000,
   reloads: true,
+  trickles: false,
+  mishap: 'nothing',
 };
 
 test('a bid on 128 kbit/s counts although the others reload, and their status names both sides', async () => {
@@ -22,7 +24,20 @@ test('a bid on 128 kbit/s counts although the others reload, and their status na
   expect(flood.behind).not.toEqual(flood.senders);
 });
 
-test.each(variants([4, 10]))('among %i, pretenders gain at most a minute by a correct burst', async (n) => {
+test.each(MISHAPS.slice(1))("it also counts if one voter's notes meet with this: %s", async (mishap) => {
+  const { violations, flood } = await runFloods({ ...NARROW, mishap });
+  expect([violations, flood === undefined]).toEqual([[], false]);
+});
+
+test.each([
+  ['a trickle and a small burst', { trickles: true, messages: 4 }],
+  ['junk and a burst', { hasJunk: true, messages: 120 }],
+])('among seven, a thoughtful bid counts beside %s', async (_, flood) => {
+  const { violations } = await runFloods({ ...NARROW, n: 7, thinkMs: 11_000, reloads: false, ...flood });
+  expect(violations).toEqual([]);
+});
+
+test.each(variants([4, 10]))('among %i, pretenders gain little by a correct burst', async (n) => {
   const { violations, flood } = await runFloods({ seed: 1, n, rivals: 'pretend to lag' });
   expect([violations, flood === undefined]).toEqual([[], false]);
 });

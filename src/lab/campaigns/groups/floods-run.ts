@@ -3,7 +3,7 @@
  * Every bid must count. Or a correct member sends the burst, and a rival that pretends to lag must gain little.
  */
 
-import { at } from '../../../base/assert.ts';
+import { assert, at } from '../../../base/assert.ts';
 import { thresholdsOf } from '../../../base/committee/thresholds.ts';
 import { ask } from '../../../group/ask/ask.ts';
 import { planOf } from '../../../group/member/definition.ts';
@@ -14,8 +14,11 @@ import { HONEST, type Tactic } from './tactics.ts';
 
 const TIMEOUT_MS = 15_000;
 const PAYLOAD_BYTES = 3_000;
-/** A correct member's burst is 360 kB, by which a pretender may gain this much. */
-const BURST = { messages: 120, gainMs: 60_000 };
+/** A correct member's burst is 360 kB. A pretender may gain `gainMs` by it, and `copyMs` for each of the f(f−1) further copies. */
+const BURST = { messages: 120, gainMs: 60_000, copyMs: 6_500 };
+/** The time between a rival's tiny messages, of which each causes a round, and for how long they precede the burst. */
+const TRICKLE = { everyMs: 1_400, leadMs: 14_000 };
+const NOTES = 'ask-notes';
 const PATIENCE_MS = 900_000;
 const [LOT, TOPIC] = ['a lamp', 'bids'];
 const ignore = (): void => undefined;
@@ -29,6 +32,9 @@ export const RIVALS = {
   'pretend to lag': { ...HONEST, statuses: 'withheld', victims: 'all' },
 } satisfies Record<string, Tactic>;
 
+/** What happens to the notes of the first member that reloads. */
+export const MISHAPS = ['nothing', 'killed in a write', 'full disk', 'damage'] as const;
+
 /** What decides a run. The seed draws what is not given. */
 export interface FloodsScenario {
   readonly seed: number;
@@ -36,14 +42,17 @@ export interface FloodsScenario {
   readonly rivals?: keyof typeof RIVALS;
   /** The victim's line. */
   readonly kbits?: number;
-  /** Whether junk takes all the lanes that it can. This world has no relay, so the victim's line loses that share. */
+  /** Whether junk takes all the lanes that it can. This world has no relay, so the victim's line is divided for good. */
   readonly hasJunk?: boolean;
   /** How many messages the rivals send together. */
   readonly messages?: number;
+  /** Whether they also keep sending tiny ones. */
+  readonly trickles?: boolean;
   /** How long the victim thinks. */
   readonly thinkMs?: number;
   /** Whether the other correct members reload in turn after their deadline. */
   readonly reloads?: boolean;
+  readonly mishap?: (typeof MISHAPS)[number];
 }
 
 /** What a run has drawn, measured and found. */
@@ -63,11 +72,12 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
   const drawn = {
     rivals: prng.pick(Object.keys(RIVALS) as (keyof typeof RIVALS)[]),
     kbits,
-    // Junk can take half of a line, and 128 kbit/s must be left.
-    hasJunk: prng.chance(1, 2) && kbits > 128,
-    messages: prng.pick([60, 150, 400]),
+    hasJunk: prng.chance(1, 2),
+    messages: prng.pick([4, 16, 60, 120, 150, 400]),
+    trickles: prng.chance(1, 4),
     thinkMs: prng.pick([0, 4_000, 8_000]),
     reloads: prng.chance(1, 3),
+    mishap: prng.pick(MISHAPS),
     ...given,
   };
   const isPretence = drawn.rivals === 'pretend to lag';
@@ -78,10 +88,11 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
   const correct = ids.map((id) => at(ids, (id + first) % n)).slice(f);
   const victim = at(names, at(correct, 0));
   const share = drawn.hasJunk ? (thresholdsOf(cluster.committee).present - 1) / n : 1;
-  const narrow = { upKbits: drawn.kbits, downKbits: share * drawn.kbits };
+  const narrow = { upKbits: drawn.kbits, downKbits: share * drawn.kbits, laneKbits: drawn.kbits / n };
   world.relay = ({ to, packet }) => world.deliver(to, packet, 25);
   throttle(world, {
     lineOf: (name) => (name === victim && !isPretence ? narrow : { upKbits: 100_000 }),
+    hasLane: (name) => drawn.hasJunk && !correct.some((id) => names[id] === name),
     headerBytes: 100,
   });
 
@@ -118,6 +129,14 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
 
   const auctioneer = lives.get(at(correct, 1)) as GroupProcess;
   const senders = isPretence ? [auctioneer] : rivals.running;
+  let isTrickling = drawn.trickles && !isPretence;
+  function trickle(): void {
+    if (!isTrickling) return;
+    for (const { group } of senders) group.broadcast(prng.bytes(1)).catch(ignore);
+    world.after(TRICKLE.everyMs, trickle);
+  }
+  trickle();
+  if (isTrickling) await world.pass(TRICKLE.leadMs);
   const count = isPretence ? BURST.messages : drawn.messages;
   const burst = Array.from({ length: count }, (_, sent) =>
     at(senders, sent % senders.length).group.broadcast(prng.bytes(PAYLOAD_BYTES)),
@@ -126,6 +145,8 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
   await world.pass(500);
   const startMs = world.nowMs;
   auctioneer.group.broadcast(LOT).catch(ignore);
+  // A flood that never ends keeps the question open until the bound.
+  world.after(2 * TIMEOUT_MS, () => (isTrickling = false));
 
   let flood: FloodsRun['flood'];
   const toReload = drawn.reloads && !isPretence ? correct.slice(1) : [];
@@ -133,16 +154,36 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
     for (const { group } of lives.values()) flood = group.status().flood ?? flood;
     const id = flood && toReload.pop();
     if (id === undefined) continue;
-    lives.get(id)?.kill();
+    await stop(world, id, lives.get(id), id === correct.at(-1) ? drawn.mishap : 'nothing');
     const reloaded = await world.start(id, options);
     lives.set(id, reloaded);
     bid(reloaded).catch(ignore);
   }
   const ms = Math.round(world.nowMs - startMs);
-  if (isPretence && ms > TIMEOUT_MS + BURST.gainMs)
+  if (isPretence && ms > TIMEOUT_MS + BURST.gainMs + f * (f - 1) * BURST.copyMs)
     violations.push(`a pretender gains ${ms - TIMEOUT_MS} ms`);
   if (!(await world.until(() => violations.length > 0 || done.size === correct.length, PATIENCE_MS)))
     violations.push(`progress: only ${[...done]} have the result`);
   for (const life of [...lives.values(), ...rivals.running]) life.kill();
   return { drawn, ms, flood, violations };
+}
+
+async function stop(
+  world: GroupWorld,
+  id: number,
+  life: GroupProcess | undefined,
+  mishap: (typeof MISHAPS)[number],
+): Promise<void> {
+  if (mishap === 'killed in a write' || mishap === 'full disk')
+    await world.until(() => world.isWriting(id, NOTES), 4_000);
+  if (mishap === 'full disk') {
+    world.writeOf(id, NOTES)?.fail('ENOSPC');
+    await world.pass(1_000);
+  }
+  life?.kill();
+  if (mishap !== 'damage') return;
+  const file = at(world.disks, id).names.get(`/group/${NOTES}`);
+  assert(file !== undefined, 'a member that waits must have notes');
+  file.write({ position: file.content.whole().indexOf('arrears') + 16, bytes: Uint8Array.of(0), zeros: 0 });
+  file.flush();
 }
