@@ -48,3 +48,19 @@ test('the bundle gives the same results and errors as the modules', async () => 
   const [actual, expected] = await Promise.all([play(bundled), play(whole)]);
   expect(actual).toEqual(expected);
 });
+
+// The bundle leaves out the fields of a node's status that groups do not read.
+test('a member that is alone has the same status in the bundle', async () => {
+  const keys = Array.from({ length: 4 }, whole.generateKey);
+  const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
+  async function alone({ createMemoryRelay, joinGroup }) {
+    const group = await joinGroup({ name: 'alone', members, key: keys[0], transport: createMemoryRelay() });
+    await group.broadcast('unheard');
+    const status = group.status();
+    await group.close({ timeoutMs: 0 });
+    return status;
+  }
+  const [actual, expected] = [await alone(bundled), await alone(whole)];
+  expect(expected.reasons).not.toEqual([]);
+  expect(actual).toEqual(expected);
+});

@@ -1,9 +1,12 @@
 // Pages that load in stages, from a server that loses or delays a part.
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ENGLISH } from '../../../src/screens/texts/english.ts';
-import { BUNDLER_NAMES, buildPage, scriptsOf, servePage } from '../../kit/built-page.mjs';
+import { BUNDLER_NAMES, buildPage, SMALL_GAME, scriptsOf, servePage } from '../../kit/built-page.mjs';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
+import { ROOT } from '../../kit/tree.ts';
 import { useBrowser } from './harness.ts';
 import { begin, finish, GAME, host, linkForWatching, see, sit, TABLE, tap } from './screens-site.ts';
 
@@ -124,4 +127,34 @@ test('a watcher asks for no engine', async () => {
   site.asked = [];
   await see((await open(link)).page, 'A scene');
   expect(STAGES.map((stage) => site.asked.includes(scriptsOf(PAGE, stage)[0]))).toEqual([true, false]);
+});
+
+test('with an import map, the files of the package seat a player as they are', async () => {
+  const packages = ['@exodus/bytes', '@noble/ciphers', '@noble/curves', '@noble/hashes', 'leven'];
+  const folders = [
+    'dist/base',
+    'dist/bundled',
+    'dist/keys',
+    'dist/protocol/broadcaster',
+    ...packages.map((name) => `node_modules/${name}`),
+  ];
+  const paths = folders
+    .flatMap((folder) =>
+      readdirSync(join(ROOT, folder), { recursive: true }).map((name) => `${folder}/${name}`),
+    )
+    .filter((path) => /\.m?js$/.test(path));
+  const imports = {
+    ...Object.fromEntries(packages.map((name) => [`${name}/`, `/node_modules/${name}/`])),
+    leven: '/node_modules/leven/index.js',
+    '#runtime-crypto': '/dist/keys/portable-crypto.js',
+    'quorumcast/group': '/dist/bundled/group.mjs',
+    'quorumcast/screens': '/dist/bundled/screens.mjs',
+  };
+  const site = await startSite({
+    html: `<script type="importmap">${JSON.stringify({ imports })}</script>${TABLE}<script type="module">${SMALL_GAME}</script>`,
+    scripts: new Map(paths.map((path) => [path, readFileSync(join(ROOT, path))])),
+  });
+  const anna = await open(site.url);
+  await host(anna.page);
+  expect(anna.complaints).toEqual([]);
 });
