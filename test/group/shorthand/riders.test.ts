@@ -37,6 +37,16 @@ test.each([
   expect(await (await pair()).delayOf(status)).toBe(25);
 });
 
+test('small advances add up to a STATUS that may open a window', async () => {
+  const { world, delayOf } = await pair();
+  const delays = [];
+  for (const base of [40, 80, 120]) {
+    delays.push(await delayOf(statusOf([base, 1, 1, 1])));
+    await world.pass(100);
+  }
+  expect(delays).toEqual([425, 25, 425]);
+});
+
 test.each([
   ['waits if the peer is the sender', {}, 0, [], 425],
   ['waits if the peer has echoed', {}, 2, [vote('echo', 2)], 425],

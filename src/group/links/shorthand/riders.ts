@@ -13,6 +13,7 @@ export class Riders {
   /** A STATUS that advances a stream by this many instances may open its sender's window. */
   readonly #awaitedInstances: number;
   readonly #peer: Pick<ShorthandReader, 'holds'>;
+  /** Those of the last STATUS that did not wait. */
   #bases: Numbers = [];
 
   constructor({ committee, limits }: MessageBounds, peer: Pick<ShorthandReader, 'holds'>) {
@@ -26,10 +27,9 @@ export class Riders {
   includes({ kind, sender, instance, digest, numbers }: Item): boolean {
     if (kind === 'ready') return this.#areEchoesEnough && this.#peer.holds(sender, instance, digest);
     if (kind !== 'status' && kind !== 'resync') return false;
-    const before = this.#bases;
+    const isNear = numbers.every((base, at) => base < (this.#bases[at] ?? 0) + this.#awaitedInstances);
+    if (kind === 'status' && isNear) return true;
     this.#bases = numbers;
-    return (
-      kind === 'status' && numbers.every((base, at) => base < (before[at] ?? 0) + this.#awaitedInstances)
-    );
+    return false;
   }
 }
