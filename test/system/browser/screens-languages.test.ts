@@ -1,5 +1,5 @@
 // The screens in other languages: at one table, beside a board in the page's language, and on the narrowest phones.
-import { basename } from 'node:path';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, test } from 'vitest';
 import { ROOT } from '../../kit/tree.ts';
@@ -83,10 +83,13 @@ test("the board keeps the page's language, also when that changes", async () => 
 /** The sources of these entry points are those for Node. */
 const FOR_BROWSERS = {
   name: 'for browsers',
-  setup: (bundler) =>
+  setup(bundler) {
     bundler.onResolve({ filter: /\.\.\/(group|lobby)\.ts$/ }, ({ path, kind }) =>
       bundler.resolve(`quorumcast/${basename(path, '.ts')}`, { kind, resolveDir: ROOT }),
-    ),
+    );
+    const staged = { path: join(ROOT, 'dist/bundled/lobby-staged.mjs') };
+    bundler.onResolve({ filter: /\/lobby\/staged\.ts$/ }, () => staged);
+  },
 };
 
 let gallery: ReturnType<typeof build> | undefined;
