@@ -30,6 +30,16 @@ function complete(window) {
     disconnect() {}
   };
   window.reportError = fail;
+  // Otherwise a page from Vite would preload its next stage by `fetch`, which cannot read files.
+  const { supports } = window.DOMTokenList.prototype;
+  window.DOMTokenList.prototype.supports = function (token) {
+    return token === 'modulepreload' || supports.call(this, token);
+  };
+  // Such a page also awaits the style sheets that it adds for that stage, and jsdom loads none.
+  new window.MutationObserver((changes) => {
+    for (const node of changes.flatMap(({ addedNodes }) => [...addedNodes]))
+      if (node.rel === 'stylesheet') node.dispatchEvent(new window.Event('load'));
+  }).observe(window.document.head, { childList: true });
 }
 
 /**
