@@ -84,9 +84,9 @@ export class NarrowLine {
     return sum(this.#shares.map(({ ms, wasteMs }) => ms + wasteMs));
   }
 
-  /** By sender: the time that it has bought in this flood. */
+  /** By sender: the time that its messages have bought in this flood, or its share of the queue if that is more. */
   get boughtMs(): readonly number[] {
-    return this.#shares.map(({ boughtMs }) => boughtMs);
+    return this.#shares.map(({ boughtMs, ms, wasteMs }) => Math.max(boughtMs, ms + wasteMs));
   }
 
   /** Carries its queue for `passedMs`, and then adds a period to it. */
@@ -97,7 +97,8 @@ export class NarrowLine {
       const { bytes, roundBytes, wasteBytes } = at(loads, sender);
       const addedMs = (bytes - matchedBytes) / this.#bytesPerMs;
       const messagesMs = addedMs - roundBytes / this.#bytesPerMs;
-      const marginMs = Math.max(0, messagesMs - Math.max(0, BRISK_MS - sum(this.boughtMs)));
+      const briskMs = BRISK_MS - sum(this.#shares.map(({ boughtMs }) => boughtMs));
+      const marginMs = Math.max(0, messagesMs - Math.max(0, briskMs));
       const unmatchedMs = share.ms + bytes / this.#bytesPerMs;
       share.ms = Math.max(0, share.ms + addedMs + marginMs);
       share.boughtMs = Math.max(0, share.boughtMs + messagesMs + marginMs);

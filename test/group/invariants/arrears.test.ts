@@ -223,6 +223,13 @@ describe('instances that stay undelivered', () => {
   });
 });
 
+test('a flood of rounds keeps its name and its time across a reload, although play has matched its messages', () => {
+  const script = new Script().send(2, 1, 40).pass(250);
+  for (const sender of [0, 1, 3]) script.send(sender, 3_000, 0);
+  expect(script.pass(3_000).arrears.sendersFor(1)).toEqual([2]);
+  expect(script.load().overtime()).toBeGreaterThan(10);
+});
+
 test('a longer flood buys time at half the rate', () => {
   expect(new Script().send(2, 1_000_000).overtime()).toBe(264);
 });
