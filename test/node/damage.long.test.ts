@@ -130,6 +130,7 @@ const FILES = {
   'record/head-a.qct': ['silent', 'silent'],
   'record/head-b.qct': ['silent', 'silent'],
   'record/tile-1-0.qct': ['warns', 'warns'],
+  'topics.json': ['silent', 'silent'],
 };
 
 describe('the files of a data directory', () => {
