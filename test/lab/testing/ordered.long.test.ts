@@ -53,7 +53,7 @@ describe('one order in virtual time', () => {
   test('the same seed gives the same order', async () => {
     const run = async (seed: number): Promise<readonly string[]> => {
       const cluster = await createTestCluster({ seed, ordered: true });
-      await shake(cluster, 1);
+      await shake(cluster, 2);
       return orderAt(cluster.node(0));
     };
     expect(await run(5)).toEqual(await run(5));
