@@ -99,6 +99,8 @@ describe('the history of a machine', () => {
     await scene.replicate([3], bank());
     await scene.sync();
     await pay(3);
+    // An outcome enters the log only after its command has returned.
+    await scene.pass(1_000);
     await scene.certified(scene.ids);
     expect(scene.states[3]).toContain('fetching');
     expect((await read(scene, 3)).amounts).toEqual([1, 'negative', 'gap', 3]);

@@ -336,7 +336,8 @@ test('the proof of a beginning that f+1 peers have left behind does not count', 
   const scene = await oneHolder();
   const proof = await proofOf(scene, scene.node(3), 'p0');
   await scene.settle(scene.machines[0].close());
-  const later = [0, 1].map((id) => scene.impersonate(id, () => undefined, scene.ordered()));
+  const hello = { kind: 'hello', runtime: '0.0.0', base: scene.ordered() };
+  const later = [0, 1].map((id) => scene.impersonate(id, ({ asks }) => asks && hello, hello.base));
   answer(scene.node(3), () => [proof]);
   scene.begin(2, bank()).catch(() => undefined);
   await scene.pass(5_000);
