@@ -194,6 +194,18 @@ describe('the wait for an arriving payload', () => {
     expect([arrival.awaits(2, 5, 0), arrival.awaits(3, 5, 4_000)]).toEqual([false, false]);
   });
 
+  test.each([
+    ['initial', [false, true, false]],
+    ['payload', [false, false, false]],
+  ])("lasts across a packet's end only for what follows a sender's own copy: %s", (tag, expected) => {
+    const arrival = new Arrival(1);
+    arrival.onRead(headOf(TAG[tag], 3), 0);
+    arrival.onRead(new Uint8Array(0), 60);
+    expect([arrival.awaits(3, 5, 60), arrival.awaits(3, 6, 120), arrival.awaits(3, 6, 200)]).toEqual(
+      expected,
+    );
+  });
+
   test.each([1, 2, 3])(
     'lets each of %i peers that send slowly for ever take only its share of the time',
     (f) => {

@@ -14,6 +14,8 @@ const CREDIT_MS = 15_000;
 const WAIT_MS = 250;
 /** A frame that has not grown for this long is no longer awaited. */
 const STALLED_MS = 3_000;
+/** After a sender's own payload, its next one is awaited for so many times the pause between the last two packets. */
+const PACKET_GAPS = 2;
 /** The offsets in the body of a frame of messages, after epoch and count. */
 const FIRST_MESSAGE = { tag: 6, sender: 7, instance: 9, end: 17 } as const;
 const PAYLOAD_TAGS: readonly number[] = [TAG.initial, TAG.payload, TAG.shard];
@@ -22,9 +24,12 @@ const PAYLOAD_TAGS: readonly number[] = [TAG.initial, TAG.payload, TAG.shard];
 export class Arrival {
   /** The share of the time for which the peer can make this member wait in the long run. */
   readonly #share: number;
-  #sender: number | undefined;
+  #sender = 0;
   #instance = 0;
   #grownMs = 0;
+  #isInitial = false;
+  /** Until when the payload is awaited, unless more of it arrives. */
+  #untilMs = Number.NEGATIVE_INFINITY;
   #waitedMs = 0;
   #chargedMs = Number.NEGATIVE_INFINITY;
 
@@ -36,14 +41,22 @@ export class Arrival {
   onRead(head: Uint8Array, nowMs: number): void {
     const { tag, sender, instance, end } = FIRST_MESSAGE;
     const isPayload = head.length >= end && PAYLOAD_TAGS.includes(head[tag] ?? 0);
-    this.#sender = isPayload ? 256 * (head[sender] ?? 0) + (head[sender + 1] ?? 0) : undefined;
-    if (isPayload) this.#instance = 2 ** 32 * readU32(head, instance) + readU32(head, instance + 4);
+    if (isPayload) {
+      this.#sender = 256 * (head[sender] ?? 0) + (head[sender + 1] ?? 0);
+      this.#instance = 2 ** 32 * readU32(head, instance) + readU32(head, instance + 4);
+      this.#untilMs = nowMs + STALLED_MS;
+    } else if (this.#isInitial) {
+      // A packet can end between two payloads. The sender's next one then shows in the next packet.
+      this.#instance += 1;
+      this.#untilMs = Math.min(this.#untilMs, nowMs + PACKET_GAPS * (nowMs - this.#grownMs));
+    } else this.#untilMs = Number.NEGATIVE_INFINITY;
+    this.#isInitial = isPayload && head[tag] === TAG.initial;
     this.#grownMs = nowMs;
   }
 
   /** Whether the peer is sending this instance or an earlier one. */
   isUnderWay(sender: number, instance: number, nowMs: number): boolean {
-    return sender === this.#sender && instance >= this.#instance && nowMs - this.#grownMs <= STALLED_MS;
+    return sender === this.#sender && instance >= this.#instance && nowMs <= this.#untilMs;
   }
 
   /** Whether to wait for what is under way. Charges the wait to the peer's credit. */
