@@ -30,6 +30,8 @@ export interface Load {
   readonly bytes: number;
   /** The part of them that rounds take. */
   readonly roundBytes: number;
+  /** The part of them in delivered payloads of over 4 KiB. */
+  readonly longBytes: number;
   /** Headers of short packets, and further copies of payloads. A long queue prevents both. */
   readonly wasteBytes: number;
 }
@@ -81,6 +83,7 @@ export class Loads {
       loads: this.#senders.map(({ stuck }) => ({
         bytes: this.#bytesOf(stuck),
         roundBytes: 0,
+        longBytes: 0,
         wasteBytes: 0,
       })),
       matchedBytes: 0,
@@ -99,7 +102,7 @@ export class Loads {
     this.#noteCauses(added, now);
     const steps = this.#countSteps(added);
     const loads = this.#senders.map((sender, id): Load => {
-      const { payloadBytes, batches, marks } = at(added, id);
+      const { payloadBytes, longBytes, batches, marks } = at(added, id);
       // Correct members send their votes and shards for it all the same.
       const newlyStuck = growthOf(sender.stuck, at(stuck, id));
       sender.stuck = at(stuck, id);
@@ -112,6 +115,7 @@ export class Loads {
       return {
         bytes: messageBytes + roundBytes + this.#bytesOf(newlyStuck),
         roundBytes,
+        longBytes,
         wasteBytes: (n - 1) * headerBytes + liars * payloadBytes,
       };
     });

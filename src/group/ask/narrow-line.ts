@@ -16,6 +16,8 @@ import type { Period } from './loads.ts';
 const LINE_BYTES_PER_MS = 16 / 1.25;
 /** Once the messages of a flood have bought so much, they count twice, as a margin. A correct member's burst thus buys little. */
 const BRISK_MS = 60_000;
+/** A long payload comes in one lane, or as a copy in each. That counts beyond so much from one sender, so not for a shuffle. */
+const LONG_FREE_BYTES = 32_768;
 /** What waste adds at most to a short queue. That falls to nothing as the queue grows to `BRISK_MS`. */
 const WASTE_MS = 20_000;
 /** Until a reader notices the queue, it fetches f−1 further copies in each of f streams. Each lets waste add this much more. */
@@ -47,6 +49,8 @@ export class NarrowLine {
   readonly #reader: NodeId;
   readonly #bytesPerMs: number;
   readonly #liars: number;
+  /** The lanes of correct senders, but for one. */
+  readonly #otherLanes: number;
   readonly #msMax: number;
   /** By sender. */
   readonly #shares: readonly Share[];
@@ -63,6 +67,7 @@ export class NarrowLine {
     this.#reader = reader;
     this.#bytesPerMs = 2 * narrowBytesPerMs(committee);
     this.#liars = thresholdsOf(committee).liars;
+    this.#otherLanes = thresholdsOf(committee).present - 2;
     this.#msMax = msMax;
     this.#isFlooded = queuedMs > 0;
     this.#shares = committee.ids.map((sender) => {
@@ -94,11 +99,13 @@ export class NarrowLine {
     this.#shorten(this.queuedMs - passedMs);
     for (const [sender, share] of this.#shares.entries()) {
       if (sender === this.#reader) continue;
-      const { bytes, roundBytes, wasteBytes } = at(loads, sender);
+      const { bytes, roundBytes, longBytes, wasteBytes } = at(loads, sender);
       const addedMs = (bytes - matchedBytes) / this.#bytesPerMs;
       const messagesMs = addedMs - roundBytes / this.#bytesPerMs;
       const briskMs = BRISK_MS - sum(this.#shares.map(({ boughtMs }) => boughtMs));
-      const marginMs = Math.max(0, messagesMs - Math.max(0, briskMs));
+      const beyondMs = share.boughtMs + messagesMs - LONG_FREE_BYTES / this.#bytesPerMs;
+      const lanesMs = this.#otherLanes * Math.min(longBytes / this.#bytesPerMs, beyondMs);
+      const marginMs = Math.max(0, lanesMs, messagesMs - Math.max(0, briskMs));
       const unmatchedMs = share.ms + bytes / this.#bytesPerMs;
       share.ms = Math.max(0, share.ms + addedMs + marginMs);
       share.boughtMs = Math.max(0, share.boughtMs + messagesMs + marginMs);

@@ -39,13 +39,18 @@ class Script {
   }
 
   /** Delivers messages of 3,000 bytes. */
-  send(sender, bytes, rounds = 1) {
-    const batches = Math.ceil(bytes / 3_000);
+  send(sender, bytes, rounds = 1, batches = Math.ceil(bytes / 3_000)) {
     this.added[sender].batches += batches;
     this.added[sender].payloadBytes += bytes;
     for (const each of this.added) each.marks += rounds;
     this.bases[sender] += batches;
     return this;
+  }
+
+  /** Delivers one message of over 4 KiB. */
+  sendLong(sender, bytes) {
+    this.added[sender].longBytes += bytes;
+    return this.send(sender, bytes, 1, 1);
   }
 
   pass(ms) {
@@ -68,7 +73,7 @@ class Script {
 
   #takeAdded() {
     const { added } = this;
-    this.added = this.committee.ids.map(() => ({ batches: 0, payloadBytes: 0, marks: 0 }));
+    this.added = this.committee.ids.map(() => ({ batches: 0, payloadBytes: 0, longBytes: 0, marks: 0 }));
     return added;
   }
 }
@@ -77,6 +82,20 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
   test('a burst of 360 kB buys about what it takes at 128 kbit/s beside junk', () => {
     const seconds = new Script({ n }).send(2, 360_000, 3).overtime();
     expect(seconds).toBe({ 4: 58, 5: 52, 7: 67, 10: 93, 12: 91 }[n]);
+  });
+
+  test.each([1, 12])('360 kB in %i long messages buy what they take in one lane', (count) => {
+    const script = new Script({ n });
+    for (let sent = 0; sent < count; sent += 1) script.sendLong(2, 360_000 / count).pass(250);
+    const laneSeconds = 360_000 / (12_800 / n);
+    expect(script.overtime() / laneSeconds).toBeCloseTo(1, 0.5);
+  });
+
+  test('shuffles in long messages buy nothing', () => {
+    const script = new Script({ n });
+    const shufflers = n - script.committee.f;
+    for (let turn = 0; turn < 20 * shufflers; turn += 1) script.sendLong(turn % shufflers, 23_000).pass(250);
+    expect(script.overtime()).toBe(0);
   });
 
   test('quick play buys nothing although one member needs fewer instances', () => {
