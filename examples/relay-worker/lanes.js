@@ -105,7 +105,7 @@ var WINDOW_BYTES = {
 };
 var NARROW_BYTES_PER_MS = 16;
 var TARGET_MS = 60;
-var REMEASURE_MS = 5e3;
+var REMEASURE = { roundTrips: 8, ms: 5e3 };
 var RISE_MS_MAX = 400;
 var LINE_OVERHEAD_BYTES = 80;
 var LONE = 1;
@@ -193,7 +193,8 @@ var LineWindow = class {
     const queueMs = roundTripMs - this.#baseMs;
     const bytes = queueMs > TARGET_MS ? Math.min(this.#bytes, usedBytes * (this.#baseMs + TARGET_MS) / roundTripMs) : this.#bytes + gainBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
-    if (this.#longSinceMs === void 0 || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
+    const patienceMs = Math.min(REMEASURE.ms, REMEASURE.roundTrips * roundTripMs);
+    if (this.#longSinceMs === void 0 || this.#nowMs() - this.#longSinceMs <= patienceMs) return;
     this.#bytes = 0;
     if (this.#urged < this.#sent) this.#mark();
   }

@@ -163,6 +163,14 @@ test.each([62, 70, 80, 350])('a window that a route of %i ms more has shrunk gro
   expect(line.bytesOf(0, line.nowMs - 5_000)).toBeGreaterThan(4_500_000);
 });
 
+test('a route of 80 ms more is measured within a few round trips', () => {
+  const line = lineOf(8_000, 10);
+  line.flood(3_000);
+  line.roundTripMs += 80;
+  line.flood(4_000);
+  expect(line.bytesOf(0, line.nowMs - 1_000)).toBeGreaterThan(800_000);
+});
+
 test('while the window is full, an urgent marker is under way, even after the window has shrunk', () => {
   const line = lineOf(100_000, 10);
   line.flood(500, 100);

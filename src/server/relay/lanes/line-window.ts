@@ -26,8 +26,8 @@ const WINDOW_BYTES = {
 const NARROW_BYTES_PER_MS = 16;
 /** The queue at which the window aims. Below half of it, a window that is used doubles in each round trip. */
 const TARGET_MS = 60;
-/** A queue that stays above the target for this long may be a longer route. */
-const REMEASURE_MS = 5_000;
+/** A queue that stays above the target for so many round trips, or for this long, may be a longer route. */
+const REMEASURE = { roundTrips: 8, ms: 5_000 } as const;
 /** Two connections on one line each measure the other's queue. This keeps them from driving each other up without end. */
 const RISE_MS_MAX = 400;
 /** What WebSocket, TLS, TCP and IP add to a message. */
@@ -136,7 +136,8 @@ export class LineWindow {
         ? Math.min(this.#bytes, (usedBytes * (this.#baseMs + TARGET_MS)) / roundTripMs)
         : this.#bytes + gainBytes / (queueMs < TARGET_MS / 2 ? 1 : 16);
     this.#bytes = Math.floor(Math.max(WINDOW_BYTES.min, Math.min(WINDOW_BYTES.max, bytes)));
-    if (this.#longSinceMs === undefined || this.#nowMs() - this.#longSinceMs <= REMEASURE_MS) return;
+    const patienceMs = Math.min(REMEASURE.ms, REMEASURE.roundTrips * roundTripMs);
+    if (this.#longSinceMs === undefined || this.#nowMs() - this.#longSinceMs <= patienceMs) return;
     this.#bytes = 0;
     if (this.#urged < this.#sent) this.#mark();
   }
