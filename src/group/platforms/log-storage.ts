@@ -1,12 +1,12 @@
 /** The storage of a group's member on any `Disk`: a node's log and order file, in their released formats. */
 
-import { storeRetention } from '../../host/options/store-notices.ts';
 import type { Disk, HeldDirectory } from '../../host/storage/disk.ts';
 import { DroppedKeys } from '../../host/storage/dropped-keys.ts';
 import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../host/storage/file-store.ts';
 import { filesIn } from '../../host/storage/files.ts';
 import { newLogIdentity, type StoreNotice } from '../../host/storage/open-log.ts';
 import { openOrderLog } from '../../host/storage/order-file.ts';
+import { storeRetention } from '../../host/storage/retention.ts';
 import { markStaleLog, refuseStaleLog } from '../../host/storage/stale-log.ts';
 import { nameOf } from '../../node/calls/deliveries.ts';
 import type { StorageNotices } from '../../node/ports.ts';

@@ -3,7 +3,7 @@ import { nameOf } from '../../node/calls/deliveries.ts';
 import type { StorageNotices } from '../../node/ports.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { StoreNotice } from '../storage/open-log.ts';
-import { DECISIONS_BYTES, exemptSegments, type Retention } from '../storage/retention.ts';
+import { DECISIONS_BYTES, exemptSegments, storeRetention } from '../storage/retention.ts';
 import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
 import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
 import { RETENTION_DEFAULT } from './defaults.ts';
@@ -18,9 +18,6 @@ export const RETENTION_RANGE: Readonly<Record<keyof RetentionLimits, readonly [n
   ageSeconds: [60, 2 ** 40],
   laggardBytes: [0, 2 ** 50],
 };
-
-const SEGMENT_BYTES_MIN = 1_048_576;
-const SEGMENT_BYTES_MAX = 67_108_864;
 
 /**
  * Fills in defaults for the retention limits that are not given.
@@ -55,15 +52,6 @@ function retentionIn(name: keyof RetentionLimits, text: string): number {
 /** Whether the log has no size limit. */
 export function keepsAll({ bytes }: RetentionLimits): boolean {
   return bytes === RETENTION_RANGE.bytes[1];
-}
-
-/** Converts the limits into options of the store. */
-export function storeRetention({ bytes, messages, ageSeconds, laggardBytes }: RetentionLimits): {
-  readonly retention: Retention;
-  readonly segmentBytes: number;
-} {
-  const segmentBytes = Math.max(SEGMENT_BYTES_MIN, Math.min(SEGMENT_BYTES_MAX, Math.floor(bytes / 8)));
-  return { retention: { bytes, messages, ageMs: ageSeconds * 1_000, laggardBytes }, segmentBytes };
 }
 
 /**

@@ -12,7 +12,7 @@ import { MemoryFolder } from '../../node/record/folder.ts';
 import { MemoryStates } from '../../proof/trie/memory.ts';
 import { openDiskState } from '../lmdb/open.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../options/api.ts';
-import { diskBoundBytes, passNotice, storeRetention } from '../options/store-notices.ts';
+import { diskBoundBytes, passNotice } from '../options/store-notices.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { DISK, type Disk } from '../storage/disk.ts';
 import { DiskFolder } from '../storage/disk-folder.ts';
@@ -22,6 +22,7 @@ import { filesIn } from '../storage/files.ts';
 import { openMemoryStore } from '../storage/memory-store.ts';
 import { type NewLogIdentity, newLogIdentity } from '../storage/open-log.ts';
 import { openOrderLog } from '../storage/order-file.ts';
+import { storeRetention } from '../storage/retention.ts';
 import { markStaleLog, refuseStaleLog } from '../storage/stale-log.ts';
 
 const ORDER_REPAIRED =

@@ -1,7 +1,20 @@
 import { readU32 } from '../../base/codec/byte-reader.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND, isOfMember, versionOf } from '../../base/codec/frame.ts';
 import { HANDSHAKE_FRAME_BYTES_MAX } from '../../base/codec/handshake.ts';
-import type { FrameFault } from './reasons.ts';
+
+/** Errors in the frames of a peer that this member detects itself. */
+export const FRAME_FAULTS = [
+  'empty-frame',
+  'frame-too-large',
+  'unknown-version',
+  'unknown-kind',
+  'malformed-frame',
+  'out-of-order',
+  'frame-timeout',
+] as const;
+
+/** One of `FRAME_FAULTS`. */
+export type FrameFault = (typeof FRAME_FAULTS)[number];
 
 /** Length of the length field. It counts the bytes after it, including version and kind. */
 const LENGTH_BYTES = 4;

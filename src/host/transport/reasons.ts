@@ -1,20 +1,7 @@
 import type { RejectReason } from '../../base/codec/handshake.ts';
 import { REJECT_REASONS } from '../../base/codec/handshake.ts';
+import { FRAME_FAULTS } from './frame-reader.ts';
 import { SlowLookupError } from './name-resolver.ts';
-
-/** Errors in the frames of a peer that this member detects itself. */
-const FRAME_FAULTS = [
-  'empty-frame',
-  'frame-too-large',
-  'unknown-version',
-  'unknown-kind',
-  'malformed-frame',
-  'out-of-order',
-  'frame-timeout',
-] as const;
-
-/** One of `FRAME_FAULTS`. */
-export type FrameFault = (typeof FRAME_FAULTS)[number];
 
 /** All reasons for a refusal, on either side of a link. A closed set: they are metric labels. */
 export const REFUSAL_REASONS = [...REJECT_REASONS, ...FRAME_FAULTS, 'tls-version', 'tls-failed'] as const;
