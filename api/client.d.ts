@@ -65,10 +65,10 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/client
+// clusters/client/client
 declare function createClient<Rules = unknown>(options: ClientOptions): Client<Rules>;
 
-// client/errors
+// clusters/client/errors
 declare class ClientError extends QuorumcastError {
     readonly faults: readonly Fault[];
     readonly signed: SignedCommand | undefined;
@@ -97,7 +97,7 @@ declare class QueryRefusedError extends QuorumcastError {
     });
 }
 
-// client/requests/endpoint
+// clusters/client/requests/endpoint
 interface FetchInit {
     readonly method: string;
     readonly headers: Record<string, string>;
@@ -121,7 +121,7 @@ interface FetchResponse {
 }
 type Fetch = (url: string, init: FetchInit) => Promise<FetchResponse>;
 
-// client/types
+// clusters/client/types
 interface ClientOptions {
     readonly digest: string;
     readonly urls: readonly string[] | Readonly<Record<string, string>>;
@@ -217,18 +217,7 @@ interface Client<Rules = unknown> {
     memory(): string;
 }
 
-// keys/key
-interface ClientKey {
-    readonly publicKey: string;
-    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
-}
-interface LocalKey extends ClientKey {
-    save(): string;
-}
-declare function generateKey(): LocalKey;
-declare function loadKey(saved: string | Uint8Array): LocalKey;
-
-// machine/executor/rules/rules
+// clusters/machine/executor/rules/rules
 interface RangeOptions {
     readonly prefix?: Key | undefined;
     readonly after?: Key | undefined;
@@ -312,6 +301,17 @@ interface DryRun<Result = unknown> {
     readonly refused?: string;
     readonly message?: string;
 }
+
+// keys/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+interface LocalKey extends ClientKey {
+    save(): string;
+}
+declare function generateKey(): LocalKey;
+declare function loadKey(saved: string | Uint8Array): LocalKey;
 
 // proof/checkpoint
 interface Signer {

@@ -233,97 +233,7 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// cluster/backup/contents
-interface BackupWork {
-    readonly signal?: Signal | undefined;
-    readonly onProgress?: ((progress: {
-        what: string;
-        done: number;
-        total: number;
-    }) => void) | undefined;
-}
-
-// cluster/backup/recover
-interface RecoverOptions extends BackupWork {
-    readonly backups: readonly string[];
-    readonly cards: readonly Card[];
-    readonly faulty?: number | undefined;
-    readonly trustUnsigned?: boolean | undefined;
-    readonly beginAnew?: readonly string[] | undefined;
-    readonly onSource?: ((source: RecoverySource) => void) | undefined;
-}
-interface RecoverySource {
-    readonly dir: string;
-    readonly epoch: number;
-    readonly certifiedIndex: number;
-    readonly index: number;
-    readonly signedAtMs: number;
-    readonly states: readonly {
-        readonly machine: string;
-        readonly index: number;
-        readonly isCertified: boolean;
-    }[];
-}
-interface RecoveredCluster {
-    readonly definition: ClusterDefinition;
-    readonly source: RecoverySource;
-    readonly index: number;
-    readonly mayBeLost: readonly {
-        readonly sender: string;
-        readonly after: number;
-    }[];
-    readonly begunAnew: readonly string[];
-    readonly missingPayloads: number;
-}
-declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
-
-// cluster/create-node/create-node
-declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
-
-// cluster/epochs/changing-node
-interface ProposeOptions extends NextClusterOptions {
-    readonly restartNumbers?: boolean;
-}
-interface ChangingNode {
-    changeEpoch(next: ClusterDefinition): Promise<void>;
-    epochs(): EpochsView;
-    propose(changes: ProposeOptions): Promise<ProposalView>;
-    proposals(): ProposalsView;
-    vote(digest: string, options?: VoteOptions): Promise<void>;
-    recordKeys(): readonly SignedRecordKey[];
-    chain(): readonly EpochLink<ClusterDefinition>[];
-    recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
-}
-
-// cluster/replicate
-type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
-type WithSignal = {
-    readonly signal?: Signal;
-};
-declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
-declare function replicate<Command, Table extends Handlers<Command>, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: HandlerRules<Command, Table, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, ResultOf<typeof rules>, Named, undefined, ResultsOf<typeof rules>>>;
-declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>, unknown, ResultsOf<VersionedRules<Versions>>>>;
-declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
-declare function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
-declare function openMachine<Rules>(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined, ResultsOf<Rules>>>;
-declare function rulesFileOf(given: QuorumcastNode, digest: string, options?: WithSignal): Promise<Uint8Array>;
-declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
-
-// cluster/votes/admission
-interface AdmissionOptions {
-    readonly member: string;
-    readonly digest: string;
-    readonly identity: Identity;
-    readonly lost?: boolean | {
-        readonly addresses: readonly string[];
-    };
-    readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
-    readonly onWaiting?: (reasons: readonly string[]) => void;
-    readonly signal?: AbortSignal;
-}
-declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
-
-// host/bundler/build-rules
+// clusters/host/bundler/build-rules
 interface BuiltRules {
     readonly file: Uint8Array;
     readonly digest: string;
@@ -337,12 +247,12 @@ declare function buildRules(source: string | URL, options?: {
     readonly limits?: Partial<RulesLimits>;
 }): Promise<BuiltRules>;
 
-// host/membership/definition/approvals
+// clusters/host/membership/definition/approvals
 declare function approveCluster(before: ClusterDefinition, next: ClusterDefinition, identity: Identity): ClusterDefinition;
 declare function verifyApprovals(before: ClusterDefinition, next: ClusterDefinition): ApprovalReport;
 declare function requireSuccessor(before: ClusterDefinition, next: ClusterDefinition): void;
 
-// host/membership/definition/definition
+// clusters/host/membership/definition/definition
 type BroadcastForm = 'early' | 'classic';
 interface ClusterMember {
     readonly id: NodeId;
@@ -523,7 +433,7 @@ declare function parseClusterDefinition(text: string, fileName: string): Cluster
 declare function loadClusterDefinition(path: string): Promise<ClusterDefinition>;
 declare function serializeClusterDefinition(definition: ClusterDefinition): string;
 
-// host/membership/definition/init
+// clusters/host/membership/definition/init
 interface InitClusterOptions {
     readonly name: string;
     readonly faulty?: number;
@@ -536,7 +446,7 @@ interface InitClusterOptions {
 }
 declare function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition;
 
-// host/membership/definition/next
+// clusters/host/membership/definition/next
 interface NextClusterOptions {
     readonly cards?: readonly Card[];
     readonly without?: readonly string[];
@@ -556,11 +466,11 @@ interface NextClusterOptions {
 }
 declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
 
-// host/membership/definition/signatures
+// clusters/host/membership/definition/signatures
 declare function signCluster(definition: ClusterDefinition, identity: Identity): ClusterDefinition;
 declare function verifySignatures(definition: ClusterDefinition): SignatureReport;
 
-// host/membership/identity/card
+// clusters/host/membership/identity/card
 interface Card {
     readonly name: string;
     readonly publicKey: string;
@@ -576,7 +486,7 @@ declare function makeCard(identity: Identity, addresses: readonly string[], opti
 declare function loadCard(path: string): Promise<Card>;
 declare function writeCard(card: Card, path: string): Promise<void>;
 
-// host/membership/identity/identity
+// clusters/host/membership/identity/identity
 declare class Identity {
     #private;
     readonly name: string;
@@ -595,7 +505,7 @@ declare function generateIdentity(name: string): Identity;
 declare function loadIdentity(path: string): Promise<Identity>;
 declare function writeIdentity(identity: Identity, path: string): Promise<void>;
 
-// host/options/api
+// clusters/host/options/api
 interface BroadcastOptions extends AnyBroadcastOptions {
     readonly signal?: AbortSignal;
 }
@@ -653,13 +563,13 @@ interface RetentionLimits {
     readonly laggardBytes: number;
 }
 
-// machine/deployment/rules-option
+// clusters/machine/deployment/rules-option
 type RulesFiles = Readonly<Record<string, Uint8Array | string | {
     readonly file: Uint8Array | string;
     readonly version: number;
 }>>;
 
-// machine/executor/model/refusal
+// clusters/machine/executor/model/refusal
 declare class Refusal extends Error {
     readonly name: 'Refusal';
     readonly code: string;
@@ -669,7 +579,7 @@ declare class Refusal extends Error {
     });
 }
 
-// machine/executor/rules/rules
+// clusters/machine/executor/rules/rules
 interface CommandContext {
     readonly from: string;
     readonly index: number;
@@ -838,7 +748,7 @@ interface DryRun<Result = unknown> {
     readonly message?: string;
 }
 
-// machine/types
+// clusters/machine/types
 interface ReplicateOptions {
     readonly signal?: AbortSignal & Signal;
     readonly onProgress?: (progress: FetchProgress) => void;
@@ -943,6 +853,157 @@ interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, S
     prove(key: Key, options?: {
         readonly signal?: Signal;
     }): Promise<ProvenValue>;
+}
+
+// clusters/member/backup/contents
+interface BackupWork {
+    readonly signal?: Signal | undefined;
+    readonly onProgress?: ((progress: {
+        what: string;
+        done: number;
+        total: number;
+    }) => void) | undefined;
+}
+
+// clusters/member/backup/recover
+interface RecoverOptions extends BackupWork {
+    readonly backups: readonly string[];
+    readonly cards: readonly Card[];
+    readonly faulty?: number | undefined;
+    readonly trustUnsigned?: boolean | undefined;
+    readonly beginAnew?: readonly string[] | undefined;
+    readonly onSource?: ((source: RecoverySource) => void) | undefined;
+}
+interface RecoverySource {
+    readonly dir: string;
+    readonly epoch: number;
+    readonly certifiedIndex: number;
+    readonly index: number;
+    readonly signedAtMs: number;
+    readonly states: readonly {
+        readonly machine: string;
+        readonly index: number;
+        readonly isCertified: boolean;
+    }[];
+}
+interface RecoveredCluster {
+    readonly definition: ClusterDefinition;
+    readonly source: RecoverySource;
+    readonly index: number;
+    readonly mayBeLost: readonly {
+        readonly sender: string;
+        readonly after: number;
+    }[];
+    readonly begunAnew: readonly string[];
+    readonly missingPayloads: number;
+}
+declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
+
+// clusters/member/create-node/create-node
+declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
+
+// clusters/member/epochs/changing-node
+interface ProposeOptions extends NextClusterOptions {
+    readonly restartNumbers?: boolean;
+}
+interface ChangingNode {
+    changeEpoch(next: ClusterDefinition): Promise<void>;
+    epochs(): EpochsView;
+    propose(changes: ProposeOptions): Promise<ProposalView>;
+    proposals(): ProposalsView;
+    vote(digest: string, options?: VoteOptions): Promise<void>;
+    recordKeys(): readonly SignedRecordKey[];
+    chain(): readonly EpochLink<ClusterDefinition>[];
+    recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
+}
+
+// clusters/member/replicate
+type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
+type WithSignal = {
+    readonly signal?: Signal;
+};
+declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+declare function replicate<Command, Table extends Handlers<Command>, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: HandlerRules<Command, Table, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, ResultOf<typeof rules>, Named, undefined, ResultsOf<typeof rules>>>;
+declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>, unknown, ResultsOf<VersionedRules<Versions>>>>;
+declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
+declare function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
+declare function openMachine<Rules>(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined, ResultsOf<Rules>>>;
+declare function rulesFileOf(given: QuorumcastNode, digest: string, options?: WithSignal): Promise<Uint8Array>;
+declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
+
+// clusters/member/votes/admission
+interface AdmissionOptions {
+    readonly member: string;
+    readonly digest: string;
+    readonly identity: Identity;
+    readonly lost?: boolean | {
+        readonly addresses: readonly string[];
+    };
+    readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
+    readonly onWaiting?: (reasons: readonly string[]) => void;
+    readonly signal?: AbortSignal;
+}
+declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
+
+// clusters/server/http/public/server
+interface PublicServer {
+    readonly address: string;
+    close(): Promise<void>;
+}
+
+// clusters/server/http/public/settings
+interface PublicSettings {
+    readonly origins: readonly string[];
+    readonly values: boolean | readonly string[];
+    readonly topics?: readonly string[];
+    readonly record: false | 'entries' | 'payloads';
+    readonly proxies: readonly string[];
+    readonly rate: number;
+    readonly keyRate: number;
+    readonly commandBytes: number;
+}
+
+// clusters/server/http/server
+interface HttpServer {
+    readonly address: string;
+    readonly token: string;
+    setToken(token: string): void;
+    close(): Promise<void>;
+}
+
+// clusters/server/serve
+interface ServeHttpOptions {
+    readonly listen?: string;
+    readonly token?: string;
+    readonly allowedHosts?: readonly string[];
+    readonly logger?: Logger;
+}
+declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
+interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values' | 'topics'>> {
+    readonly origins?: PublicSettings['origins'] | '*';
+    readonly values?: PublicSettings['values'] | '*';
+    readonly topics?: readonly string[] | '*';
+    readonly signIn?: SignInSettings;
+    readonly listen?: string;
+    readonly logger?: Logger;
+}
+declare function servePublic(node: QuorumcastNode, options?: ServePublicOptions): Promise<PublicServer>;
+
+// clusters/server/sign-in/settings
+interface SignInSettings {
+    readonly issuer: string;
+    readonly audience: string;
+    readonly secretFile: string;
+    readonly roles: Readonly<Record<string, readonly string[]>>;
+    readonly rolesClaim?: string;
+    readonly require?: Readonly<Record<string, string | boolean>>;
+    readonly subjectClaim?: string;
+    readonly scopes?: readonly string[];
+    readonly sessionSeconds?: number | string;
+    readonly maxAuthAgeSeconds?: number | string;
+    readonly shareClaims?: readonly string[];
+    readonly publicClientSecret?: string;
+    readonly firstIssuer?: string;
 }
 
 // node/calls/agreement
@@ -1697,66 +1758,5 @@ type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
 // protocol/protocol
 declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root', 'restarted'];
 type FaultCode = (typeof FAULT_CODES)[number];
-
-// server/http/public/server
-interface PublicServer {
-    readonly address: string;
-    close(): Promise<void>;
-}
-
-// server/http/public/settings
-interface PublicSettings {
-    readonly origins: readonly string[];
-    readonly values: boolean | readonly string[];
-    readonly topics?: readonly string[];
-    readonly record: false | 'entries' | 'payloads';
-    readonly proxies: readonly string[];
-    readonly rate: number;
-    readonly keyRate: number;
-    readonly commandBytes: number;
-}
-
-// server/http/server
-interface HttpServer {
-    readonly address: string;
-    readonly token: string;
-    setToken(token: string): void;
-    close(): Promise<void>;
-}
-
-// server/serve
-interface ServeHttpOptions {
-    readonly listen?: string;
-    readonly token?: string;
-    readonly allowedHosts?: readonly string[];
-    readonly logger?: Logger;
-}
-declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
-interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values' | 'topics'>> {
-    readonly origins?: PublicSettings['origins'] | '*';
-    readonly values?: PublicSettings['values'] | '*';
-    readonly topics?: readonly string[] | '*';
-    readonly signIn?: SignInSettings;
-    readonly listen?: string;
-    readonly logger?: Logger;
-}
-declare function servePublic(node: QuorumcastNode, options?: ServePublicOptions): Promise<PublicServer>;
-
-// server/sign-in/settings
-interface SignInSettings {
-    readonly issuer: string;
-    readonly audience: string;
-    readonly secretFile: string;
-    readonly roles: Readonly<Record<string, readonly string[]>>;
-    readonly rolesClaim?: string;
-    readonly require?: Readonly<Record<string, string | boolean>>;
-    readonly subjectClaim?: string;
-    readonly scopes?: readonly string[];
-    readonly sessionSeconds?: number | string;
-    readonly maxAuthAgeSeconds?: number | string;
-    readonly shareClaims?: readonly string[];
-    readonly publicClientSecret?: string;
-    readonly firstIssuer?: string;
-}
 
 import { * as v } from 'valibot';

@@ -43,14 +43,14 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
-// client/passkeys/error
+// clusters/client/passkeys/error
 type KeyErrorReason = 'cancelled' | 'unsupported' | 'invalid-code' | 'other-key' | 'damaged';
 declare class KeyError extends QuorumcastError {
     readonly reason: KeyErrorReason;
     constructor(reason: KeyErrorReason, message: string, details: Pick<ErrorDetails, 'hint' | 'cause'>);
 }
 
-// client/passkeys/user-key
+// clusters/client/passkeys/user-key
 interface UserKey extends ClientKey {
     readonly passkey: 'synced' | 'device' | 'none';
     readonly isStored: boolean;

@@ -32,7 +32,7 @@ declare class QuorumcastError extends Error {
     constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
 }
 
-// client/bridges/bridge
+// clusters/client/bridges/bridge
 type BridgeEvent =
 {
     readonly event: 'messages';
@@ -87,7 +87,7 @@ interface BridgeOptions {
     readonly onEvent?: ((event: BridgeEvent) => void) | undefined;
 }
 
-// client/bridges/database
+// clusters/client/bridges/database
 interface PostgresClient {
     query(text: string, values?: unknown[]): Promise<{
         readonly rows: unknown[];
@@ -102,7 +102,7 @@ interface PostgresPool extends PostgresClient {
     }>;
 }
 
-// client/bridges/outbox
+// clusters/client/bridges/outbox
 interface OutboxReport {
     readonly sent: number;
     readonly refused: number;
@@ -110,7 +110,7 @@ interface OutboxReport {
 }
 declare function relayOutbox(client: PostgresClient | PostgresPool, options?: BridgeOptions): Promise<OutboxReport>;
 
-// client/bridges/sink
+// clusters/client/bridges/sink
 interface SinkOptions extends BridgeOptions {
     readonly machines?: readonly string[] | 'all' | undefined;
     readonly history?: readonly string[] | 'all' | undefined;

@@ -8,7 +8,7 @@ export {
   withUsers,
 };
 
-// machine/executor/rules/rules
+// clusters/machine/executor/rules/rules
 interface CommandContext {
     readonly from: string;
     readonly index: number;
@@ -87,13 +87,13 @@ interface HandlerRules<Command, Table, Named extends Queries = Queries, Input = 
     readonly transact: Table;
 }
 
-// machine/users/commands
+// clusters/machine/users/commands
 interface UsersOptions {
     readonly claims?: readonly string[];
     readonly sessionsMax?: number;
 }
 
-// machine/users/terms
+// clusters/machine/users/terms
 interface User {
     readonly id: string;
     readonly member: string;
@@ -102,7 +102,7 @@ interface User {
     readonly endsAt: number;
 }
 
-// machine/users/with-users
+// clusters/machine/users/with-users
 interface UserContext extends TransactContext {
     readonly user: User | undefined;
 }

@@ -11,15 +11,15 @@ export function manualSidebar(docs) {
   const read = (path) => readFileSync(join(docs, path), 'utf8');
   const sectionsOf = (path) => (existsSync(join(docs, path)) ? read(path).split(/^## /m).slice(1) : []);
   const sections = [
-    ...sectionsOf('README.md'),
-    ...sectionsOf('clusters.md').map((section) => `Clusters: ${section}`),
+    ...sectionsOf('README.md').map((section) => ['docs', section]),
+    ...sectionsOf('clusters/README.md').map((section) => ['docs/clusters', `Clusters: ${section}`]),
   ];
-  const groups = sections.map((section) => ({
+  const groups = sections.map(([folder, section]) => ({
     text: section.split('\n', 1)[0],
-    items: [...section.matchAll(/^\| \[(.+?)\]\(((?:\w|\.\.\/src\/)[^)#]*\.md)\)/gm)].map(
+    items: [...section.matchAll(/^\| \[(.+?)\]\(((?:\w|(?:\.\.\/)+src\/)[^)#]*\.md)\)/gm)].map(
       ([, text, path]) => ({
         text,
-        link: `/${pageOf(posix.join('docs', path))}`,
+        link: `/${pageOf(posix.join(folder, path))}`,
       }),
     ),
   }));

@@ -1,7 +1,7 @@
 export { QuorumcastError, UsageError } from './base/quorumcast-error.ts';
-export { createClient } from './client/client.ts';
-export { ClientError, QueryRefusedError, RefusedError } from './client/errors.ts';
-export type { Fetch } from './client/requests/endpoint.ts';
+export { createClient } from './clusters/client/client.ts';
+export { ClientError, QueryRefusedError, RefusedError } from './clusters/client/errors.ts';
+export type { Fetch } from './clusters/client/requests/endpoint.ts';
 export type {
   CallOptions,
   Client,
@@ -14,9 +14,9 @@ export type {
   Outcome,
   QueryAnswer,
   ReadValue,
-} from './client/types.ts';
+} from './clusters/client/types.ts';
+export type { DryRun } from './clusters/machine/executor/rules/rules.ts';
 export { type ClientKey, generateKey, type LocalKey, loadKey } from './keys/key.ts';
-export type { DryRun } from './machine/executor/rules/rules.ts';
 export type { Signer } from './proof/checkpoint.ts';
 export { ProofError } from './proof/error.ts';
 export { ForkError } from './proof/fork.ts';

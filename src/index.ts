@@ -1,44 +1,27 @@
 export type { NodeId } from './base/committee/committee.ts';
+export { type BuiltRules, buildRules } from './clusters/host/bundler/build-rules.ts';
 export {
-  type RecoveredCluster,
-  type RecoverOptions,
-  type RecoverySource,
-  recoverCluster,
-} from './cluster/backup/recover.ts';
-export { createNode } from './cluster/create-node/create-node.ts';
-export type {
-  ChangingNode,
-  EpochLink,
-  EpochMemberView,
-  EpochsView,
-  ProposalsView,
-  ProposalView,
-  ProposeOptions,
-  RecordedMessage,
-  RecordedOptions,
-  VoteOptions,
-} from './cluster/epochs/changing-node.ts';
-export { type AnyMachine, machinesOf, openMachine, replicate, rulesFileOf } from './cluster/replicate.ts';
-export { type AdmissionOptions, awaitAdmission } from './cluster/votes/admission.ts';
-export { type BuiltRules, buildRules } from './host/bundler/build-rules.ts';
-export { approveCluster, requireSuccessor, verifyApprovals } from './host/membership/definition/approvals.ts';
+  approveCluster,
+  requireSuccessor,
+  verifyApprovals,
+} from './clusters/host/membership/definition/approvals.ts';
 export {
   ClusterDefinition,
   type ClusterMember,
   loadClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from './host/membership/definition/definition.ts';
-export { initCluster } from './host/membership/definition/init.ts';
-export { type NextClusterOptions, nextCluster } from './host/membership/definition/next.ts';
-export { signCluster, verifySignatures } from './host/membership/definition/signatures.ts';
-export { type Card, loadCard, makeCard, writeCard } from './host/membership/identity/card.ts';
+} from './clusters/host/membership/definition/definition.ts';
+export { initCluster } from './clusters/host/membership/definition/init.ts';
+export { type NextClusterOptions, nextCluster } from './clusters/host/membership/definition/next.ts';
+export { signCluster, verifySignatures } from './clusters/host/membership/definition/signatures.ts';
+export { type Card, loadCard, makeCard, writeCard } from './clusters/host/membership/identity/card.ts';
 export {
   generateIdentity,
   Identity,
   loadIdentity,
   writeIdentity,
-} from './host/membership/identity/identity.ts';
+} from './clusters/host/membership/identity/identity.ts';
 export type {
   AgreeingNode,
   Agreement,
@@ -81,10 +64,9 @@ export type {
   Receipt,
   RecordView,
   RetentionLimits,
-} from './host/options/api.ts';
-export { ERROR_CODES, QuorumcastError, type QuorumcastErrorCode } from './host/platform/errors.ts';
-export type { RulesFiles } from './machine/deployment/rules-option.ts';
-export { Refusal } from './machine/executor/model/refusal.ts';
+} from './clusters/host/options/api.ts';
+export type { RulesFiles } from './clusters/machine/deployment/rules-option.ts';
+export { Refusal } from './clusters/machine/executor/model/refusal.ts';
 export {
   type ClientQueries,
   type ClientQueryContext,
@@ -111,7 +93,7 @@ export {
   type TransactRules,
   type VersionedRules,
   type WakeContext,
-} from './machine/executor/rules/rules.ts';
+} from './clusters/machine/executor/rules/rules.ts';
 export type {
   ClientAccess,
   OutcomeReceipt,
@@ -125,7 +107,45 @@ export type {
   SignedOutcome,
   StateDifference,
   SubmitOptions,
-} from './machine/types.ts';
+} from './clusters/machine/types.ts';
+export {
+  type RecoveredCluster,
+  type RecoverOptions,
+  type RecoverySource,
+  recoverCluster,
+} from './clusters/member/backup/recover.ts';
+export { createNode } from './clusters/member/create-node/create-node.ts';
+export type {
+  ChangingNode,
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  ProposeOptions,
+  RecordedMessage,
+  RecordedOptions,
+  VoteOptions,
+} from './clusters/member/epochs/changing-node.ts';
+export {
+  type AnyMachine,
+  machinesOf,
+  openMachine,
+  replicate,
+  rulesFileOf,
+} from './clusters/member/replicate.ts';
+export { type AdmissionOptions, awaitAdmission } from './clusters/member/votes/admission.ts';
+export type { PublicServer } from './clusters/server/http/public/server.ts';
+export type { PublicSettings } from './clusters/server/http/public/settings.ts';
+export type { HttpServer } from './clusters/server/http/server.ts';
+export {
+  type ServeHttpOptions,
+  type ServePublicOptions,
+  serveHttp,
+  servePublic,
+} from './clusters/server/serve.ts';
+export type { SignInSettings } from './clusters/server/sign-in/settings.ts';
+export { ERROR_CODES, QuorumcastError, type QuorumcastErrorCode } from './host/platform/errors.ts';
 export type { SignedRecordKey } from './node/calls/epochs.ts';
 export type { FetchProgress } from './node/calls/machines.ts';
 export { VERSION } from './node/calls/node.ts';
@@ -137,13 +157,3 @@ export type { Key, KeyPart } from './proof/trie/key.ts';
 export type { ProvenValue } from './proof/trie/proven-value.ts';
 export type { EventsOptions, TopicEvent } from './proof/trie/topic.ts';
 export type { FaultCode } from './protocol/protocol.ts';
-export type { PublicServer } from './server/http/public/server.ts';
-export type { PublicSettings } from './server/http/public/settings.ts';
-export type { HttpServer } from './server/http/server.ts';
-export {
-  type ServeHttpOptions,
-  type ServePublicOptions,
-  serveHttp,
-  servePublic,
-} from './server/serve.ts';
-export type { SignInSettings } from './server/sign-in/settings.ts';

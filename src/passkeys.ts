@@ -1,4 +1,4 @@
-export { KeyError, type KeyErrorReason } from './client/passkeys/error.ts';
+export { KeyError, type KeyErrorReason } from './clusters/client/passkeys/error.ts';
 export {
   type CreateKeyOptions,
   createKey,
@@ -9,4 +9,4 @@ export {
   type UnlockKeyOptions,
   type UserKey,
   unlockKey,
-} from './client/passkeys/user-key.ts';
+} from './clusters/client/passkeys/user-key.ts';

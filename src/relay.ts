@@ -1,1 +1,1 @@
-export { type Relay, type RelayOptions, startRelay } from './server/relay/relay.ts';
+export { type Relay, type RelayOptions, startRelay } from './relay/relay.ts';

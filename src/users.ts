@@ -1,3 +1,3 @@
-export type { UsersOptions } from './machine/users/commands.ts';
-export type { User } from './machine/users/terms.ts';
-export { type UserContext, type UserQueryContext, withUsers } from './machine/users/with-users.ts';
+export type { UsersOptions } from './clusters/machine/users/commands.ts';
+export type { User } from './clusters/machine/users/terms.ts';
+export { type UserContext, type UserQueryContext, withUsers } from './clusters/machine/users/with-users.ts';

@@ -1,7 +1,7 @@
 // The plain fan-out: one process writes the same bytes to three others over mutual TLS 1.3; they only count.
 import { connect, createServer } from 'node:tls';
-import { loadIdentity } from '../../dist/host/membership/identity/identity.js';
-import { tlsOptions } from '../../dist/host/transport/tls.js';
+import { loadIdentity } from '../../dist/clusters/host/membership/identity/identity.js';
+import { tlsOptions } from '../../dist/clusters/host/transport/tls.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 
 /** @import { FanoutCalls } from './types.ts' */

@@ -1,5 +1,5 @@
 // Members on this machine, each a process: broadcasts a second that all of them delivered, and how long one takes,
-// beside the plain fan-out of the same bytes over the same kind of links, in turn with it. docs/reference/scaling.md says what
+// beside the plain fan-out of the same bytes over the same kind of links, in turn with it. docs/clusters/reference/scaling.md says what
 // the figures mean.
 // npm run bench -- broadcast [--quick] [--json] [--size BYTES] [--mode single|batched|many]
 // [--store durable|memory] [--members N] [--rounds N] [--cores 1] [--out PATH] [--against COMMIT]

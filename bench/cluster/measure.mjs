@@ -1,10 +1,10 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { serializeClusterDefinition } from '../../dist/host/membership/definition/definition.js';
-import { initCluster } from '../../dist/host/membership/definition/init.js';
-import { signCluster } from '../../dist/host/membership/definition/signatures.js';
-import { makeCard } from '../../dist/host/membership/identity/card.js';
-import { generateIdentity, writeIdentity } from '../../dist/host/membership/identity/identity.js';
+import { serializeClusterDefinition } from '../../dist/clusters/host/membership/definition/definition.js';
+import { initCluster } from '../../dist/clusters/host/membership/definition/init.js';
+import { signCluster } from '../../dist/clusters/host/membership/definition/signatures.js';
+import { makeCard } from '../../dist/clusters/host/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../dist/clusters/host/membership/identity/identity.js';
 import { percentile } from '../kit/numbers.mjs';
 import { Helper } from './calls.mjs';
 

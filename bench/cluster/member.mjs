@@ -4,13 +4,13 @@ import { readdirSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { giveHeapRoom } from '../../dist/cli/member/heap.js';
 import { corruptNode } from '../../dist/cli/sim/adversary.js';
-import { startNode } from '../../dist/cluster/create-node/create-node.js';
-import { loadClusterDefinition } from '../../dist/host/membership/definition/definition.js';
-import { NODE_LIMITS_DEFAULT } from '../../dist/host/options/defaults.js';
+import { loadClusterDefinition } from '../../dist/clusters/host/membership/definition/definition.js';
+import { NODE_LIMITS_DEFAULT } from '../../dist/clusters/host/options/defaults.js';
+import { startNode } from '../../dist/clusters/member/create-node/create-node.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 
 /** @import { MemberCalls } from './types.ts' */
-/** @import { ClusterNode } from '../../dist/cluster/epochs/internals.js' */
+/** @import { ClusterNode } from '../../dist/clusters/member/epochs/internals.js' */
 
 /** The member that broadcasts. */
 const SENDER = 0;

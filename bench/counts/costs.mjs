@@ -2,14 +2,14 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Prng } from '../../dist/base/prng.js';
-import { replicate } from '../../dist/cluster/replicate.js';
-import { initCluster } from '../../dist/host/membership/definition/init.js';
-import { signCluster } from '../../dist/host/membership/definition/signatures.js';
-import { makeCard } from '../../dist/host/membership/identity/card.js';
-import { Identity } from '../../dist/host/membership/identity/identity.js';
-import { VirtualNetwork } from '../../dist/lab/campaigns/network.js';
-import { VirtualServer } from '../../dist/lab/campaigns/server.js';
-import { VirtualTimers } from '../../dist/lab/virtual-ports/timers.js';
+import { VirtualNetwork } from '../../dist/campaigns/network.js';
+import { VirtualServer } from '../../dist/campaigns/server.js';
+import { initCluster } from '../../dist/clusters/host/membership/definition/init.js';
+import { signCluster } from '../../dist/clusters/host/membership/definition/signatures.js';
+import { makeCard } from '../../dist/clusters/host/membership/identity/card.js';
+import { Identity } from '../../dist/clusters/host/membership/identity/identity.js';
+import { VirtualTimers } from '../../dist/clusters/lab/virtual-ports/timers.js';
+import { replicate } from '../../dist/clusters/member/replicate.js';
 
 const FAR = { linkMs: 50, stepMs: 5 };
 /** Here several rounds fit into one tick of a node. */

@@ -5,10 +5,10 @@ import { Committee } from '../../dist/base/committee/committee.js';
 import { LIMITS_DEFAULT } from '../../dist/base/committee/limits.js';
 import { faultyMax } from '../../dist/base/committee/quorum.js';
 import { PayloadHasher } from '../../dist/base/crypto/digest.js';
+import { Machine } from '../../dist/clusters/lab/virtual/machine.js';
+import { RecordChecker } from '../../dist/clusters/lab/virtual/record-checker.js';
 import { nativeSha256 } from '../../dist/host/platform/sha256.js';
 import { FrameReader } from '../../dist/host/transport/frame-reader.js';
-import { Machine } from '../../dist/lab/virtual/machine.js';
-import { RecordChecker } from '../../dist/lab/virtual/record-checker.js';
 
 const CLUSTER = new Uint8Array(32);
 

@@ -3,8 +3,8 @@
 import { importBuilt, ROOT } from '../kit/checkout.mjs';
 
 const { n, seed } = JSON.parse(process.argv[2]);
-const { TACTICS } = await importBuilt(ROOT, 'lab/campaigns/groups/tactics.js');
-const { runTimed } = await importBuilt(ROOT, 'lab/campaigns/groups/timed-run.js');
+const { TACTICS } = await importBuilt(ROOT, 'campaigns/groups/tactics.js');
+const { runTimed } = await importBuilt(ROOT, 'campaigns/groups/timed-run.js');
 
 const runs = [];
 for (const tactic of Object.keys(TACTICS)) {

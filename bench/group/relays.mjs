@@ -1,6 +1,6 @@
 // One trial of `npm run bench -- group --only relays`: a turn through two relays, as a multiple of one through an honest relay alone.
-import { relayTable } from '../../dist/lab/campaigns/groups/relay-table.js';
-import { PASSES, TRICKS } from '../../dist/lab/campaigns/groups/second-relay.js';
+import { relayTable } from '../../dist/campaigns/groups/relay-table.js';
+import { PASSES, TRICKS } from '../../dist/campaigns/groups/second-relay.js';
 import { spread } from '../kit/numbers.mjs';
 
 const { n, seed } = JSON.parse(process.argv[2]);

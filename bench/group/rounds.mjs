@@ -10,7 +10,7 @@ const PATIENCE_MS = 600_000;
 const { n, seed, kbits, isFAbsent, calls } = JSON.parse(process.argv[2]);
 const { ask } = await importBuilt(ROOT, 'group/ask/ask.js');
 const { GroupWorld } = await importBuilt(ROOT, 'lab/virtual/group-world.js');
-const { throttle } = await importBuilt(ROOT, 'lab/campaigns/groups/lines.js');
+const { throttle } = await importBuilt(ROOT, 'campaigns/groups/lines.js');
 const world = new GroupWorld(n, seed);
 const delays = new Map();
 world.relay = ({ from, to, packet }) => {

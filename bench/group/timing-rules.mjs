@@ -6,11 +6,11 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { HONEST, TACTICS } from '../../dist/campaigns/groups/tactics.js';
 import { mutate } from '../../dist/cli/sim/mutant.js';
-import { HONEST, TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
 import { importBuilt, ROOT } from '../kit/checkout.mjs';
 
-const TIMED_RUN = 'lab/campaigns/groups/timed-run.js';
+const TIMED_RUN = 'campaigns/groups/timed-run.js';
 
 /** For each rule: its file, a text in it, and the replacement that switches the rule off. */
 const SWITCHES = {

@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 
 const { checkout = ROOT, n, kbits, downKbits, seed, ...trial } = JSON.parse(process.argv[2]);
 const { GroupWorld } = await importBuilt(checkout, 'lab/virtual/group-world.js');
-const { throttle } = await importBuilt(ROOT, 'lab/campaigns/groups/lines.js');
+const { throttle } = await importBuilt(ROOT, 'campaigns/groups/lines.js');
 const world = new GroupWorld(n, seed);
 /** Only the last member's downlink can be narrow. */
 const lineOf = (name) => ({

@@ -1,5 +1,5 @@
 // What one order of all messages costs: four durable members, each a process, of a cluster that has the order and of one that has not,
-// in turn; and what its record costs. npm run bench -- order [--quick] [--json] [--beside cometbft]; docs/reference/scaling.md says what the figures mean.
+// in turn; and what its record costs. npm run bench -- order [--quick] [--json] [--beside cometbft]; docs/clusters/reference/scaling.md says what the figures mean.
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

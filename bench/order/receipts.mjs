@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { DiskFolder } from '../../dist/clusters/host/storage/disk-folder.js';
 import { nativeSha256 as sha256, nativeTextHash as textHash } from '../../dist/host/platform/sha256.js';
 import { DISK } from '../../dist/host/storage/disk.js';
-import { DiskFolder } from '../../dist/host/storage/disk-folder.js';
 import { MerkleLog } from '../../dist/node/record/merkle-log.js';
 import { encodeEntry } from '../../dist/proof/entry.js';
 import { leafHash, verifyInclusion } from '../../dist/proof/tree.js';

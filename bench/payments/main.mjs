@@ -1,7 +1,7 @@
 // The path that the guides teach: agreed rules at four `quorumcast run` members, signed payments through the public listener, and
 // `quorumcast/client`. Only the listener's rate limits are raised. Each round starts new clusters, and ends with a check of every
 // balance. Figures are medians [least..most] of the rounds. Processor times need Linux, and are also given in checks: a check is
-// one Ed25519 verification by node:crypto, measured in the same round. docs/reference/scaling.md says what the figures mean.
+// one Ed25519 verification by node:crypto, measured in the same round. docs/clusters/reference/scaling.md says what the figures mean.
 // npm run bench -- payments [--quick] [--json] [--callers COUNT] [--dir FOLDER] and any of these:
 //   --rounds N          default: 3, or 1 with --quick, which also makes a tenth of the payments
 //   --only PART,...     default: client,known,new

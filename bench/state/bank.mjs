@@ -2,11 +2,11 @@
 import { cp, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeClusterFolder } from '../../dist/cli/local/cluster-folder.js';
-import { buildRules } from '../../dist/host/bundler/build-rules.js';
-import { LABEL } from '../../dist/host/lmdb/label.js';
-import { lmdbFiles } from '../../dist/host/lmdb/lmdb-files.js';
-import { LmdbTable } from '../../dist/host/lmdb/lmdb-table.js';
-import { openDiskState } from '../../dist/host/lmdb/open.js';
+import { buildRules } from '../../dist/clusters/host/bundler/build-rules.js';
+import { LABEL } from '../../dist/clusters/host/lmdb/label.js';
+import { lmdbFiles } from '../../dist/clusters/host/lmdb/lmdb-files.js';
+import { LmdbTable } from '../../dist/clusters/host/lmdb/lmdb-table.js';
+import { openDiskState } from '../../dist/clusters/host/lmdb/open.js';
 import { Helper } from '../cluster/calls.mjs';
 import { measured } from './usage.mjs';
 

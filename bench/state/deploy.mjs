@@ -1,5 +1,5 @@
 // The longest pause of commands during a deployment of new rules, at four durable members, each a process: with all of them up, with one
-// killed, and with one that hangs. docs/reference/scaling.md says what the figures mean.
+// killed, and with one that hangs. docs/clusters/reference/scaling.md says what the figures mean.
 // npm run bench -- deploy [--quick] [--json] [--rounds N] [--dir FOLDER] [--keep]
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { fdatasyncSync, openSync, writeSync } from 'node:fs';
 import { connect, createServer } from 'node:tls';
-import { tlsOptions } from '../../dist/host/transport/tls.js';
+import { tlsOptions } from '../../dist/clusters/host/transport/tls.js';
 import { generateIdentity } from '../../dist/index.js';
 import { Bell, serve } from '../cluster/calls.mjs';
 import { keepCalling } from './calling.mjs';

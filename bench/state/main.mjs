@@ -1,4 +1,4 @@
-// Random transfers between the accounts of a bank with `transact`, at durable members with a record. docs/reference/scaling.md says what the
+// Random transfers between the accounts of a bank with `transact`, at durable members with a record. docs/clusters/reference/scaling.md says what the
 // figures mean.
 // npm run bench -- state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state, and what agreed rules cost
 // npm run bench -- state --beside functions [--accounts N]          only what agreed rules cost

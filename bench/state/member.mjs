@@ -1,8 +1,8 @@
 // One member of a bank with `transact`, and its callers.
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { startHttp } from '../../dist/clusters/server/http/server.js';
+import { createMetrics } from '../../dist/clusters/server/metrics/metrics.js';
 import { createNode, openMachine, replicate } from '../../dist/index.js';
-import { startHttp } from '../../dist/server/http/server.js';
-import { createMetrics } from '../../dist/server/metrics/metrics.js';
 import { serve } from '../cluster/calls.mjs';
 import { listenBare } from './bare-http.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';

@@ -1,7 +1,7 @@
 // The accounts of a bank in a store, without members, order or rules.
 import { cp, mkdir } from 'node:fs/promises';
-import { openDiskState } from '../../dist/host/lmdb/open.js';
-import { ownerOfStates } from '../../dist/machine/seals/seal-store.js';
+import { openDiskState } from '../../dist/clusters/host/lmdb/open.js';
+import { ownerOfStates } from '../../dist/clusters/machine/seals/seal-store.js';
 import { encodeKey } from '../../dist/proof/trie/key.js';
 import { spread } from '../kit/numbers.mjs';
 import { anyTransfer } from './calling.mjs';

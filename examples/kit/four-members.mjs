@@ -1,4 +1,4 @@
-// Four members in one process, for the other examples. Real ones run on four machines: docs/guides/founding.md.
+// Four members in one process, for the other examples. Real ones run on four machines: docs/clusters/guides/founding.md.
 import { createNode, generateIdentity, initCluster, makeCard, signCluster } from 'quorumcast';
 
 /**

@@ -48,7 +48,7 @@ function placeIn(roster, key) {
   return void 0;
 }
 
-// src/server/network-of.ts
+// src/host/access/network-of.ts
 function networkOf(address) {
   const url = `http://[${address.replace(/%.*/, "")}]`;
   if (!address.includes(":") || !URL.canParse(url)) return address.split(".").join(".");
@@ -59,7 +59,7 @@ function networkOf(address) {
   return [high >> 8, high & 255, low >> 8, low & 255].join(".");
 }
 
-// src/server/relay/lanes/backlog.ts
+// src/relay/lanes/backlog.ts
 var Backlog = class {
   /** What the outboxes hold, and whatever else the relay adds. */
   bytes = 0;
@@ -94,7 +94,7 @@ var Backlog = class {
   }
 };
 
-// src/server/relay/lanes/line-window.ts
+// src/relay/lanes/line-window.ts
 var PARTS = 3;
 var PART_MS = 30;
 var WINDOW_BYTES = {
@@ -211,7 +211,7 @@ var LineWindow = class {
   }
 };
 
-// src/server/relay/lanes/outbox.ts
+// src/relay/lanes/outbox.ts
 var MEMORY_OVERHEAD_BYTES = 256;
 var LANES_MAX = 256;
 var Outbox = class {
@@ -322,7 +322,7 @@ function pieceOf({ slot, at, end }, packet) {
   return piece;
 }
 
-// src/server/relay/lanes/standing.ts
+// src/relay/lanes/standing.ts
 var EXTRAS_PER_KEY = 8;
 var EXTRAS_PER_SEAT = 4;
 var EARLY = { bytes: 8192, ms: 1e4 };

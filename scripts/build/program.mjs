@@ -31,7 +31,7 @@ const REFUSAL = `
 import { CommandError } from ${JSON.stringify(join(root, 'dist/cli/shell/command-error.js'))};
 export function run() {
   throw new CommandError('ERR_USAGE', 'the program of one file does not have this command', {
-    hint: 'it needs the whole package: docs/reference/deployment.md#install says how to install that',
+    hint: 'it needs the whole package: docs/clusters/reference/deployment.md#install says how to install that',
   });
 }`;
 

@@ -70,7 +70,7 @@ async function buildWorker() {
   const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
     absWorkingDir: root,
-    entryPoints: ['dist/host/rules/worker.js'],
+    entryPoints: ['dist/clusters/host/rules/worker.js'],
     bundle: true,
     platform: 'node',
     target: 'node20.19',

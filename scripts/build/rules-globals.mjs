@@ -23,8 +23,8 @@ const SCRIPTS = [
 /** @param {(typeof SCRIPTS)[number]} script */
 async function bundled({ file, names, needs }) {
   const { build } = await import('esbuild');
-  const { licenseNotice } = await import('../../dist/host/bundler/licenses.js');
-  const { moduleAt } = await import('../../dist/host/bundler/modules.js');
+  const { licenseNotice } = await import('../../dist/clusters/host/bundler/licenses.js');
+  const { moduleAt } = await import('../../dist/clusters/host/bundler/modules.js');
   const contents = `import { ${names} } from './scripts/build/rules-globals/${file}.mjs';
     for (const [name, value] of Object.entries({ ${names} }))
       Object.defineProperty(globalThis, name, { value, writable: true, configurable: true });`;
@@ -63,7 +63,7 @@ export async function buildRulesGlobals() {
   const sources = readdirSync(join(root, 'scripts/build/rules-globals')).map(
     (name) => `scripts/build/rules-globals/${name}`,
   );
-  const tools = ['scripts/build/rules-globals.mjs', 'src/host/bundler/licenses.ts', 'package.json'];
+  const tools = ['scripts/build/rules-globals.mjs', 'src/clusters/host/bundler/licenses.ts', 'package.json'];
   for (const input of [...tools, ...sources]) hash.update(readFileSync(join(root, input)));
   const banner = `// Made of: ${hash.digest('hex')}\n`;
   if (existsSync(output) && readFileSync(output, 'utf8').startsWith(banner)) return;

@@ -78,7 +78,7 @@ try {
   const registry = `--registry=${run(root, ['npm', 'config', 'get', 'registry']).text.trim()}`;
   const store = `--store-dir=${join(place, 'store')}`;
   const [, pnpmSettings = ''] =
-    /```yaml\n([^`]*)/.exec(readFileSync(join(root, 'docs/reference/deployment.md'), 'utf8')) ?? [];
+    /```yaml\n([^`]*)/.exec(readFileSync(join(root, 'docs/clusters/reference/deployment.md'), 'utf8')) ?? [];
   /** By name: how to install the file, and how to run a program then. @type {[string, string[], string[]][]} */
   const ways = [
     ['npm', ['npm', 'install', tarball], ['npm', 'exec', '--offline', '--']],

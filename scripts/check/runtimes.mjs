@@ -46,7 +46,11 @@ for (const [name, [command, ...flags]] of Object.entries(RUNTIMES)) {
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-'));
   const forDeno = (rights) => (name === 'Deno' ? rights : []);
   const programs = {
-    client: [...forDeno(['--allow-net=127.0.0.1']), 'test/client/runtime.mjs', `http://127.0.0.1:${port}`],
+    client: [
+      ...forDeno(['--allow-net=127.0.0.1']),
+      'test/clusters/client/runtime.mjs',
+      `http://127.0.0.1:${port}`,
+    ],
     group: [...forDeno(DENO_GROUP), 'test/group/runtime.mjs', `${relay.url}/${name}`, folder],
     secrets: [...forDeno(['--allow-read', '--allow-env']), 'test/secrets/runtime.mjs'],
   };

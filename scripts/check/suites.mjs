@@ -25,9 +25,10 @@ const NOTES = [
   '\\.ci/costs\\.json',
   'README\\.md',
   'api/',
-  'docs/(?:README|clusters|upgrading|upgrading-clusters|old-upgrades)\\.md',
+  'docs/(?:(?:clusters/)?(?:README|upgrading)|old-upgrades)\\.md',
   'docs/design/(?!(?:broadcast|laboratory)\\.md)',
-  'docs/reference/(?!(?:cli|deployment|http|limits|formats/signatures)\\.md)',
+  'docs/reference/(?!formats/signatures\\.md)',
+  'docs/clusters/(?:formats/|reference/(?!(?:cli|deployment|http|limits)\\.md))',
   'scripts/(?:release/|generate/|check/(?:ci/|quick|suites\\.mjs))',
   'test/house/rules/',
   '(?:scripts|src|test)/(?:.*/)?README\\.md',
@@ -37,7 +38,7 @@ const NOTES = [
 const LOBBIES = [
   'src/(?:lobby|screens|secrets)\\.tsx?',
   'src/(?:group/lobby|screens|secrets)/',
-  'src/lab/campaigns/(?:tables/|limits/lobby)',
+  'src/campaigns/(?:tables/|limits/lobby)',
   'template-group/',
   'test/(?:group/lobby|screens|secrets)/',
   'test/kit/(?:fake-seat|race|screens)\\.ts',
@@ -50,7 +51,7 @@ const LOBBIES = [
 const GROUPS = [
   'src/(?:group|rehearse)\\.ts',
   'src/group/(?!create-broadcaster\\.ts)',
-  'src/lab/(?:rehearse|campaigns/groups)/',
+  'src/(?:lab/rehearse|campaigns/groups)/',
   'test/group/',
   'examples/(?:cards|ceremony|sidecar|signing)/',
   'docs/guides/(?:groups|ask|rounds|relay|rehearse|secrets|signing|transports|unanimous)\\.md',
@@ -59,8 +60,8 @@ const GROUPS = [
 /** The command line shows the relay's limits in its help, and loads the rest only for `quorumcast relay`. */
 const RELAY = [
   'src/(?:relay|cli/commands/relay)\\.ts',
-  'src/server/relay/(?!limits\\.ts)',
-  'test/server/relay/',
+  'src/relay/(?!limits\\.ts)',
+  'test/relay/',
   '(?:bench|examples)/relay(?:-worker)?/',
   'deploy/relay-pools/',
 ];
@@ -90,10 +91,10 @@ export const SUITES = [
   {
     name: 'groups',
     checks: anyOf(
-      'test/(?:group|screens|secrets|server/relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
+      'test/(?:group|screens|secrets|relay|protocol/(?:ask|rounds)|lab/rehearse|system/released)/',
       'test/(?:cli/hints|base/codec/lab-fuzz|node/order-recovery)\\.',
       '(?:node24|newest)$',
-      'test/lab/virtual/(?!ceiling|closing|costs|end-of-order|epochs|latency|ledger|nodes|quorum|regressions)',
+      'test/campaigns/(?!epochs|latency|ledger|quorum)',
       'test/system/(?:deploy/relay|process/(?:full-pipe|services)|signed-statements)',
       'test/system/examples/(?:cards|ceremony|dice|game|relay|screens|secrets|sidecar|signing|sore|untimed)',
       'test/system/browser/(?:cards|ceremony|data-channels|dice|group|lobby|react|relay|screens|secrets|signing|table|websocket)',
@@ -106,12 +107,12 @@ export const SUITES = [
     name: 'guides',
     checks: anyOf(
       'test/.*by-the-guide\\.',
-      'test/(?:client/bridges/(?:history|sink)|machine/sandbox/same-as-functions)\\.',
+      'test/clusters/(?:client/bridges/(?:history|sink)|machine/sandbox/same-as-functions)\\.',
       'test/system/(?:process/(?:founding|procedures|public)|browser/tutorial)\\.',
     ),
     ignores: anyOf(...NOT_OF_CLUSTERS),
   },
-  { name: 'clusters', checks: /^/, ignores: anyOf(...NOT_OF_CLUSTERS, 'docs/guides/') },
+  { name: 'clusters', checks: /^/, ignores: anyOf(...NOT_OF_CLUSTERS, 'docs/(?:clusters/)?guides/') },
 ];
 
 /** @param {Check} check @returns {Suite} */

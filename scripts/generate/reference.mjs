@@ -11,9 +11,9 @@ import { text as workerLanes } from './reference/worker-lanes.mjs';
 
 /** The text of each generated page, by its path from the root of the repository. */
 export const GENERATED_PAGES = new Map([
-  ['docs/reference/commands.md', commands],
-  ['docs/reference/http-routes.md', routes],
-  ['docs/reference/metric-list.md', metrics],
+  ['docs/clusters/reference/commands.md', commands],
+  ['docs/clusters/reference/http-routes.md', routes],
+  ['docs/clusters/reference/metric-list.md', metrics],
   ['examples/relay-worker/lanes.js', workerLanes],
 ]);
 

@@ -1,6 +1,6 @@
 // Repeats one run of the campaign of changes with a quorum, with the logs of its members: scripts/lab/README.md.
 // npm run lab -- changes SEED [MEMBERS]
-import { runQuorum } from '../../dist/lab/campaigns/epochs/quorum/run.js';
+import { runQuorum } from '../../dist/campaigns/epochs/quorum/run.js';
 import { refuse } from './run.mjs';
 
 const given = process.argv.slice(2);

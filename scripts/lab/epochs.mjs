@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { runEpochs } from '../../dist/lab/campaigns/epochs/run.js';
+import { runEpochs } from '../../dist/campaigns/epochs/run.js';
 import { flagsOf, refuse } from './run.mjs';
 
 const USAGE = 'usage: npm run lab -- epochs [--changes 300] [--seed 1] [--f 1] [--stride 1] [--log]';

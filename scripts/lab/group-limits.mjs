@@ -1,6 +1,6 @@
 // Runs groups in virtual time beyond their limits, with greedy liars and members that leave: scripts/lab/README.md.
 // npm run lab -- group-limits [FIRST_SEED] [RUNS]
-import { runAtLimits } from '../../dist/lab/campaigns/groups/limits-run.js';
+import { runAtLimits } from '../../dist/campaigns/groups/limits-run.js';
 import { isBrowserSeed, loadBrowserCode, runOnBrowserCode } from './browser-code.mjs';
 import { refuse } from './run.mjs';
 

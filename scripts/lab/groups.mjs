@@ -15,14 +15,14 @@
 //   --json           a line of JSON for each run
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { runAsks } from '../../dist/lab/campaigns/groups/ask-run.js';
-import { runDice } from '../../dist/lab/campaigns/groups/dice-run.js';
-import { runFloods } from '../../dist/lab/campaigns/groups/floods-run.js';
-import { runRelays } from '../../dist/lab/campaigns/groups/relays-run.js';
-import { runGroup } from '../../dist/lab/campaigns/groups/run.js';
-import { TACTICS } from '../../dist/lab/campaigns/groups/tactics.js';
-import { runTimed } from '../../dist/lab/campaigns/groups/timed-run.js';
-import { runUnanimous } from '../../dist/lab/campaigns/groups/unanimous-run.js';
+import { runAsks } from '../../dist/campaigns/groups/ask-run.js';
+import { runDice } from '../../dist/campaigns/groups/dice-run.js';
+import { runFloods } from '../../dist/campaigns/groups/floods-run.js';
+import { runRelays } from '../../dist/campaigns/groups/relays-run.js';
+import { runGroup } from '../../dist/campaigns/groups/run.js';
+import { TACTICS } from '../../dist/campaigns/groups/tactics.js';
+import { runTimed } from '../../dist/campaigns/groups/timed-run.js';
+import { runUnanimous } from '../../dist/campaigns/groups/unanimous-run.js';
 import { COMMON_STRATEGIES, SHARDED_STRATEGIES } from '../../dist/lab/simulator/strategies/all.js';
 import { isBrowserSeed, loadBrowserCode, runOnBrowserCode } from './browser-code.mjs';
 import { flagsOf, numberIn, refuse } from './run.mjs';

@@ -1,9 +1,9 @@
 // Repeats one run of the ledger with the logs of its members, or sweeps a fault through all writes of a machine.
 // npm run lab -- ledger [--agreed] SEED [MEMBERS]
 // npm run lab -- ledger --sweep [NAME [TURN]]
-import { ledgerPlan } from '../../dist/lab/campaigns/ledger/plan.js';
-import { runLedger } from '../../dist/lab/campaigns/ledger/run.js';
-import { ledgerSweep, SWEEPS } from '../../dist/lab/campaigns/ledger/sweep.js';
+import { ledgerPlan } from '../../dist/campaigns/ledger/plan.js';
+import { runLedger } from '../../dist/campaigns/ledger/run.js';
+import { ledgerSweep, SWEEPS } from '../../dist/campaigns/ledger/sweep.js';
 import { refuse } from './run.mjs';
 
 const USAGE = `usage: npm run lab -- ledger [--agreed] SEED [MEMBERS]

@@ -1,6 +1,6 @@
 // Alternates hostile and timely periods in virtual time, and demands that the order recovers after each: scripts/lab/README.md.
 import { parseArgs } from 'node:util';
-import { runPeriods } from '../../dist/lab/campaigns/periods/run.js';
+import { runPeriods } from '../../dist/campaigns/periods/run.js';
 import { flagsOf, numberIn, refuse } from './run.mjs';
 
 const USAGE = 'usage: npm run lab -- periods [FIRST_SEED] [RUNS] [--members 4..16] [--hours 4] [--json]';

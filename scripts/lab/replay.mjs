@@ -3,8 +3,8 @@
 // npm run lab -- replay SEED [--members N] [--groups]                                    one run, with the logs of its members
 // Every fourth seed runs groups in place of a cluster, and with --groups every seed does.
 import { parseArgs } from 'node:util';
-import { runGroupReplay } from '../../dist/lab/campaigns/replay/group-run.js';
-import { runReplay } from '../../dist/lab/campaigns/replay/run.js';
+import { runGroupReplay } from '../../dist/campaigns/replay/group-run.js';
+import { runReplay } from '../../dist/campaigns/replay/run.js';
 import { flagsOf, numberIn, refuse } from './run.mjs';
 
 const USAGE = `usage: npm run lab -- replay [--minutes 60] [--from SEED] [--members N] [--groups] [--json]

@@ -1,6 +1,6 @@
 // Runs services in a group with `keepMs`, in virtual time, with kills, absences, wrong clocks and liars: scripts/lab/README.md.
 // npm run lab -- services [FIRST_SEED] [RUNS]
-import { runServices } from '../../dist/lab/campaigns/groups/services-run.js';
+import { runServices } from '../../dist/campaigns/groups/services-run.js';
 import { refuse } from './run.mjs';
 
 const SIZES = [4, 4, 5, 4, 6, 7];

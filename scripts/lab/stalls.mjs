@@ -1,7 +1,7 @@
 // Plays a scheduler that sees every sent coin against the agreements of whole members: scripts/lab/README.md.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { runStall } from '../../dist/lab/campaigns/stalls/run.js';
+import { runStall } from '../../dist/campaigns/stalls/run.js';
 import { flagsOf, numberIn, refuse } from './run.mjs';
 
 const USAGE = `usage: npm run lab -- stalls [--runs 200] [--from SEED] [--members N] [--json]

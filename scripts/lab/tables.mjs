@@ -1,7 +1,7 @@
 // Plays random evenings at a table in virtual time, with liars and a bad relay: scripts/lab/README.md.
 // npm run lab -- tables [FIRST_SEED] [RUNS] [--members N] [--json]
 import { parseArgs } from 'node:util';
-import { runEvening } from '../../dist/lab/campaigns/tables/run.js';
+import { runEvening } from '../../dist/campaigns/tables/run.js';
 import { flagsOf, refuse } from './run.mjs';
 
 const USAGE = 'npm run lab -- tables [FIRST_SEED] [RUNS] [--members 2..12] [--json]';

@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Prng } from '../../base/prng.ts';
-import { type Card, makeCard } from '../../host/membership/identity/card.ts';
-import type { Identity } from '../../host/membership/identity/identity.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import { VirtualTimers } from '../virtual-ports/timers.ts';
+import { Prng } from '../base/prng.ts';
+import { type Card, makeCard } from '../clusters/host/membership/identity/card.ts';
+import type { Identity } from '../clusters/host/membership/identity/identity.ts';
+import { VirtualTimers } from '../clusters/lab/virtual-ports/timers.ts';
+import type { NodeClock } from '../node/clock.ts';
 import { type Bend, VirtualNetwork } from './network.ts';
 import { OrderInputChecker } from './order-inputs.ts';
 import { VirtualServer } from './server.ts';

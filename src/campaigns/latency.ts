@@ -1,10 +1,10 @@
-import type { NodeId } from '../../base/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../base/committee/limits.ts';
-import { STRATEGIES } from '../simulator/strategies/all.ts';
-import type { RunResult } from '../simulator/world/run.ts';
-import { Run } from '../simulator/world/run.ts';
-import { scenario as scenarioOf } from '../simulator/world/scenario.ts';
-import { NodeWorld } from '../virtual/world.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../base/committee/limits.ts';
+import { NodeWorld } from '../clusters/lab/virtual/world.ts';
+import { STRATEGIES } from '../lab/simulator/strategies/all.ts';
+import type { RunResult } from '../lab/simulator/world/run.ts';
+import { Run } from '../lab/simulator/world/run.ts';
+import { scenario as scenarioOf } from '../lab/simulator/world/scenario.ts';
 
 const STEP_MS = 10;
 /** Links take up to 400 ms here, so a command is sent about every other message delay. */

@@ -1,12 +1,12 @@
-import type { Bit } from '../../base/bit.ts';
-import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import { Prng } from '../../base/prng.ts';
-import { Bracha87, type Bracha87Options } from '../../protocol/agreement/bracha87/consensus.ts';
+import type { Bit } from '../base/bit.ts';
+import type { Committee, NodeId } from '../base/committee/committee.ts';
+import { Prng } from '../base/prng.ts';
+import { Bracha87, type Bracha87Options } from '../protocol/agreement/bracha87/consensus.ts';
 import type {
   Bracha87Message,
   StepBroadcast,
   StepBroadcastFactory,
-} from '../../protocol/agreement/bracha87/message.ts';
+} from '../protocol/agreement/bracha87/message.ts';
 import {
   afterStep1,
   afterStep2,
@@ -15,9 +15,9 @@ import {
   STEPS,
   type StepValue,
   valuesOf,
-} from '../../protocol/agreement/bracha87/steps.ts';
-import type { Decision } from '../../protocol/agreement/output.ts';
-import { type Effects, NOTHING } from '../../protocol/protocol.ts';
+} from '../protocol/agreement/bracha87/steps.ts';
+import type { Decision } from '../protocol/agreement/output.ts';
+import { type Effects, NOTHING } from '../protocol/protocol.ts';
 
 /** How many members decided in phase 1, 2, ...: index 0 is phase 1. */
 export type PhaseHistogram = readonly number[];

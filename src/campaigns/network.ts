@@ -1,12 +1,12 @@
-import { bytesEqual } from '../../base/bytes.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { Prng } from '../../base/prng.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { VisitHandler, VisitPort } from '../../cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { LinkPort } from '../../node/ports.ts';
-import { VirtualEndpoint } from '../virtual-ports/endpoint.ts';
-import { framesIn } from '../virtual-ports/links.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import type { Prng } from '../base/prng.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { ClusterDefinition } from '../clusters/host/membership/definition/definition.ts';
+import { VirtualEndpoint } from '../clusters/lab/virtual-ports/endpoint.ts';
+import { framesIn } from '../clusters/lab/virtual-ports/links.ts';
+import type { VisitHandler, VisitPort } from '../clusters/member/epochs/internals.ts';
+import type { LinkPort } from '../node/ports.ts';
 
 /** The longest time that bytes take from one member to another. */
 const DELAY_MS_MAX = 20;

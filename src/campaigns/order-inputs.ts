@@ -1,4 +1,4 @@
-import { toHex } from '../../base/bytes.ts';
+import { toHex } from '../base/bytes.ts';
 
 /**
  * Checks the assumption of the order's proof: by the end of an epoch, all correct members have given the order the same

@@ -1,10 +1,10 @@
-import type { Prng } from '../../base/prng.ts';
-import { startNode } from '../../cluster/create-node/create-node.ts';
-import type { ClusterNode, NodeInternals, VisitHandler } from '../../cluster/epochs/internals.ts';
-import type { NodeOptions } from '../../host/options/api.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from '../virtual/disk.ts';
-import { VirtualTimers } from '../virtual-ports/timers.ts';
+import type { Prng } from '../base/prng.ts';
+import type { NodeOptions } from '../clusters/host/options/api.ts';
+import { VirtualTimers } from '../clusters/lab/virtual-ports/timers.ts';
+import { startNode } from '../clusters/member/create-node/create-node.ts';
+import type { ClusterNode, NodeInternals, VisitHandler } from '../clusters/member/epochs/internals.ts';
+import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from '../lab/virtual/disk.ts';
+import type { NodeClock } from '../node/clock.ts';
 import type { VirtualNetwork } from './network.ts';
 import type { OrderInputChecker } from './order-inputs.ts';
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { appendToLog } from '../host/logging/log-pipe.ts';
+import { appendToLog } from '../clusters/host/logging/log-pipe.ts';
 import { runProcess } from './process.ts';
 import { ALL_COMMANDS } from './program.ts';
 

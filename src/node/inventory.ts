@@ -22,7 +22,7 @@ export interface Holdings {
 /**
  * Tells the peers which state machines this member has, and remembers what they say of theirs. Every member of an ordered cluster
  * does so, also one that runs no machine: it can then confirm that it has no state of a new one. The message is in
- * src/machine/replica/README.md. The node calls `update` whenever its own holdings may have changed.
+ * src/clusters/machine/replica/README.md. The node calls `update` whenever its own holdings may have changed.
  */
 export class Inventory {
   /** Returns the names of the state machines that this member has; undefined while it has no total order. */

@@ -1,4 +1,4 @@
-// What a cluster definition says about the rules of its machines: src/machine/deployment/README.md, "Deployment".
+// What a cluster definition says about the rules of its machines: src/clusters/machine/deployment/README.md, "Deployment".
 
 /** The rules that the members want for one state machine. They take effect once their bytes have been ordered. */
 export interface AgreedRules {

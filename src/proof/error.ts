@@ -1,6 +1,6 @@
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 
-/** Why a receipt, checkpoint, tile, policy or handover was refused. `docs/guides/receipts.md#the-verifier` explains each. */
+/** Why a receipt, checkpoint, tile, policy or handover was refused. `docs/clusters/guides/receipts.md#the-verifier` explains each. */
 export const PROOF_REASONS = [
   'malformed',
   'too-large',

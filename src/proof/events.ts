@@ -1,5 +1,5 @@
 // The names of topics, and how the outcome log's entry for a call of the rules commits to the events that the call
-// emitted: src/machine/executor/README.md#events.
+// emitted: src/clusters/machine/executor/README.md#events.
 import { toHex } from '../base/bytes.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';

@@ -1,4 +1,4 @@
-// Evidence that members signed two records which cannot both be true: docs/reference/formats/evidence.md#forks.
+// Evidence that members signed two records which cannot both be true: docs/clusters/formats/evidence.md#forks.
 
 import { toBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';

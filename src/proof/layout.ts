@@ -1,5 +1,5 @@
 // The paths and formats of the files in an exported record, which members also
-// serve under `/v1/record/`. See docs/reference/formats/record.md#an-exported-record.
+// serve under `/v1/record/`. See docs/clusters/formats/record.md#an-exported-record.
 import { bytesEqual } from '../base/bytes.ts';
 import { ByteReader, type Decoded, refuse } from '../base/codec/byte-reader.ts';
 import { ByteWriter } from '../base/codec/byte-writer.ts';

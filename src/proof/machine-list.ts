@@ -1,4 +1,4 @@
-// Where a cluster file lists its state machines: docs/reference/formats/cluster.md#the-list-of-machines.
+// Where a cluster file lists its state machines: docs/clusters/formats/cluster.md#the-list-of-machines.
 
 /** From this version of the order on, the list is under `stateMachines`. */
 const MOVED_IN_ORDER = 8;

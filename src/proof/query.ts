@@ -1,4 +1,4 @@
-// What a client signs to ask a query, and what a member signs to answer it. src/machine/api/queries.md gives the reasons.
+// What a client signs to ask a query, and what a member signs to answer it. src/clusters/machine/api/queries.md gives the reasons.
 import { concatBytes } from '../base/bytes.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
 import { encodeUtf8 } from '../base/utf8.ts';

@@ -1,5 +1,5 @@
 // Disaster recovery: the point from which a cluster continues after it has lost more than f members. See
-// src/cluster/epochs/README.md, "Recovery".
+// src/clusters/member/epochs/README.md, "Recovery".
 
 import { fromBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';

@@ -1,4 +1,4 @@
-// What ties a provider's ID token to one key, at one member of one machine. docs/reference/formats/users.md describes it.
+// What ties a provider's ID token to one key, at one member of one machine. docs/clusters/formats/users.md describes it.
 
 import { concatBytes, toHex } from '../base/bytes.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';

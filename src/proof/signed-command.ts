@@ -1,4 +1,4 @@
-// What a client signs to submit a command to a state machine. src/machine/api/signed-commands.md gives the reasons.
+// What a client signs to submit a command to a state machine. src/clusters/machine/api/signed-commands.md gives the reasons.
 import { concatBytes, fromHex, u64Bytes } from '../base/bytes.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
 import { UsageError } from '../base/quorumcast-error.ts';

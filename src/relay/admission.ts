@@ -3,9 +3,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { ClientAddresses } from '../http/public/client-address.ts';
-import { isToken } from '../token.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { ClientAddresses } from '../host/access/client-address.ts';
+import { isToken } from '../host/access/token.ts';
 import type { RelayLimits } from './limits.ts';
 import type { Refusal, RefusalCounts } from './refusals.ts';
 

@@ -1,4 +1,4 @@
-import { OPEN_FILES_HINT } from '../../host/platform/open-files-hint.ts';
+import { OPEN_FILES_HINT } from '../host/platform/open-files-hint.ts';
 
 /** The limits of a relay. `docs/guides/relay.md` says what happens beyond each. */
 export interface RelayLimits {

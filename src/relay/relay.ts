@@ -9,8 +9,8 @@ import {
   type ServerResponse,
 } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { checkCall } from '../../base/call-options.ts';
-import { openFilesMax } from '../../host/platform/open-files.ts';
+import { checkCall } from '../base/call-options.ts';
+import { openFilesMax } from '../host/platform/open-files.ts';
 import { Admission, type AdmissionOptions } from './admission.ts';
 import { connectionRoom, limitsOf, type RelayLimits } from './limits.ts';
 import { noRefusals, refuse } from './refusals.ts';

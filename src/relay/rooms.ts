@@ -8,9 +8,9 @@
  */
 
 import { createPublicKey, verify } from 'node:crypto';
-import { bytesEqual } from '../../base/bytes.ts';
-import { BUNDLE_REQUEST, decodeBundle, encodeBundleGrant } from '../../base/codec/bundle.ts';
-import { type Card, decodeCard, ROOM_FULL } from '../../base/codec/lanes.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { BUNDLE_REQUEST, decodeBundle, encodeBundleGrant } from '../base/codec/bundle.ts';
+import { type Card, decodeCard, ROOM_FULL } from '../base/codec/lanes.ts';
 import { Intake, OVERHEAD_BYTES } from './intake.ts';
 import { Backlog } from './lanes/backlog.ts';
 import { Outbox, type Source } from './lanes/outbox.ts';

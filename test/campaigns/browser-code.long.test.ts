@@ -1,10 +1,10 @@
 // A sample of the campaigns for groups, with the correct members on the bundle that browsers get.
 import { expect, test } from 'vitest';
-import { loadBrowserCode, runOnBrowserCode } from '../../../scripts/lab/browser-code.mjs';
-import { mutate } from '../../../src/cli/sim/mutant.ts';
-import { runAtLimits } from '../../../src/lab/campaigns/groups/limits-run.ts';
-import { runGroup } from '../../../src/lab/campaigns/groups/run.ts';
-import { FULL_SIZE, variants } from '../../kit/runs.ts';
+import { loadBrowserCode, runOnBrowserCode } from '../../scripts/lab/browser-code.mjs';
+import { runAtLimits } from '../../src/campaigns/groups/limits-run.ts';
+import { runGroup } from '../../src/campaigns/groups/run.ts';
+import { mutate } from '../../src/cli/sim/mutant.ts';
+import { FULL_SIZE, variants } from '../kit/runs.ts';
 import { BROWSER_MUTANTS } from './group-mutants.ts';
 
 const SCENARIO = { seed: 3, n: 4, f: 1, strategy: 'equivocate-half' };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runEpochs } from '../../../src/lab/campaigns/epochs/run.ts';
+import { runEpochs } from '../../src/campaigns/epochs/run.ts';
 import { runReaching } from './reach.ts';
 
 test('a cluster outlasts a change of each kind, with rival proposals, a liar and a fault in each', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { encodeStep } from '../../../src/lab/campaigns/stalls/local-scheduler.ts';
-import { Scene, TOPIC } from '../../../src/lab/campaigns/stalls/scene.ts';
+import { encodeStep } from '../../src/campaigns/stalls/local-scheduler.ts';
+import { Scene, TOPIC } from '../../src/campaigns/stalls/scene.ts';
 
 const LIARS_INITIAL = {
   bit: encodeStep({ kind: 'initial', round: 0, sender: 0, value: 1 }),

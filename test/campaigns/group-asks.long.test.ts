@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- groups --only asks`.
 import { expect, onTestFinished, test } from 'vitest';
-import { runAsks } from '../../../src/lab/campaigns/groups/ask-run.ts';
-import { variants } from '../../kit/runs.ts';
-import { findSeed } from '../../kit/search.mjs';
+import { runAsks } from '../../src/campaigns/groups/ask-run.ts';
+import { variants } from '../kit/runs.ts';
+import { findSeed } from '../kit/search.mjs';
 import { ASK_MUTANTS } from './group-mutants.ts';
 import { loadPatched } from './patched.ts';
 
@@ -27,7 +27,7 @@ test.each(variants([5, 6, 7, 10], 0))('so do %i members', async (n) => {
 });
 
 test.each(variants(ASK_MUTANTS))('the campaign finds out that $name', async (mutant) => {
-  const patched = await loadPatched('lab/campaigns/groups/ask-run.js', [mutant], onTestFinished);
+  const patched = await loadPatched('campaigns/groups/ask-run.js', [mutant], onTestFinished);
   let violations = [];
   for (let seed = 1; seed <= SEEDS && violations.length === 0; seed += 1)
     ({ violations } = await patched.runAsks({ seed, n: 4, ...mutant.scenario }));

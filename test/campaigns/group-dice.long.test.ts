@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- groups --only dice`.
 import { expect, onTestFinished, test } from 'vitest';
-import { DRAW_LIES } from '../../../src/lab/campaigns/groups/dice-liar.ts';
-import { ENDINGS, runDice } from '../../../src/lab/campaigns/groups/dice-run.ts';
-import { variants } from '../../kit/runs.ts';
+import { DRAW_LIES } from '../../src/campaigns/groups/dice-liar.ts';
+import { ENDINGS, runDice } from '../../src/campaigns/groups/dice-run.ts';
+import { variants } from '../kit/runs.ts';
 import { DICE_MUTANTS } from './dice-mutants.ts';
 import { loadPatched } from './patched.ts';
 
@@ -23,7 +23,7 @@ test.each([
 test.each(variants(DICE_MUTANTS))(
   'the campaign finds out that $name',
   async ({ scenario, checker, ...patch }) => {
-    const patched = await loadPatched('lab/campaigns/groups/dice-run.js', [patch], onTestFinished);
+    const patched = await loadPatched('campaigns/groups/dice-run.js', [patch], onTestFinished);
     const found = [];
     for (let seed = 1; seed <= SEEDS && found.length === 0; seed += 1)
       found.push(...(await patched.runDice({ seed, ...scenario })).violations);

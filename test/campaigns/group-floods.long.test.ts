@@ -1,7 +1,7 @@
 // A sample of `npm run lab -- groups --only floods`.
 import { expect, onTestFinished, test } from 'vitest';
-import { MISHAPS, runFloods } from '../../../src/lab/campaigns/groups/floods-run.ts';
-import { variants } from '../../kit/runs.ts';
+import { MISHAPS, runFloods } from '../../src/campaigns/groups/floods-run.ts';
+import { variants } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 
 const NARROW = {
@@ -60,6 +60,6 @@ test('the campaign finds out that members vote while a flood excuses a peer', as
     find: 'this.excusedPeers.length > 0',
     replace: 'false',
   };
-  const patched = await loadPatched('lab/campaigns/groups/floods-run.js', [mutant], onTestFinished);
+  const patched = await loadPatched('campaigns/groups/floods-run.js', [mutant], onTestFinished);
   expect((await patched.runFloods(NARROW)).violations[0]).toMatch(/lacks the bids/);
 });

@@ -1,7 +1,7 @@
 // A sample of `npm run lab -- group-limits`.
 import { expect, onTestFinished, test } from 'vitest';
-import { runAtLimits } from '../../../src/lab/campaigns/groups/limits-run.ts';
-import { seeds, variants } from '../../kit/runs.ts';
+import { runAtLimits } from '../../src/campaigns/groups/limits-run.ts';
+import { seeds, variants } from '../kit/runs.ts';
 import { GROUP_MUTANTS } from './group-mutants.ts';
 import { loadPatched } from './patched.ts';
 
@@ -17,7 +17,7 @@ test.each(variants([6, 7, 5, 10], 0))('so do %i members', async (n) => {
 });
 
 test.each(variants(GROUP_MUTANTS))('the campaign finds out that $name', async (mutant) => {
-  const patched = await loadPatched('lab/campaigns/groups/limits-run.js', [mutant], onTestFinished);
+  const patched = await loadPatched('campaigns/groups/limits-run.js', [mutant], onTestFinished);
   let violations = [];
   for (let seed = 1; seed <= SEEDS && !mutant.checker.test(violations[0] ?? ''); seed += 1)
     ({ violations } = await patched.runAtLimits({ seed, n: 4, ...mutant.scenario }));

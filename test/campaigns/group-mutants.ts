@@ -1,5 +1,5 @@
-import { partWith } from '../../../scripts/lab/browser-code.mjs';
-import { HONEST } from '../../../src/lab/campaigns/groups/tactics.ts';
+import { partWith } from '../../scripts/lab/browser-code.mjs';
+import { HONEST } from '../../src/campaigns/groups/tactics.ts';
 
 /** Bugs that show only at a group's limits or at its end. Each has the scenario that exposes it, and the violation. */
 export const GROUP_MUTANTS = [

@@ -1,7 +1,7 @@
 // A sample of `npm run lab -- groups --only relays`.
 import { expect, onTestFinished, test } from 'vitest';
-import { runRelays } from '../../../src/lab/campaigns/groups/relays-run.ts';
-import { variants } from '../../kit/runs.ts';
+import { runRelays } from '../../src/campaigns/groups/relays-run.ts';
+import { variants } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 
 test.each([
@@ -24,7 +24,7 @@ test('the campaign finds out that members use only the bad relay', async () => {
     find: '[transport, ...moreTransports]',
     replace: 'moreTransports',
   };
-  const patched = await loadPatched('lab/campaigns/groups/relays-run.js', [mutant], onTestFinished);
+  const patched = await loadPatched('campaigns/groups/relays-run.js', [mutant], onTestFinished);
   const { violations } = await patched.runRelays({ seed: 1, n: 4, trick: 'censors' });
   expect(violations[0]).toMatch(/left out|^progress/);
 });

@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- groups --only times`.
 import { expect, onTestFinished, test } from 'vitest';
-import { HONEST, TACTICS } from '../../../src/lab/campaigns/groups/tactics.ts';
-import { runTimed } from '../../../src/lab/campaigns/groups/timed-run.ts';
-import { FULL_SIZE, seeds, variants } from '../../kit/runs.ts';
+import { HONEST, TACTICS } from '../../src/campaigns/groups/tactics.ts';
+import { runTimed } from '../../src/campaigns/groups/timed-run.ts';
+import { FULL_SIZE, seeds, variants } from '../kit/runs.ts';
 import { ACCUSING, TIMED_MUTANTS } from './group-mutants.ts';
 import { loadPatched } from './patched.ts';
 
@@ -62,7 +62,7 @@ test.each(seeds(9))('so do mixtures: seed %i', { skip: !FULL_SIZE }, async (seed
 });
 
 test.each(variants(TIMED_MUTANTS))('the campaign finds out that $name', async (mutant) => {
-  const patched = await loadPatched('lab/campaigns/groups/timed-run.js', [mutant], onTestFinished);
+  const patched = await loadPatched('campaigns/groups/timed-run.js', [mutant], onTestFinished);
   const { violations } = await patched.runTimed({ ...SHORT, n: 4, draws: 0, ...mutant.scenario });
   expect(violations[0]).toMatch(mutant.checker);
 });

@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- groups --only unanimous`.
 import { expect, test } from 'vitest';
-import { PLOTS } from '../../../src/lab/campaigns/groups/unanimous-liars.ts';
-import { runUnanimous } from '../../../src/lab/campaigns/groups/unanimous-run.ts';
-import { variants } from '../../kit/runs.ts';
+import { PLOTS } from '../../src/campaigns/groups/unanimous-liars.ts';
+import { runUnanimous } from '../../src/campaigns/groups/unanimous-run.ts';
+import { variants } from '../kit/runs.ts';
 
 /** How many seeds may be needed to expose a bug. */
 const SEEDS = 30;

@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- groups`.
 import { expect, test } from 'vitest';
-import { runGroup } from '../../../src/lab/campaigns/groups/run.ts';
-import { COMMON_STRATEGIES, SHARDED_STRATEGIES } from '../../../src/lab/simulator/strategies/all.ts';
-import { seeds, variants } from '../../kit/runs.ts';
+import { runGroup } from '../../src/campaigns/groups/run.ts';
+import { COMMON_STRATEGIES, SHARDED_STRATEGIES } from '../../src/lab/simulator/strategies/all.ts';
+import { seeds, variants } from '../kit/runs.ts';
 
 const LIARS = ['equivocate-half', 'twins', 'mixed', undefined, ...COMMON_STRATEGIES];
 

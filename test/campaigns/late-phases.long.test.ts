@@ -2,11 +2,11 @@
 import { createRequire } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { encodeStep, LocalScheduler } from '../../../src/lab/campaigns/stalls/local-scheduler.ts';
-import { Scene, TOPIC } from '../../../src/lab/campaigns/stalls/scene.ts';
-import { FULL_SIZE } from '../../kit/runs.ts';
-import { buildOf } from '../../released/checkout.mjs';
-import { RELEASES } from '../../released/releases.mjs';
+import { encodeStep, LocalScheduler } from '../../src/campaigns/stalls/local-scheduler.ts';
+import { Scene, TOPIC } from '../../src/campaigns/stalls/scene.ts';
+import { FULL_SIZE } from '../kit/runs.ts';
+import { buildOf } from '../released/checkout.mjs';
+import { RELEASES } from '../released/releases.mjs';
 
 const range = (first, count) => Array.from({ length: count }, (_, at) => first + at);
 const SHORT_LOG = { shrink: (plan) => ({ ...plan, retentionBytes: 2 ** 18 }) };

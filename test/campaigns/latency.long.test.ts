@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { measureLatency } from '../../../src/lab/campaigns/latency.ts';
-import { runNodes } from '../../../src/lab/virtual/run.ts';
-import { nodesScenario } from '../../../src/lab/virtual/scenario.ts';
-import { CAMPAIGNS, STRATEGIES } from '../../../src/laboratory.ts';
-import { runs } from '../../kit/runs.ts';
+import { measureLatency } from '../../src/campaigns/latency.ts';
+import { runNodes } from '../../src/clusters/lab/virtual/run.ts';
+import { nodesScenario } from '../../src/clusters/lab/virtual/scenario.ts';
+import { CAMPAIGNS, STRATEGIES } from '../../src/laboratory.ts';
+import { runs } from '../kit/runs.ts';
 
 const COMMANDS = 80;
 /** Those that aim at the order, and those that cost most, come first. `RUNS_FACTOR=10` takes all, with seven members too. */

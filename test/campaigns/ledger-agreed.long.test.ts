@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { RULES_LIES } from '../../../src/lab/campaigns/ledger/agreed/plan.ts';
-import { runLedger } from '../../../src/lab/campaigns/ledger/run.ts';
-import { ledgerSweep } from '../../../src/lab/campaigns/ledger/sweep.ts';
+import { RULES_LIES } from '../../src/campaigns/ledger/agreed/plan.ts';
+import { runLedger } from '../../src/campaigns/ledger/run.ts';
+import { ledgerSweep } from '../../src/campaigns/ledger/sweep.ts';
 import { runReaching } from './reach.ts';
 
 const BRIEF = { n: 4, faultsMs: 3_000, lies: [], isLarge: false, joinDelayMs: 0, lyingJoiners: 1 };

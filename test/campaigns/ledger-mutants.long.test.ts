@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { variants } from '../../kit/runs.ts';
+import { variants } from '../kit/runs.ts';
 import { LEDGER_MUTANTS } from './ledger-mutants.ts';
 import { loadPatched } from './patched.ts';
 
@@ -25,7 +25,7 @@ const QUIET = {
 };
 
 test.each(variants(LEDGER_MUTANTS))('the ledger finds out that $name', async (mutant) => {
-  const { runLedger } = await loadPatched('lab/campaigns/ledger/run.js', [mutant], onTestFinished);
+  const { runLedger } = await loadPatched('campaigns/ledger/run.js', [mutant], onTestFinished);
   let violations = [];
   for (let seed = 1; seed <= SEEDS && violations.length === 0; seed += 1)
     ({ violations } = await runLedger({ ...QUIET, ...mutant.plan, seed }));

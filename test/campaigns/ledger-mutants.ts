@@ -1,4 +1,4 @@
-import { SITUATIONS } from '../../../src/lab/campaigns/ledger/plan.ts';
+import { SITUATIONS } from '../../src/campaigns/ledger/plan.ts';
 
 /** A correct member joins after a liar, which has the state by then. */
 const FETCHING = { changeMs: 400, lyingJoiners: 1, joinDelayMs: 4_000 };
@@ -32,7 +32,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'f offers are believed',
-    file: 'machine/seals/seal-search.js',
+    file: 'clusters/machine/seals/seal-search.js',
     find: 'first - 1), epoch.f + 1)',
     replace: 'first - 1), epoch.f)',
     plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
@@ -41,7 +41,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'proofs of seals are not checked',
-    file: 'machine/seals/seal-search.js',
+    file: 'clusters/machine/seals/seal-search.js',
     find: 'if (isTrue)',
     replace: 'if (true)',
     plan: { ...HALF, lies: ['false seal'] },
@@ -49,7 +49,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'members do not state their seals before an epoch ends',
-    file: 'machine/replica/replica.js',
+    file: 'clusters/machine/replica/replica.js',
     find: 'this.#applying?.keeper?.broadcastSealDigests();',
     replace: ';',
     plan: HALF,
@@ -57,7 +57,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'members do not keep the signatures of a seal',
-    file: 'machine/seals/seal-keeper.js',
+    file: 'clusters/machine/seals/seal-keeper.js',
     find: 'signatures.length === 0',
     replace: 'true',
     plan: { ...SITUATIONS.away, form: 'object', patienceMs: 30_000 },
@@ -65,7 +65,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the time is that of the highest clock',
-    file: 'machine/executor/time/statements.js',
+    file: 'clusters/machine/executor/time/statements.js',
     find: '.sort((a, b) => b - a)[f]',
     replace: '.sort((a, b) => b - a)[0]',
     plan: { lies: ['false clock'] },
@@ -73,7 +73,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the rules change once f+1 members are ready',
-    file: 'machine/executor/time/statements.js',
+    file: 'clusters/machine/executor/time/statements.js',
     find: 'alike.length === n',
     replace: 'alike.length > epoch.f',
     plan: { faultsMs: 8_000, changeMs: 6_000, upgrade: 'short', lies: ['false ready'] },
@@ -81,7 +81,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the revision is not stored',
-    file: 'machine/executor/machine.js',
+    file: 'clusters/machine/executor/machine.js',
     find: 'this.#head.format = revision.number;',
     replace: '',
     plan: FETCHING,
@@ -89,7 +89,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the order is acknowledged before the commit',
-    file: 'machine/apply/applier.js',
+    file: 'clusters/machine/apply/applier.js',
     find: 'this.#markSaving(index);',
     replace: 'this.#markSaving(index); void this.#options.order.acknowledge(index);',
     plan: {},
@@ -97,7 +97,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the applier skips a message',
-    file: 'machine/messaging/order-access.js',
+    file: 'clusters/machine/messaging/order-access.js',
     find: 'cursorAt(index)',
     replace: 'cursorAt(index + 1)',
     plan: {},
@@ -105,7 +105,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'a commit is reported before it is durable',
-    file: 'machine/outcomes/committer.js',
+    file: 'clusters/machine/outcomes/committer.js',
     find: 'const meta = encodeSaved(',
     replace: 'onCommitted(commit, undefined); const meta = encodeSaved(',
     plan: {},
@@ -113,7 +113,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'voters take rules that do not load',
-    file: 'cluster/votes/proposed-rules.js',
+    file: 'clusters/member/votes/proposed-rules.js',
     find: 'throw failure;',
     replace: 'return;',
     plan: agreed({ lies: ['broken rules'] }),
@@ -121,7 +121,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'the parts of rules are not held against their digest',
-    file: 'machine/executor/agreed/uploads.js',
+    file: 'clusters/machine/executor/agreed/uploads.js',
     find: 'this.#platform.hexDigest(text) === digest',
     replace: 'true',
     plan: agreed({ lies: ['false parts'] }),
@@ -129,7 +129,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'a failed migration leaves the keys that it has added',
-    file: 'machine/executor/agreed/undo-log.js',
+    file: 'clusters/machine/executor/agreed/undo-log.js',
     find: 'value ?? undefined',
     replace: 'value ?? this.#state.get(key)',
     plan: agreed({ flaw: 'throws' }),
@@ -137,7 +137,7 @@ export const LEDGER_MUTANTS = [
   },
   {
     name: 'a restart forgets the deployment that is under way',
-    file: 'machine/executor/agreed/deployment.js',
+    file: 'clusters/machine/executor/agreed/deployment.js',
     find: 'JSON.parse(saved)',
     replace: '{ ...JSON.parse(saved), attempt: null }',
     plan: { ...agreed({ isLong: true }), faultsMs: 200, writesPerFault: 100 },

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { SITUATIONS } from '../../../src/lab/campaigns/ledger/plan.ts';
-import { runLedger } from '../../../src/lab/campaigns/ledger/run.ts';
-import { ledgerSweep } from '../../../src/lab/campaigns/ledger/sweep.ts';
-import { variants } from '../../kit/runs.ts';
+import { SITUATIONS } from '../../src/campaigns/ledger/plan.ts';
+import { runLedger } from '../../src/campaigns/ledger/run.ts';
+import { ledgerSweep } from '../../src/campaigns/ledger/sweep.ts';
+import { variants } from '../kit/runs.ts';
 import { runReaching } from './reach.ts';
 
 const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };

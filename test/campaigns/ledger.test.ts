@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ledgerPlan, SITUATIONS } from '../../../src/lab/campaigns/ledger/plan.ts';
-import { runLedger } from '../../../src/lab/campaigns/ledger/run.ts';
+import { ledgerPlan, SITUATIONS } from '../../src/campaigns/ledger/plan.ts';
+import { runLedger } from '../../src/campaigns/ledger/run.ts';
 
 test('a ledger with a liar, failing disks, a change of epoch and a joiner repeats byte for byte', async () => {
   const options = { seed: 1, n: 4, faultsMs: 2_000, glitch: 'none', lyingJoiners: 0, joiners: 1 };

@@ -1,7 +1,7 @@
 // The campaign `long-life` must find these mutants. `small-limits.long.test.ts` runs it against the true code.
 import { expect, test } from 'vitest';
-import { runWithSmallLimits } from '../../../scripts/lab/small-limits/campaign.mjs';
-import { CAMPAIGNS } from '../../../scripts/lab/small-limits/table.mjs';
+import { runWithSmallLimits } from '../../scripts/lab/small-limits/campaign.mjs';
+import { CAMPAIGNS } from '../../scripts/lab/small-limits/table.mjs';
 import { LONG_LIFE_BUGS } from './long-life-bugs.ts';
 
 test.each(LONG_LIFE_BUGS)('the campaign finds that $name', async ({ kind = 'cluster', patches, breaks }) => {

@@ -1,8 +1,8 @@
 // Members that have outlived their last decisions under 0.11.0, and members of both releases side by side.
 import { describe, expect, test } from 'vitest';
-import { KEEP_ALL } from '../../../src/host/storage/retention.ts';
-import { HASTY_DISK } from '../../host/storage/images.ts';
-import { CLUSTER, COMMITTEE, SELF, temporaryDirectory } from '../../kit/store.ts';
+import { KEEP_ALL } from '../../src/host/storage/retention.ts';
+import { HASTY_DISK } from '../host/storage/images.ts';
+import { CLUSTER, COMMITTEE, SELF, temporaryDirectory } from '../kit/store.ts';
 import { filesOf, KEPT, outlastLog, range, releaseWithoutArchive, shortMemory } from './short-memory.ts';
 
 const { open, FileStore, bitProposal, valueProposal, isAnnouncement } = await shortMemory();

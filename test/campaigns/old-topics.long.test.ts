@@ -1,6 +1,6 @@
 // Whole members whose agreements outlast their last decisions. Each test scripts one situation of `npm run lab -- long-life`.
 import { describe, expect, test } from 'vitest';
-import { variants } from '../../kit/runs.ts';
+import { variants } from '../kit/runs.ts';
 import { filesOf, KEPT, outlastLog, range, shortMemory } from './short-memory.ts';
 
 const { open, bitProposal, valueProposal, isAnnouncement } = await shortMemory();

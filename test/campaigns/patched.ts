@@ -1,4 +1,4 @@
-import { patchedCopy } from '../../../scripts/lab/patched-copy.mjs';
+import { patchedCopy } from '../../scripts/lab/patched-copy.mjs';
 
 /** Loads a module from a copy of the built code that has these patches. `atEnd` gets the function that removes the copy. */
 export function loadPatched(

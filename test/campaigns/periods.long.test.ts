@@ -1,7 +1,7 @@
 // A sample of `npm run lab -- periods`.
 import { expect, onTestFinished, test } from 'vitest';
-import { runPeriods } from '../../../src/lab/campaigns/periods/run.ts';
-import { seeds } from '../../kit/runs.ts';
+import { runPeriods } from '../../src/campaigns/periods/run.ts';
+import { seeds } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 import { PERIOD_MUTANTS } from './period-mutants.ts';
 
@@ -17,7 +17,7 @@ test.each(seeds(8))('the order recovers from hostile periods of up to ten second
 test.each(PERIOD_MUTANTS)(
   'the campaign finds out that $name',
   async ({ checker, period, firstSeed = 1, ...patch }) => {
-    const patched = await loadPatched('lab/campaigns/periods/run.js', [patch], onTestFinished);
+    const patched = await loadPatched('campaigns/periods/run.js', [patch], onTestFinished);
     for (let seed = firstSeed; seed < firstSeed + SEEDS; seed += 1) {
       const plan = { seed, kind: 'cluster', n: 4, periods: [period] };
       const { violations } = await patched.runPeriods(plan);

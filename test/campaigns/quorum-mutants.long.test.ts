@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { variants } from '../../kit/runs.ts';
+import { variants } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 import { ASSERTED_MUTANTS, QUORUM_MUTANTS } from './quorum-mutants.ts';
 
@@ -34,7 +34,7 @@ beforeAll(async () => {
     find: '!condition',
     replace: '!condition && message !== globalThis.mutedAssertion',
   });
-  ({ runQuorum } = await loadPatched('lab/campaigns/epochs/quorum/run.js', patches, (remove) => {
+  ({ runQuorum } = await loadPatched('campaigns/epochs/quorum/run.js', patches, (remove) => {
     removeCopy = remove;
   }));
 });

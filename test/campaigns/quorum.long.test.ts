@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { LIES, quorumPlan, STEPS } from '../../../src/lab/campaigns/epochs/quorum/plan.ts';
-import { runQuorum } from '../../../src/lab/campaigns/epochs/quorum/run.ts';
-import { variants } from '../../kit/runs.ts';
+import { LIES, quorumPlan, STEPS } from '../../src/campaigns/epochs/quorum/plan.ts';
+import { runQuorum } from '../../src/campaigns/epochs/quorum/run.ts';
+import { variants } from '../kit/runs.ts';
 import { runReaching } from './reach.ts';
 
 const ONCE = { hasRival: false, restart: 'none', span: 1, hitsMovers: false };

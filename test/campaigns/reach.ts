@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { findSeed } from '../../kit/search.mjs';
+import { findSeed } from '../kit/search.mjs';
 
 /** Seeds to try after the first. The plans of these tests aim at their paths, so most seeds reach them. */
 const BUDGET = 5;

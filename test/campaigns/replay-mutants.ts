@@ -2,7 +2,7 @@
 export const REPLAY_MUTANTS = [
   {
     name: 'the handover of an earlier epoch counts',
-    file: 'cluster/change/quorum/epoch-ending.js',
+    file: 'clusters/member/change/quorum/epoch-ending.js',
     find: 'this.#carried.has(toHex(next))',
     replace: 'true',
     acts: ['limit'],
@@ -10,7 +10,7 @@ export const REPLAY_MUTANTS = [
   },
   {
     name: "the ids of clients' commands are forgotten",
-    file: 'machine/executor/clients/client-commands.js',
+    file: 'clusters/machine/executor/clients/client-commands.js',
     find: 'const known = this.#ids.commandOf(slot);',
     replace: 'const known = undefined;',
     acts: [],

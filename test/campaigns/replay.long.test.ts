@@ -1,15 +1,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { FRAME_KIND, isOfMember, TAG } from '../../../src/base/codec/frame.ts';
-import { PACKET_KIND, PACKET_VERSION } from '../../../src/group/links/packet.ts';
-import { runGroupReplay } from '../../../src/lab/campaigns/replay/group-run.ts';
-import { runReplay } from '../../../src/lab/campaigns/replay/run.ts';
-import { FULL_SIZE, variants } from '../../kit/runs.ts';
-import { findSeed } from '../../kit/search.mjs';
+import { FRAME_KIND, isOfMember, TAG } from '../../src/base/codec/frame.ts';
+import { runGroupReplay } from '../../src/campaigns/replay/group-run.ts';
+import { runReplay } from '../../src/campaigns/replay/run.ts';
+import { PACKET_KIND, PACKET_VERSION } from '../../src/group/links/packet.ts';
+import { FULL_SIZE, variants } from '../kit/runs.ts';
+import { findSeed } from '../kit/search.mjs';
 import { loadPatched } from './patched.ts';
 import { REPLAY_MUTANTS } from './replay-mutants.ts';
 
-const SOURCE = new URL('../../../src/', import.meta.url);
+const SOURCE = new URL('../../src/', import.meta.url);
 const CALM = {
   hasShortLogs: false,
   missesChanges: false,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { runServices, SERVICE_LIARS } from '../../../src/lab/campaigns/groups/services-run.ts';
-import { variants } from '../../kit/runs.ts';
+import { runServices, SERVICE_LIARS } from '../../src/campaigns/groups/services-run.ts';
+import { variants } from '../kit/runs.ts';
 
 test.each(variants(Object.keys(SERVICE_LIARS).sort()))(
   'services process each report once beside a liar: %s',

@@ -1,8 +1,8 @@
 // Copies of this build, or of 0.11.0, whose members keep eight decisions. Like mutants, they stay loaded.
 import { afterAll, onTestFinished } from 'vitest';
-import { patchedCopy } from '../../../scripts/lab/patched-copy.mjs';
-import { buildOf } from '../../released/checkout.mjs';
-import { RELEASES } from '../../released/releases.mjs';
+import { patchedCopy } from '../../scripts/lab/patched-copy.mjs';
+import { buildOf } from '../released/checkout.mjs';
+import { RELEASES } from '../released/releases.mjs';
 
 export const KEPT = 8;
 

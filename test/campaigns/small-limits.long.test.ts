@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- small-limits`. Like a mutant, each campaign loads a copy of the program.
 import { expect, test } from 'vitest';
-import { runWithSmallLimits } from '../../../scripts/lab/small-limits/campaign.mjs';
-import { CAMPAIGNS } from '../../../scripts/lab/small-limits/table.mjs';
-import { runs, variants } from '../../kit/runs.ts';
+import { runWithSmallLimits } from '../../scripts/lab/small-limits/campaign.mjs';
+import { CAMPAIGNS } from '../../scripts/lab/small-limits/table.mjs';
+import { runs, variants } from '../kit/runs.ts';
 import { LIMIT_MUTANTS } from './limit-mutants.ts';
 
 test.each(Object.entries(CAMPAIGNS))(

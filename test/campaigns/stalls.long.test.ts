@@ -1,9 +1,9 @@
 // A sample of `npm run lab -- stalls`.
 import { expect, onTestFinished, test } from 'vitest';
-import { LocalScheduler } from '../../../src/lab/campaigns/stalls/local-scheduler.ts';
-import { runStall, TOLD } from '../../../src/lab/campaigns/stalls/run.ts';
-import { Scene } from '../../../src/lab/campaigns/stalls/scene.ts';
-import { runs, variants } from '../../kit/runs.ts';
+import { LocalScheduler } from '../../src/campaigns/stalls/local-scheduler.ts';
+import { runStall, TOLD } from '../../src/campaigns/stalls/run.ts';
+import { Scene } from '../../src/campaigns/stalls/scene.ts';
+import { runs, variants } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 import { STALL_MUTANTS } from './stall-mutants.ts';
 
@@ -61,7 +61,7 @@ test('with fair coins the scheduler wins each phase among four with a chance of 
 });
 
 test.each(STALL_MUTANTS)('the campaign finds out that $name', async ({ scenario, ...patch }) => {
-  const patched = await loadPatched('lab/campaigns/stalls/run.js', [patch], onTestFinished);
+  const patched = await loadPatched('campaigns/stalls/run.js', [patch], onTestFinished);
   let failed: { seed: number; violations: string[] };
   for (let seed = 1; seed <= SEEDS && failed === undefined; seed += 1) {
     const { violations } = await patched.runStall({ seed, ...scenario });

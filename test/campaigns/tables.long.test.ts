@@ -1,8 +1,8 @@
 // A sample of `npm run lab -- tables`.
 import { expect, onTestFinished, test } from 'vitest';
-import { Party } from '../../../src/lab/campaigns/tables/party.ts';
-import { end, runEvening } from '../../../src/lab/campaigns/tables/run.ts';
-import { seeds, variants } from '../../kit/runs.ts';
+import { Party } from '../../src/campaigns/tables/party.ts';
+import { end, runEvening } from '../../src/campaigns/tables/run.ts';
+import { seeds, variants } from '../kit/runs.ts';
 import { loadPatched } from './patched.ts';
 import { TABLE_MUTANTS } from './table-mutants.ts';
 
@@ -36,7 +36,7 @@ test('the judge sees the last sitting, and lets only somebody who has missed it 
 test.each(variants(TABLE_MUTANTS))(
   'the campaign finds out that $name',
   async ({ firstSeed, checker, ...patch }) => {
-    const patched = await loadPatched('lab/campaigns/tables/run.js', [patch], onTestFinished);
+    const patched = await loadPatched('campaigns/tables/run.js', [patch], onTestFinished);
     let report = await patched.runEvening({ seed: firstSeed, n: 4 });
     while (report.violations.length === 0 && report.seed < firstSeed + SEEDS)
       report = await patched.runEvening({ seed: report.seed + 1, n: 4 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { exceededBounds } from '../../../src/lab/campaigns/groups/timed-run.ts';
+import { exceededBounds } from '../../src/campaigns/groups/timed-run.ts';
 
 const AT_BOUNDS = {
   drawn: { longBytes: 2 ** 19 },

@@ -2,9 +2,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { retentionOf } from '../../src/host/options/store-notices.ts';
-import { loadConfig } from '../../src/server/config/load.ts';
-import { SETTINGS } from '../../src/server/config/settings.ts';
+import { retentionOf } from '../../src/clusters/host/options/store-notices.ts';
+import { loadConfig } from '../../src/clusters/server/config/load.ts';
+import { SETTINGS } from '../../src/clusters/server/config/settings.ts';
 import { jsonLines, quorumcast, temporaryFolder } from '../kit/cli.ts';
 
 const dir = temporaryFolder();
@@ -197,8 +197,8 @@ describe('settings', () => {
     expect(warnings).toEqual(['QUORUMCAST_LISTE is not a setting; did you mean QUORUMCAST_LISTEN?']);
   });
 
-  test('docs/reference/cli.md names every setting with its variable and flag', () => {
-    const docs = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
+  test('docs/clusters/reference/cli.md names every setting with its variable and flag', () => {
+    const docs = readFileSync(new URL('../../docs/clusters/reference/cli.md', import.meta.url), 'utf8');
     for (const { key, env, flag, default: fallback } of SETTINGS) {
       const row = docs.split('\n').find((line) => line.startsWith(`| \`${key}\``)) ?? '';
       expect(row, key).toContain(`\`${env}\``);

@@ -5,11 +5,11 @@ import { SourceWatch } from '../../src/cli/dev/source-watch.ts';
 import { awaitEarlierVotes } from '../../src/cli/dev/vote.ts';
 import { askEach, VoteWait } from '../../src/cli/dev/vote-wait.ts';
 import { listMachines } from '../../src/cli/state/client.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { bankRules } from '../kit/deployment.ts';
 
 /** A member whose HTTP interface is this listener. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/cli/member/ports.ts';
 import { buildProgram } from '../../src/cli/program.ts';
-import { SETTINGS } from '../../src/server/config/settings.ts';
+import { SETTINGS } from '../../src/clusters/server/config/settings.ts';
 import { jsonLines, quorumcast, temporaryFolder } from '../kit/cli.ts';
 import { stand } from '../kit/http.ts';
 

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { EpochKeys } from '../../src/cluster/epochs/epoch-keys.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { generateIdentity, writeIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { EpochKeys } from '../../src/clusters/member/epochs/epoch-keys.ts';
 import { forGroups } from '../../src/group/member/errors.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { generateIdentity, writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { cannotWrite } from '../../src/host/platform/durable-file.ts';
 import { quorumcast } from '../kit/cli.ts';
 import { EpochCluster } from '../kit/epochs.ts';

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { loadCard } from '../../src/host/membership/identity/card.ts';
-import { loadIdentity } from '../../src/host/membership/identity/identity.ts';
+import { loadCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { loadIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { jsonLines, MAIN, quorumcast, temporaryFolder } from '../kit/cli.ts';
 
 const dir = temporaryFolder();

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { nodeBehind } from '../../src/node/node.ts';
 import { verifyOutcome } from '../../src/verify.ts';
 import { quorumcast } from '../kit/cli.ts';

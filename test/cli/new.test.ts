@@ -37,7 +37,7 @@ test('tar reads the packed copy, which has no scripts, secrets or excluded files
   const kept = { 'dist/empty.js': '', 'dist/key.js': 'x'.repeat(512), 'dist/lab/one.js': 'y'.repeat(513) };
   const others = ['acme.key', 'acme.key.next', 'p0.coin', 'token', '.quorumcast/log', 'lab/campaigns/a.js'];
   write(root, { ...kept, ...Object.fromEntries(others.map((name) => [`dist/${name}`, 'no'])) });
-  const files = ['dist', '!dist/lab/campaigns', 'missing'];
+  const files = ['dist', '!dist/campaigns', 'missing'];
   writeFileSync(join(root, 'packed.tgz'), packPackage(root, { files, scripts: { prepare: 'build' } }));
   expect(run(root, 'tar', ['-xvzmf', 'packed.tgz']).text.trim().split('\n')).toEqual(
     ['package.json', ...Object.keys(kept)].map((path) => `package/${path}`),

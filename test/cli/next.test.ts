@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
+import { approveCluster } from '../../src/clusters/host/membership/definition/approvals.ts';
 import {
   loadClusterDefinition,
   parseClusterDefinition,
-} from '../../src/host/membership/definition/definition.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { loadIdentity } from '../../src/host/membership/identity/identity.ts';
+} from '../../src/clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { loadIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { jsonLines, quorumcast, type Result, temporaryFolder } from '../kit/cli.ts';
 
 // p1 to p4 run epoch 1. In epoch 2 p4 is gone, p3 has a new key, p2 another address, and p5 joins.

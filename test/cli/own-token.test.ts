@@ -5,6 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { NodeClient } from '../../src/cli/http/http-client.ts';
 import { freePorts } from '../../src/cli/member/ports.ts';
 import { IdleServer } from '../../src/cli/service/idle-server.ts';
+import { listenerOf, makeOwnToken } from '../../src/clusters/server/own-token.ts';
+import { loadUserIds } from '../../src/clusters/server/sign-in/ids.ts';
+import { readMemberToken } from '../../src/host/access/token.ts';
 import {
   createNode,
   generateIdentity,
@@ -13,9 +16,6 @@ import {
   serveHttp,
   signCluster,
 } from '../../src/index.ts';
-import { listenerOf, makeOwnToken } from '../../src/server/own-token.ts';
-import { loadUserIds } from '../../src/server/sign-in/ids.ts';
-import { readMemberToken } from '../../src/server/token.ts';
 import { quorumcast, temporaryFolder } from '../kit/cli.ts';
 import { bearerOf } from '../kit/own-token.ts';
 

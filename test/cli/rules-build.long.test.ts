@@ -3,8 +3,8 @@ import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:f
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { buildRules } from '../../src/host/bundler/build-rules.ts';
-import { loadRulesNow } from '../../src/machine/sandbox/load.ts';
+import { buildRules } from '../../src/clusters/host/bundler/build-rules.ts';
+import { loadRulesNow } from '../../src/clusters/machine/sandbox/load.ts';
 import { folderWith } from '../kit/bundler.ts';
 import { jsonLines, quorumcast, spawned } from '../kit/cli.ts';
 import { callOf, NO_STATE, rulesIn } from '../kit/sandbox.ts';

@@ -8,9 +8,9 @@ import { ownKeys } from '../../src/cli/service/own-keys.ts';
 import { planToJoin } from '../../src/cli/service/plan.ts';
 import { writableService } from '../../src/cli/service/settings.ts';
 import { type Supervision, supervise } from '../../src/cli/service/supervise.ts';
-import { generateIdentity, writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { generateIdentity, writeIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { loadConfig } from '../../src/clusters/server/config/load.ts';
 import { QuorumcastError } from '../../src/host/platform/errors.ts';
-import { loadConfig } from '../../src/server/config/load.ts';
 import { quorumcast, temporaryFolder } from '../kit/cli.ts';
 
 /** A folder with the settings and the key of a supervised member. */

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
 import { quorumcast } from '../kit/cli.ts';
 import { EpochCluster } from '../kit/epochs.ts';
 import { until } from '../kit/until.ts';

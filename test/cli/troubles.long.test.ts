@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { examineLimits } from '../../src/cli/doctor/host.ts';
-import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { writeIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { jsonLines, quorumcast } from '../kit/cli.ts';
 import { EpochCluster } from '../kit/epochs.ts';
 import { ask, oneOf, serve } from '../kit/http.ts';

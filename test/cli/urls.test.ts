@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { parseClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
 import { readDefinition } from '../../src/proof/definition.ts';
 import { quorumcast, temporaryFolder } from '../kit/cli.ts';
 import { firstEpoch, sha256, textOf } from '../kit/proof.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostMachine, runnableRules } from '../../src/cluster/replicate.ts';
+import { hostMachine, runnableRules } from '../../src/clusters/member/replicate.ts';
 import { jsonLines, quorumcast } from '../kit/cli.ts';
 import { ask, serve, until } from '../kit/http.ts';
 import { TestCluster } from '../kit/node.ts';

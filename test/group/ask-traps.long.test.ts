@@ -3,11 +3,11 @@ import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
+import { SlowLiars } from '../../src/campaigns/groups/slow-liars.ts';
+import { TACTICS } from '../../src/campaigns/groups/tactics.ts';
+import { markingBy } from '../../src/clusters/lab/virtual/false-marks.ts';
 import { planOf } from '../../src/group/member/definition.ts';
 import { PLATFORM } from '../../src/group/platforms/node.ts';
-import { SlowLiars } from '../../src/lab/campaigns/groups/slow-liars.ts';
-import { TACTICS } from '../../src/lab/campaigns/groups/tactics.ts';
-import { markingBy } from '../../src/lab/virtual/false-marks.ts';
 import { GroupWorld, NODE_CODE } from '../../src/lab/virtual/group-world.ts';
 import { FULL_SIZE, runs, variants } from '../kit/runs.ts';
 import {

@@ -1,8 +1,8 @@
 // Whole members on uplinks that all their links share, in virtual time. `npm run bench -- group` has the larger groups.
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeFrame } from '../../src/base/codec/message-codec.ts';
+import { throttle } from '../../src/campaigns/groups/lines.ts';
 import { Session } from '../../src/group/links/session.ts';
-import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { Member } from '../../src/protocol/member/member.ts';
 import { collect, troubleOf } from '../kit/groups.ts';

@@ -1,7 +1,7 @@
 // What one member can do to the storage of the others, with and without the option `quotaBytes`, in virtual time.
 import { describe, expect, test } from 'vitest';
-import { HOARDERS } from '../../src/lab/campaigns/groups/hoarders.ts';
-import { markingBy } from '../../src/lab/virtual/false-marks.ts';
+import { HOARDERS } from '../../src/campaigns/groups/hoarders.ts';
+import { markingBy } from '../../src/clusters/lab/virtual/false-marks.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { roundBytes } from '../../src/node/engine/backlog/vote-bytes.ts';
 import { collect, storageOf, troubleOf } from '../kit/groups.ts';

@@ -1,8 +1,8 @@
 // `gather`, `random` and `agree` on bytes in whole members, in virtual time. test/protocol/rounds/ tests the protocols alone.
 import { expect, test } from 'vitest';
 import { concatBytes, toHex } from '../../src/base/bytes.ts';
+import { turnHostile } from '../../src/campaigns/groups/relay.ts';
 import { ROUND_MARKER } from '../../src/group/rounds/round-runner.ts';
-import { turnHostile } from '../../src/lab/campaigns/groups/relay.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { encodeRound } from '../../src/protocol/rounds/codec.ts';

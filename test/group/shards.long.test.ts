@@ -4,7 +4,7 @@ import { encodeFrame } from '../../src/base/codec/message-codec.ts';
 import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
 import { merkleTree } from '../../src/base/crypto/merkle.ts';
-import { throttle } from '../../src/lab/campaigns/groups/lines.ts';
+import { throttle } from '../../src/campaigns/groups/lines.ts';
 import { SilentMember } from '../../src/lab/simulator/world/attacker.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { collect, troubleOf } from '../kit/groups.ts';

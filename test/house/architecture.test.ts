@@ -4,7 +4,7 @@ import { read, tree } from '../kit/tree.ts';
 import { ROOMS } from './rules/layers.ts';
 import { sections } from './rules/prose.ts';
 
-const page = ['docs/design/architecture.md', 'src/cluster/architecture.md']
+const page = ['docs/design/architecture.md', 'src/clusters/architecture.md']
   .map((path) => read(path))
   .join('\n');
 const layers = sections(page).get('The layers') ?? '';
@@ -17,7 +17,7 @@ function tables(text: string): string[][] {
     .filter((table) => table.length > 0);
 }
 
-const names = (text: string): string[] => [...text.matchAll(/`([\w-]+)\/`/g)].map(([, name = '']) => name);
+const names = (text: string): string[] => [...text.matchAll(/`([\w/-]+)\/`/g)].map(([, name = '']) => name);
 
 test('docs/design/architecture.md names files and folders that exist', () => {
   const files = tree();

@@ -47,9 +47,9 @@ test("`always` has the README's commands, groups, tables, the data of each relea
   const always = planned('always');
   const groups = namesOf(checks).filter((name) => name.startsWith('test/group/'));
   expect(namesOf(always.checks)).toEqual(
-    expect.arrayContaining(['short', 'demo', 'test/lab/virtual/groups.long.test.ts', ...groups]),
+    expect.arrayContaining(['short', 'demo', 'test/campaigns/groups.long.test.ts', ...groups]),
   );
-  expect(namesOf(always.checks)).toContain('test/lab/virtual/tables.long.test.ts');
+  expect(namesOf(always.checks)).toContain('test/campaigns/tables.long.test.ts');
   expect(namesOf(always.checks.filter(({ kind }) => kind === 'browser'))).toEqual([
     'test/system/browser/dice.test.ts',
     'test/system/browser/table.test.ts',
@@ -94,15 +94,11 @@ test('a change is what is committed since main was left, edited, moved or new', 
 test.each([
   ['src/base/committee/thresholds.ts', namesOf(checks), []],
   ['a/new/folder.ts', namesOf(checks), []],
-  [
-    'src/protocol/agreement/bracha87/consensus.ts',
-    ['proofs', 'test/lab/virtual/late-phases.long.test.ts'],
-    [],
-  ],
+  ['src/protocol/agreement/bracha87/consensus.ts', ['proofs', 'test/campaigns/late-phases.long.test.ts'], []],
   [
     'src/group/lobby/table/leaving.ts',
-    ['test/lab/virtual/tables.long.test.ts', 'test/system/browser/table.test.ts'],
-    ['proofs', 'test/cluster/epochs/change.long.test.ts', 'test/released/0.3.0'],
+    ['test/campaigns/tables.long.test.ts', 'test/system/browser/table.test.ts'],
+    ['proofs', 'test/clusters/member/epochs/change.long.test.ts', 'test/released/0.3.0'],
   ],
   ['proofs/lakefile.toml', ['proofs'], ['test/group/quota.long.test.ts', 'test/released/0.3.0']],
   ['test/proofs/any.test.ts', ['proofs', 'short'], ['docs']],

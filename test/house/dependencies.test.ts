@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { BUNDLER_VERSION } from '../../src/host/bundler/bundler.ts';
+import { BUNDLER_VERSION } from '../../src/clusters/host/bundler/bundler.ts';
 import { ROOT, read } from '../kit/tree.ts';
 
 interface Locked {

@@ -77,7 +77,7 @@ test('npm installs it from a git repository', { timeout: 600_000 }, async () => 
   const project = folderForTest();
   write(project, { 'package.json': { private: true, type: 'module' } });
   // With the options that the page gives.
-  const page = readFileSync(join(ROOT, 'docs/reference/deployment.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/clusters/reference/deployment.md'), 'utf8');
   const options = /`npm install (.*)git\+https:/.exec(page)?.[1]?.trim().split(' ') ?? [];
   expect(options).toEqual(['--allow-git=root']);
   await npm(project, registry, 'install', ...options, `git+file://${repository()}`);

@@ -98,7 +98,7 @@ describe('the packed package', () => {
       'CHANGELOG.md',
       'SECURITY.md',
       'docs/reference/errors.md',
-      'src/cluster/architecture.md',
+      'src/clusters/architecture.md',
     ]) {
       expect(paths).toContain(path);
     }
@@ -187,7 +187,7 @@ test("no text tells users to fetch a package of this name from the registry, whi
   const found = tree()
     .filter((path) => /^(?:docs|examples|deploy|src)\/|^(?:CONTRIBUTING|SECURITY)\.md$/.test(path))
     // That page says why not.
-    .filter((path) => path !== 'docs/reference/deployment.md' && bad.test(read(path) ?? ''));
+    .filter((path) => path !== 'docs/clusters/reference/deployment.md' && bad.test(read(path) ?? ''));
   expect(found).toEqual([]);
 });
 

@@ -4,8 +4,8 @@ import { page as routeList } from '../../scripts/generate/reference/http-routes.
 import { page as metricList } from '../../scripts/generate/reference/metric-list.mjs';
 import { GENERATED_PAGES } from '../../scripts/generate/reference.mjs';
 import { buildProgram } from '../../src/cli/program.ts';
-import { ROUTES } from '../../src/server/http/routes/all.ts';
-import { createMetrics } from '../../src/server/metrics/metrics.ts';
+import { ROUTES } from '../../src/clusters/server/http/routes/all.ts';
+import { createMetrics } from '../../src/clusters/server/metrics/metrics.ts';
 import { oneOf } from '../kit/http.ts';
 import { read } from '../kit/tree.ts';
 

@@ -320,7 +320,7 @@ describe('the weekly run', () => {
     const names = weeklyChecks().map(({ name }) => name);
     const growing = [
       'test/base/codec/fuzz.test.ts',
-      'test/cluster/epochs/quorum.long.test.ts',
+      'test/clusters/member/epochs/quorum.long.test.ts',
       'test/system/browser/dice.test.ts',
     ];
     expect(names).toEqual(expect.arrayContaining(growing));

@@ -66,12 +66,12 @@ describe('layers', () => {
       'src/lab/simulator/a.ts',
       "import { x } from '../../host/platform/clock.ts';",
     ],
-    ['the host from the client', 'src/client/a.ts', "import { x } from '../host/platform/clock.ts';"],
     [
-      'the command line from the laboratory',
-      'src/lab/campaigns/a.ts',
-      "await import('../../cli/input/files.ts');",
+      'the host from the client',
+      'src/clusters/client/a.ts',
+      "import { x } from '../../host/platform/clock.ts';",
     ],
+    ['the command line from the campaigns', 'src/campaigns/a.ts', "await import('../cli/input/files.ts');"],
     ['a room nobody placed', 'src/elsewhere/a.ts', "import { x } from '../base/bytes.ts';"],
     ['out of src', 'src/cli/a.ts', "import { x } from '../../test/a.ts';"],
     ['an entry point', 'src/cli/a.ts', "import { createNode } from '../index.ts';"],
@@ -96,10 +96,21 @@ describe('layers', () => {
     ['src/base/crypto/a.ts', "import { sha256 } from '@noble/hashes/sha2.js';"],
     ['src/host/storage/a.ts', "import { readFileSync } from 'node:fs';\nimport { pino } from 'pino';"],
     ['src/cli/a.ts', "import { x } from '../lab/simulator/network.ts';"],
-    ['src/index.ts', "export { createNode } from './cluster/create-node.ts';"],
+    ['src/index.ts', "export { createNode } from './clusters/member/create-node.ts';"],
     ['src/base/a.ts', "// import { x } from '../cli/main.ts'\nconst s = `from '../cli/main.ts'`;"],
   ])('accepts %s', (path, text) => {
     expect(layers(path, text)).toEqual([]);
+  });
+
+  test.each([
+    ['src/group/a.ts', 1],
+    ['src/relay/a.ts', 1],
+    ['src/lab/a.ts', 1],
+    ['src/campaigns/a.ts', 0],
+    ['src/cli/a.ts', 0],
+  ])('the wall around clusters gives %s %i findings for a type', (path, count) => {
+    const findings = layers(path, "import type { X } from '../clusters/member/b.ts';");
+    expect(findings).toEqual(Array(count).fill(expect.stringContaining('import from clusters/')));
   });
 
   test('finds an import cycle, also through types and lazy imports', () => {
@@ -119,9 +130,9 @@ describe('layers', () => {
 
   test('orders the folders of the executor and of the command line', () => {
     const importing = (from: string, to: string): Finding[] => layers(from, `import { x } from '${to}';`);
-    expect(importing('src/machine/executor/kinds/a.ts', '../state/b.ts')).toEqual([]);
-    expect(importing('src/machine/executor/state/a.ts', '../kinds/b.ts')).toHaveLength(1);
-    expect(importing('src/machine/executor/state/a.ts', '../machine.ts')).toHaveLength(1);
+    expect(importing('src/clusters/machine/executor/kinds/a.ts', '../state/b.ts')).toEqual([]);
+    expect(importing('src/clusters/machine/executor/state/a.ts', '../kinds/b.ts')).toHaveLength(1);
+    expect(importing('src/clusters/machine/executor/state/a.ts', '../machine.ts')).toHaveLength(1);
     expect(importing('src/cli/commands/a.ts', '../text/b.ts')).toEqual([]);
     expect(importing('src/cli/text/a.ts', '../commands/b.ts')).toHaveLength(1);
   });
@@ -156,7 +167,7 @@ describe('language', () => {
     const text = `const x = ${expression};`;
     expect(language('src/protocol/a.ts', text)).toHaveLength(1);
     expect(language('src/verify.ts', text)).toHaveLength(1);
-    expect(language('src/host/transport/a.ts', text)).toEqual([]);
+    expect(language('src/clusters/host/transport/a.ts', text)).toEqual([]);
     expect(language('test/a.test.ts', text)).toEqual([]);
   });
 
@@ -173,21 +184,23 @@ describe('language', () => {
     ['directory?.host ?? HOST'],
   ])('refuses %s in what runs in virtual time', (expression) => {
     const text = `const x = ${expression};`;
-    for (const path of ['src/cluster/sync/a.ts', 'src/host/storage/a.ts', 'src/lab/campaigns/a.ts'])
+    for (const path of ['src/clusters/member/sync/a.ts', 'src/host/storage/a.ts', 'src/campaigns/a.ts'])
       expect(language(path, text)).toHaveLength(1);
-    for (const path of ['src/host/transport/a.ts', 'src/cli/a.ts']) expect(language(path, text)).toEqual([]);
+    for (const path of ['src/clusters/host/transport/a.ts', 'src/cli/a.ts']) expect(language(path, text)).toEqual([]);
   });
 
   test('lets `createNode` choose the real clock, but not read the time past it', () => {
-    const path = 'src/cluster/create-node/create-node.ts';
+    const path = 'src/clusters/member/create-node/create-node.ts';
     expect(language(path, 'const { clock = HOST.clock } = x; new Date(clock.wallMs());')).toEqual([]);
     expect(language(path, 'const x = Date.now();')).toHaveLength(1);
   });
 
   test('allows the node and test clusters to be asynchronous', () => {
     expect(language('src/node/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
-    expect(language('src/lab/testing/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
-    expect(language('src/lab/testing/a.ts', 'const t = Date.now();')).toHaveLength(1);
+    expect(language('src/clusters/lab/testing/a.ts', 'export async function f(): Promise<void> {}')).toEqual(
+      [],
+    );
+    expect(language('src/clusters/lab/testing/a.ts', 'const t = Date.now();')).toHaveLength(1);
   });
 
   test('keeps what a node asks of its surroundings true in test runners', () => {
@@ -333,11 +346,11 @@ describe('prose', () => {
 });
 
 test.each([
-  ["import { x } from '../machine/c.ts';", 1],
-  ["const load = () => import('../machine/c.ts');", 1],
-  ["import type { X } from '../machine/c.ts';", 0],
+  ["import { x } from '../clusters/machine/c.ts';", 1],
+  ["const load = () => import('../clusters/machine/c.ts');", 1],
+  ["import type { X } from '../clusters/machine/c.ts';", 0],
 ])('a file that groups load has `%s`: %i findings', (text, count) => {
-  const others = [parse('src/host/b.ts', text), parse('src/machine/c.ts', '')];
+  const others = [parse('src/host/b.ts', text), parse('src/clusters/machine/c.ts', '')];
   expect(groupFindings(others)).toEqual([]);
   expect(groupFindings([parse('src/group/a.ts', "import '../host/b.ts';"), ...others])).toHaveLength(count);
 });

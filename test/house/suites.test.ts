@@ -50,8 +50,8 @@ test('the screens belong to the suite of groups', () => {
 });
 
 test.each([
-  ['src/server/relay/turns.ts', ['short', 'repository', 'proofs', 'groups']],
-  ['docs/guides/operations.md', ['short', 'repository', 'groups', 'guides']],
+  ['src/relay/turns.ts', ['short', 'repository', 'proofs', 'groups']],
+  ['docs/clusters/guides/operations.md', ['short', 'repository', 'groups', 'guides']],
 ])('a change of %s does not run the suite of clusters', (path, names) => {
   expect(SUITES.filter((suite) => reads(suite, path)).map(({ name }) => name)).toEqual(names);
 });

@@ -16,7 +16,9 @@ export const isTimed = (file) => file.endsWith('.timed.long.test.ts');
 
 /** These folders only compute, in virtual time, so `.ci/run` runs them at a low priority beside the others. @type {Trait} */
 export const isSimulation = (file) =>
-  /^(protocol\/(agreement|order|subset)|lab\/(attacker|explorer|simulator|virtual))\//.test(file);
+  /^(protocol\/(agreement|order|subset)|lab\/(attacker|explorer|simulator)|clusters\/lab\/virtual|campaigns)\//.test(
+    file,
+  );
 
 /** Only `npm run proofs` runs these. @type {Trait} */
 export const needsLean = (file) => file.startsWith('proofs/');
@@ -51,15 +53,15 @@ export const scalesWithLoops = (file) => hasRandomLoops(file) || /\benv\W+RUNS_F
 
 /** What depends most on the version of Node, without the endings of the names. */
 const RUNTIME = [
-  'cluster/epochs/handover-signatures',
-  'host/membership/identity',
-  'host/transport/links',
-  'machine/executor/guard',
-  'machine/executor/stack',
-  'machine/sandbox/limits',
-  'machine/sandbox/vectors',
+  'clusters/member/epochs/handover-signatures',
+  'clusters/host/membership/identity',
+  'clusters/host/transport/links',
+  'clusters/machine/executor/guard',
+  'clusters/machine/executor/stack',
+  'clusters/machine/sandbox/limits',
+  'clusters/machine/sandbox/vectors',
   'node/signature',
-  'server/http/guard',
+  'clusters/server/http/guard',
   'system/process/main-jobs',
   'system/process/own-transport',
   'system/process/signals',

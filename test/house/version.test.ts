@@ -27,8 +27,8 @@ test('a new version reaches the library, the deployment files, the manual and th
   const filesAt = (number: string) => ({
     'src/node/calls/node.ts': `export const VERSION: string = '${number}';`,
     'deploy/compose.json': `"quorumcast:${number}", "prometheus:3.0.0"`,
-    'docs/guides/operations.md': `quorumcast-${number}.tgz, quorumcast-group-${number}.tgz`,
-    'docs/reference/http.md': `{"name":"p0","version":"${number}"}`,
+    'docs/clusters/guides/operations.md': `quorumcast-${number}.tgz, quorumcast-group-${number}.tgz`,
+    'docs/clusters/reference/http.md': `{"name":"p0","version":"${number}"}`,
     'docs/reference/formats.md': 'first written by 0.6.0',
   });
   for (const [path, text] of Object.entries({

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { buildRules } from '../../src/host/bundler/build-rules.ts';
-import { loadRulesNow } from '../../src/machine/sandbox/load.ts';
+import { buildRules } from '../../src/clusters/host/bundler/build-rules.ts';
+import { loadRulesNow } from '../../src/clusters/machine/sandbox/load.ts';
 import { temporaryFolder } from './cli.ts';
 import { callOf, NO_STATE, rulesIn } from './sandbox.ts';
 

@@ -1,4 +1,4 @@
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 
 /** Lets `node` hear this from each of `speakers`, which did not say it. */
 export function hearClosing(

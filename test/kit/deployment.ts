@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { machinesOf } from '../../src/cluster/replicate.ts';
+import { encodeRulesFile, rulesDigest } from '../../src/clusters/machine/sandbox/rules-file.ts';
+import { machinesOf } from '../../src/clusters/member/replicate.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
-import { encodeRulesFile, rulesDigest } from '../../src/machine/sandbox/rules-file.ts';
 import { Bank } from './recovery.ts';
 import { elect } from './votes.ts';
 

@@ -1,9 +1,9 @@
-import { startNode } from '../../src/cluster/create-node/create-node.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
-import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
+import type { QuorumcastNode } from '../../src/clusters/host/options/api.ts';
+import { startNode } from '../../src/clusters/member/create-node/create-node.ts';
 import { afterwards, until } from './http.ts';
 
 /** Four members in one process, connected over loopback, in memory. They end after the test. */

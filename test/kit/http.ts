@@ -3,17 +3,17 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:ht
 import { connect, type Socket } from 'node:net';
 import * as v from 'valibot';
 import { afterEach, expect } from 'vitest';
-import { createNode } from '../../src/cluster/create-node/create-node.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
-import type { NodeOptions, QuorumcastNode } from '../../src/host/options/api.ts';
-import { describeApi } from '../../src/server/http/openapi.ts';
-import { ROUTES } from '../../src/server/http/routes/all.ts';
-import { SCHEMAS, type SchemaName } from '../../src/server/http/schemas.ts';
-import { type HttpOptions, type HttpServer, startHttp } from '../../src/server/http/server.ts';
-import { createMetrics } from '../../src/server/metrics/metrics.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
+import type { NodeOptions, QuorumcastNode } from '../../src/clusters/host/options/api.ts';
+import { createNode } from '../../src/clusters/member/create-node/create-node.ts';
+import { describeApi } from '../../src/clusters/server/http/openapi.ts';
+import { ROUTES } from '../../src/clusters/server/http/routes/all.ts';
+import { SCHEMAS, type SchemaName } from '../../src/clusters/server/http/schemas.ts';
+import { type HttpOptions, type HttpServer, startHttp } from '../../src/clusters/server/http/server.ts';
+import { createMetrics } from '../../src/clusters/server/metrics/metrics.ts';
 
 export { until } from './until.ts';
 

@@ -4,24 +4,24 @@ import { afterEach, expect } from 'vitest';
 import { frameBytesMax } from '../../src/base/codec/message-codec.ts';
 import type { Limits } from '../../src/base/committee/limits.ts';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
-import { startNode } from '../../src/cluster/create-node/create-node.ts';
-import type { ClusterNode, NodeInternals } from '../../src/cluster/epochs/internals.ts';
-import { dealCoin, writeCoinKeyShare } from '../../src/host/membership/coin-share.ts';
+import { dealCoin, writeCoinKeyShare } from '../../src/clusters/host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
+} from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
   writeIdentity,
-} from '../../src/host/membership/identity/identity.ts';
-import type { NodeOptions } from '../../src/host/options/api.ts';
-import { Links } from '../../src/host/transport/links.ts';
+} from '../../src/clusters/host/membership/identity/identity.ts';
+import type { NodeOptions } from '../../src/clusters/host/options/api.ts';
+import { Links } from '../../src/clusters/host/transport/links.ts';
+import { startNode } from '../../src/clusters/member/create-node/create-node.ts';
+import type { ClusterNode, NodeInternals } from '../../src/clusters/member/epochs/internals.ts';
 import { asRead } from '../../src/proof/machine-list.ts';
 import { temporaryFolder } from './folder.ts';
 import { until } from './until.ts';

@@ -1,5 +1,5 @@
-import { startHttp } from '../../src/server/http/server.ts';
-import { createMetrics } from '../../src/server/metrics/metrics.ts';
+import { startHttp } from '../../src/clusters/server/http/server.ts';
+import { createMetrics } from '../../src/clusters/server/metrics/metrics.ts';
 
 const ignore = () => undefined;
 

@@ -2,17 +2,17 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
+import { approveCluster } from '../../src/clusters/host/membership/definition/approvals.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+} from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { cosign, formatCheckpoint, signedCheckpoint } from '../../src/proof/checkpoint.ts';
 import { encodeEntry } from '../../src/proof/entry.ts';
 import { ProofError } from '../../src/proof/error.ts';

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { servePublic } from '../../src/server/serve.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
+import { servePublic } from '../../src/clusters/server/serve.ts';
 import { TestCluster } from './node.ts';
 import { ledger } from './signing.ts';
 

@@ -1,7 +1,11 @@
 import { buildSync } from 'esbuild-wasm';
+import { loadRulesNow } from '../../src/clusters/machine/sandbox/load.ts';
+import {
+  encodeRulesFile,
+  GUEST_MODULE,
+  RULES_GLOBAL,
+} from '../../src/clusters/machine/sandbox/rules-file.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
-import { loadRulesNow } from '../../src/machine/sandbox/load.ts';
-import { encodeRulesFile, GUEST_MODULE, RULES_GLOBAL } from '../../src/machine/sandbox/rules-file.ts';
 
 /** A rules file around an expression, which may use `Refusal`. `before` is the rest of the module. */
 export function fileOf(rules: string, { before = '', limits = {} } = {}): Uint8Array {

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { Refusal } from '../../src/machine/executor/model/refusal.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { Refusal } from '../../src/clusters/machine/executor/model/refusal.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { Servers } from './virtual-servers.ts';
 

@@ -1,15 +1,15 @@
 import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
-import { answerFrame, answerIn, questionIn } from '../../src/cluster/sync/history-messages.ts';
-import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
-import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
+import { cardOf, VirtualCluster } from '../../src/campaigns/cluster.ts';
+import type { VirtualServer } from '../../src/campaigns/server.ts';
+import { approveCluster } from '../../src/clusters/host/membership/definition/approvals.ts';
+import { serializeClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { answerFrame, answerIn, questionIn } from '../../src/clusters/member/sync/history-messages.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
-import { cardOf, VirtualCluster } from '../../src/lab/campaigns/cluster.ts';
-import type { VirtualServer } from '../../src/lab/campaigns/server.ts';
 import { followEpochs, verifyReceipt } from '../../src/verify.ts';
 
 /** An ordered cluster of whole nodes in virtual time, whose scenario a test scripts. */

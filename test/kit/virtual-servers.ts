@@ -1,9 +1,9 @@
-import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
-import { cardOf, VirtualCluster } from '../../src/lab/campaigns/cluster.ts';
+import { cardOf, VirtualCluster } from '../../src/campaigns/cluster.ts';
+import { approveCluster } from '../../src/clusters/host/membership/definition/approvals.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { ORDER_VERSION } from '../../src/protocol/order/versions.ts';
 import { withOrderVersion } from './node.ts';
 

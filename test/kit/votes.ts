@@ -1,6 +1,6 @@
 import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
-import { admit } from '../../src/cluster/votes/admission.ts';
+import { admit } from '../../src/clusters/member/votes/admission.ts';
 import { QuorumcastError } from '../../src/host/platform/errors.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import type { VirtualEpochs } from './virtual-epochs.ts';

@@ -4,7 +4,7 @@ import { encodeBatch } from '../../src/base/codec/batch.ts';
 import type { InstanceMessage } from '../../src/base/codec/message.ts';
 import type { NodeId } from '../../src/base/committee/committee.ts';
 import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
-import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../src/clusters/host/storage/memory-store.ts';
 import { deliveryProblems } from '../../src/node/calls/delivery-problems.ts';
 import { LimitViolations } from '../../src/node/calls/limit-violations.ts';
 import { StallWatch } from '../../src/node/calls/stall-watch.ts';

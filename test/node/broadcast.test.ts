@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { BroadcastOptions } from '../../src/host/options/api.ts';
+import type { BroadcastOptions } from '../../src/clusters/host/options/api.ts';
 import { alone, errorOf, TestCluster, take, until } from '../kit/node.ts';
 
 describe('a message', () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { Channels } from '../../src/node/channels.ts';
 import { TestCluster, until } from '../kit/node.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { parseJson } from '../../src/clusters/server/http/body.ts';
 import { Health } from '../../src/node/calls/health.ts';
 import { LagMonitor } from '../../src/node/lag-monitor.ts';
-import { parseJson } from '../../src/server/http/body.ts';
 
 test('a member gives a code with each reason that its clients act on', () => {
   const health = new Health(0, { state() {}, warn() {} });

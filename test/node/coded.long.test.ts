@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { CodedMessage, MemberMessage } from '../../src/base/codec/message.ts';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import type { Member, Participant } from '../../src/protocol/member/member.ts';
 import { connected, TestCluster, until } from '../kit/node.ts';
 

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/member/ports.ts';
-import { createNode } from '../../src/cluster/create-node/create-node.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
-import type { NodeOptions } from '../../src/host/options/api.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
+import type { NodeOptions } from '../../src/clusters/host/options/api.ts';
+import { createNode } from '../../src/clusters/member/create-node/create-node.ts';
 import { ERROR_CODES } from '../../src/host/platform/errors.ts';
 import { afterwards, errorOf, openFilesIn, TestCluster, turns, watchProcess } from '../kit/node.ts';
 

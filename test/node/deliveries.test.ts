@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
-import type { Delivery } from '../../src/host/options/api.ts';
+import type { Delivery } from '../../src/clusters/host/options/api.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { alone, errorOf, TestCluster, take, turns } from '../kit/node.ts';
 
 async function deliver(node: ClusterNode, ...texts: readonly string[]): Promise<Delivery[]> {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createContext, runInContext } from 'node:vm';
 import { describe, expect, test, vi } from 'vitest';
-import { serveHttp } from '../../src/server/serve.ts';
+import { serveHttp } from '../../src/clusters/server/serve.ts';
 import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from '../kit/node.ts';
 import { ROOT } from '../kit/tree.ts';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/clusters/host/membership/identity/identity.ts';
 import { connected, errorOf, TestCluster, until } from '../kit/node.ts';
 
-// The change of epoch of docs/guides/every-member.md: all stop, a new definition, empty data directories.
+// The change of epoch of docs/clusters/guides/every-member.md: all stop, a new definition, empty data directories.
 
 test('a new epoch accepts a new key and a member that lost its log, and refuses connections of the old one', async () => {
   const stage = new TestCluster();

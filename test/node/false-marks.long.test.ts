@@ -4,7 +4,7 @@ import { type EncodedMark, encodeMark } from '../../src/base/codec/mark.ts';
 import type { CodedMessage } from '../../src/base/codec/message.ts';
 import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { codingOf } from '../../src/protocol/broadcast/code-word.ts';
 import { TestCluster, until } from '../kit/node.ts';
 import { variants } from '../kit/runs.ts';

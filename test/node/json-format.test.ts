@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { checksummedJson, JsonFormat } from '../../src/host/storage/json-checksum.ts';
+import { checksummedJson, JsonFormat } from '../../src/clusters/host/storage/json-checksum.ts';
 
 const FORMAT = new JsonFormat('sample', { size: v.number(), names: v.array(v.string()) });
 const FIELDS = { size: 2, names: ['a', 'b'] };

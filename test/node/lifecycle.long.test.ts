@@ -3,7 +3,7 @@ import { getEventListeners, once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { createNode } from '../../src/cluster/create-node/create-node.ts';
+import { createNode } from '../../src/clusters/member/create-node/create-node.ts';
 import {
   afterwards,
   alone,

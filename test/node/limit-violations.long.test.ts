@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { FRAME_KIND } from '../../src/base/codec/frame.ts';
 import { beginFrame, encodeFrame } from '../../src/base/codec/message-codec.ts';
-import { createMetrics } from '../../src/server/metrics/metrics.ts';
+import { createMetrics } from '../../src/clusters/server/metrics/metrics.ts';
 import { stranger, TestCluster, until } from '../kit/node.ts';
 
 test('a member that floods others with short messages is reported by all of them, and only that one', async () => {

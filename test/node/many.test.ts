@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
-import type { DeliveryBatch } from '../../src/host/options/api.ts';
+import type { DeliveryBatch } from '../../src/clusters/host/options/api.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, take } from '../kit/node.ts';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { afterwards, alone, errorOf, TestCluster, take, until } from '../kit/node.ts';
 
 /** A node that is its own quorum and keeps ten messages. */

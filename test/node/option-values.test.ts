@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { RETENTION_DEFAULT } from '../../src/host/options/defaults.ts';
-import { limitsOf } from '../../src/host/options/options.ts';
-import { keepsAll, retentionOf } from '../../src/host/options/store-notices.ts';
-import { servePublic } from '../../src/server/serve.ts';
+import { RETENTION_DEFAULT } from '../../src/clusters/host/options/defaults.ts';
+import { limitsOf } from '../../src/clusters/host/options/options.ts';
+import { keepsAll, retentionOf } from '../../src/clusters/host/options/store-notices.ts';
+import { servePublic } from '../../src/clusters/server/serve.ts';
 import { TestCluster } from '../kit/node.ts';
 
 test('the library reads sizes, durations and `all` as the settings do', () => {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
-import type { NodeOptions } from '../../src/host/options/api.ts';
-import type { StateMachine } from '../../src/machine/executor/rules/rules.ts';
+import type { NodeOptions } from '../../src/clusters/host/options/api.ts';
+import type { StateMachine } from '../../src/clusters/machine/executor/rules/rules.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { errorOf, TestCluster, until } from '../kit/node.ts';
 
 const LONG = 'x'.repeat(900_000);

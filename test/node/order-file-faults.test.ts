@@ -1,7 +1,7 @@
 import { cpSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import type { QuorumcastNode } from '../../src/clusters/host/options/api.ts';
 import { DISK } from '../../src/host/storage/disk.ts';
 import { cursorAt } from '../kit/cursors.ts';
 import { TestCluster } from '../kit/node.ts';

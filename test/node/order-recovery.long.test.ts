@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest';
 import { frameBytesMax } from '../../src/base/codec/message-codec.ts';
 import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
-import { failRounds, stagger } from '../../src/lab/campaigns/periods/hostile.ts';
-import { blockStream, CONDUCTS } from '../../src/lab/campaigns/periods/liars.ts';
-import { Scene } from '../../src/lab/campaigns/periods/scene.ts';
+import { failRounds, stagger } from '../../src/campaigns/periods/hostile.ts';
+import { blockStream, CONDUCTS } from '../../src/campaigns/periods/liars.ts';
+import { Scene } from '../../src/campaigns/periods/scene.ts';
 import { TotalOrder } from '../../src/protocol/order/total-order.ts';
 import { FULL_SIZE, variants } from '../kit/runs.ts';
 

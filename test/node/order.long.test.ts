@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { markOf } from '../../src/base/codec/mark.ts';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import type { OrderedDelivery } from '../../src/host/options/api.ts';
+import type { ClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import type { OrderedDelivery } from '../../src/clusters/host/options/api.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { cursorAt } from '../kit/cursors.ts';
 import { alone, errorOf, TestCluster, until, withOrderVersion } from '../kit/node.ts';
 

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { encodeEnd } from '../../src/base/codec/end.ts';
 import { encodeMark } from '../../src/base/codec/mark.ts';
 import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
-import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../src/clusters/host/storage/memory-store.ts';
 import type { OrderedCheckpoint } from '../../src/node/engine/ordering/checkpoints.ts';
 import { OrderLog, type OrderRecord } from '../../src/node/engine/ordering/order-log.ts';
 import { Orderer } from '../../src/node/engine/ordering/orderer.ts';

@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterEach, describe, expect, test } from 'vitest';
-import { createNode } from '../../src/cluster/create-node/create-node.ts';
-import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../src/host/membership/identity/identity.ts';
-import { type PeerProbe, probePeer } from '../../src/host/transport/probe.ts';
-import { tlsOptions } from '../../src/host/transport/tls.ts';
+import type { ClusterDefinition } from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { type PeerProbe, probePeer } from '../../src/clusters/host/transport/probe.ts';
+import { tlsOptions } from '../../src/clusters/host/transport/tls.ts';
+import { createNode } from '../../src/clusters/member/create-node/create-node.ts';
 
 const ends: (() => unknown)[] = [];
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
-import type { StateMachine } from '../../src/machine/executor/rules/rules.ts';
+import type { StateMachine } from '../../src/clusters/machine/executor/rules/rules.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { allowReserved } from '../../src/node/calls/reserved.ts';
 import { errorOf, TestCluster, turns, until, watchProcess } from '../kit/node.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
-import type { NodeEvents } from '../../src/host/options/api.ts';
+import type { NodeEvents } from '../../src/clusters/host/options/api.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { ask, expectProblem, serve } from '../kit/http.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from '../kit/node.ts';
 import { serveOpen } from '../kit/open-http.ts';

@@ -9,18 +9,18 @@ import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/base/crypt
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
+} from '../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
 import {
   requireSignatures,
   signCluster,
   verifySignatures,
   withoutWeakSignatures,
-} from '../../src/host/membership/definition/signatures.ts';
-import { makeCard, parseCard, serializeCard } from '../../src/host/membership/identity/card.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
-import { hasPrimeOrder } from '../../src/host/membership/identity/prime-order.ts';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+} from '../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard, parseCard, serializeCard } from '../../src/clusters/host/membership/identity/card.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { hasPrimeOrder } from '../../src/host/signatures/prime-order.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { createNode } from '../../src/index.ts';
 import { temporaryFolder } from '../kit/cli.ts';
 import {

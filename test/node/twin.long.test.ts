@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { MemberMessage, VoteKind } from '../../src/base/codec/message.ts';
 import { encodeFrame } from '../../src/base/codec/message-codec.ts';
 import { asDigest } from '../../src/base/crypto/digest.ts';
-import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../src/clusters/member/epochs/internals.ts';
 import { stranger, TestCluster, until } from '../kit/node.ts';
 
 /** Addresses at which nobody listens. */

@@ -1,6 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/cluster/replicate.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { DISK, type Disk } from '../../src/host/storage/disk.ts';
 import { EpochCluster, NAMES } from '../kit/epochs.ts';
 import { until, watchProcess } from '../kit/node.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { auditWith } from '../../src/proof/audit.ts';
 import { policyOf } from '../../src/proof/epochs.ts';
 import { forkDocument, judgeFork, parseFork } from '../../src/proof/fork.ts';

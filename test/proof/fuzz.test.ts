@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
 import { visible } from '../../src/base/visible.ts';
-import { nativeCrypto as crypto } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto as crypto } from '../../src/host/signatures/signature.ts';
 import { formatCheckpoint, parseCheckpoint, verifyCheckpoint } from '../../src/proof/checkpoint.ts';
 import { decodeEntry, encodeEntry } from '../../src/proof/entry.ts';
 import { EpochChain, parseDefinition, policyOf } from '../../src/proof/epochs.ts';

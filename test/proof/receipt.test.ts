@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { formatCheckpoint, parseCheckpoint } from '../../src/proof/checkpoint.ts';
 import { policyOf } from '../../src/proof/epochs.ts';
 import { formatPolicy, parsePolicy } from '../../src/proof/policy.ts';

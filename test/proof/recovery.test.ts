@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { approveCluster, requireSuccessor } from '../../src/host/membership/definition/approvals.ts';
-import { Identity } from '../../src/host/membership/identity/identity.ts';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { approveCluster, requireSuccessor } from '../../src/clusters/host/membership/definition/approvals.ts';
+import { Identity } from '../../src/clusters/host/membership/identity/identity.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { auditWith } from '../../src/proof/audit.ts';
 import { auditReceiptWith } from '../../src/proof/audit-receipt.ts';
 import { approvedBytes } from '../../src/proof/definition.ts';

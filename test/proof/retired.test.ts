@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { auditWith } from '../../src/proof/audit.ts';
 import { allEpochs, auditReceiptWith } from '../../src/proof/audit-receipt.ts';
 import { formatContents } from '../../src/proof/layout.ts';

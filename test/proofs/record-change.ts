@@ -1,9 +1,9 @@
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { markingBy } from '../../src/lab/virtual/false-marks.ts';
+import { approveCluster } from '../../src/clusters/host/membership/definition/approvals.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../src/clusters/host/membership/definition/signatures.ts';
+import { markingBy } from '../../src/clusters/lab/virtual/false-marks.ts';
 import { VirtualEpochs } from '../kit/virtual-epochs.ts';
 import type { Code } from './code.ts';
 import { OrderRecorder } from './record-order.ts';

@@ -1,6 +1,6 @@
 import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
 import { UnanimousCommittee } from '../../src/base/committee/thresholds.ts';
-import { type NodesOptions, runNodes } from '../../src/lab/virtual/run.ts';
+import { type NodesOptions, runNodes } from '../../src/clusters/lab/virtual/run.ts';
 import type { Mark, OrderOptions, TotalOrder } from '../../src/protocol/order/total-order.ts';
 import type { OrderVersion } from '../../src/protocol/order/versions.ts';
 import { playOrder } from '../protocol/order/ideal-streams.ts';

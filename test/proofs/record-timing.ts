@@ -1,6 +1,6 @@
-import { delayMembers, failRounds, stagger } from '../../src/lab/campaigns/periods/hostile.ts';
-import { CONDUCTS } from '../../src/lab/campaigns/periods/liars.ts';
-import type { Scene, SceneOptions } from '../../src/lab/campaigns/periods/scene.ts';
+import { delayMembers, failRounds, stagger } from '../../src/campaigns/periods/hostile.ts';
+import { CONDUCTS } from '../../src/campaigns/periods/liars.ts';
+import type { Scene, SceneOptions } from '../../src/campaigns/periods/scene.ts';
 import { TIMEOUT_MS_MAX } from '../../src/node/engine/ordering/backoff.ts';
 import { DEADLINE_MS_MIN } from '../../src/node/engine/ordering/patience.ts';
 import { TotalOrder } from '../../src/protocol/order/total-order.ts';

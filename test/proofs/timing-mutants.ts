@@ -1,4 +1,4 @@
-import { LEADERS_PAUSE } from '../lab/virtual/period-mutants.ts';
+import { LEADERS_PAUSE } from '../campaigns/period-mutants.ts';
 
 export const PAUSE_MS = 2_000;
 

@@ -1,13 +1,13 @@
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { Scene } from '../../src/lab/campaigns/periods/scene.ts';
-import { loadPatched } from '../lab/virtual/patched.ts';
+import { Scene } from '../../src/campaigns/periods/scene.ts';
+import { loadPatched } from '../campaigns/patched.ts';
 import { rejected } from './checker.ts';
 import { recordTimed, type TimedRun, UNITS } from './record-timing.ts';
 import { SOON_FULL, TIMING_MUTANTS } from './timing-mutants.ts';
 
 // Whole members keep the duties that `proofs/Spec/Timing.lean` assumes, and members with a fault of timing do not.
 
-const SCENE = 'lab/campaigns/periods/scene.js';
+const SCENE = 'campaigns/periods/scene.js';
 const soonFull = await loadPatched(SCENE, [SOON_FULL], afterAll);
 const codeFor = (bad: TimedRun['bad']) => (bad === 'pauses' ? soonFull : { Scene });
 

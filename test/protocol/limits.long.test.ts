@@ -9,7 +9,7 @@ import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts'
 import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { NODE_LIMITS_DEFAULT } from '../../src/host/options/defaults.ts';
+import { NODE_LIMITS_DEFAULT } from '../../src/clusters/host/options/defaults.ts';
 import {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,
@@ -21,7 +21,7 @@ import { Agreements } from '../../src/protocol/member/agreements/agreements.ts';
 import { Member } from '../../src/protocol/member/member.ts';
 import { variants } from '../kit/runs.ts';
 
-// The ceiling of docs/reference/limits.md against members that are flooded with all that peers can send.
+// The ceiling of docs/clusters/reference/limits.md against members that are flooded with all that peers can send.
 
 setFlagsFromString('--expose-gc');
 
@@ -221,7 +221,7 @@ describe('a flooded member stays within the formula', () => {
   });
 });
 
-describe('the worked examples of docs/reference/limits.md', () => {
+describe('the worked examples of docs/clusters/reference/limits.md', () => {
   const MIB = 1_048_576;
 
   test.each([

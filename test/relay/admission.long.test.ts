@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { webSocketTransport } from '../../../src/group.ts';
-import { startRelay } from '../../../src/relay.ts';
-import { limitsOf, openFilesWarning } from '../../../src/server/relay/limits.ts';
-import { begin, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
-import { isInstalled, startNginx } from '../../kit/servers.mjs';
-import { ROOT, read } from '../../kit/tree.ts';
+import { webSocketTransport } from '../../src/group.ts';
+import { limitsOf, openFilesWarning } from '../../src/relay/limits.ts';
+import { startRelay } from '../../src/relay.ts';
+import { begin, quorumcast, temporaryFolder, until } from '../kit/cli.ts';
+import { isInstalled, startNginx } from '../kit/servers.mjs';
+import { ROOT, read } from '../kit/tree.ts';
 
 const TOKEN = 'a+token/of=some%length';
 

@@ -1,8 +1,8 @@
 // The timers of a connection's intake, in virtual time. invariants.test.ts has the rest, with real sockets.
 import { EventEmitter } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Intake } from '../../../src/server/relay/intake.ts';
-import { Turns } from '../../../src/server/relay/turns.ts';
+import { Intake } from '../../src/relay/intake.ts';
+import { Turns } from '../../src/relay/turns.ts';
 
 /** Costs a tenth of a second. */
 const MESSAGE = Buffer.alloc(744);

@@ -1,11 +1,11 @@
-// One test for each claim of src/server/relay, through `startRelay` on the loopback interface.
+// One test for each claim of src/relay, through `startRelay` on the loopback interface.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { openFilesMax } from '../../../src/host/platform/open-files.ts';
-import { startRelay } from '../../../src/relay.ts';
-import { connectionRoom } from '../../../src/server/relay/limits.ts';
-import { until as untilTrue } from '../../kit/until.ts';
+import { openFilesMax } from '../../src/host/platform/open-files.ts';
+import { connectionRoom } from '../../src/relay/limits.ts';
+import { startRelay } from '../../src/relay.ts';
+import { until as untilTrue } from '../kit/until.ts';
 import { bundle, clientsOf, envelope, TOKEN } from './clients.ts';
 import { testEnvelope } from './envelope.ts';
 

@@ -1,13 +1,13 @@
 // What lanes promise at every relay: that of this package, and examples/relay-worker.
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { fromHex } from '../../../src/base/bytes.ts';
-import { cardMaker } from '../../../src/group/transports/card.ts';
-import { Pieces } from '../../../src/group/transports/pieces.ts';
-import { webSocketTransport } from '../../../src/group/transports/web-socket.ts';
-import { keyNamed } from '../../../src/keys/key.ts';
-import type { RelayOptions } from '../../../src/relay.ts';
-import { until } from '../../kit/until.ts';
+import { fromHex } from '../../src/base/bytes.ts';
+import { cardMaker } from '../../src/group/transports/card.ts';
+import { Pieces } from '../../src/group/transports/pieces.ts';
+import { webSocketTransport } from '../../src/group/transports/web-socket.ts';
+import { keyNamed } from '../../src/keys/key.ts';
+import type { RelayOptions } from '../../src/relay.ts';
+import { until } from '../kit/until.ts';
 import { BUNDLE_REQUEST, type clientsOf, envelope } from './clients.ts';
 
 export type Start = (options?: RelayOptions) => Promise<ReturnType<typeof clientsOf>>;

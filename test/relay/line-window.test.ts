@@ -1,6 +1,6 @@
 // The window of a reader that keeps the markers which are not urgent.
 import { expect, test } from 'vitest';
-import { LineWindow } from '../../../src/server/relay/lanes/line-window.ts';
+import { LineWindow } from '../../src/relay/lanes/line-window.ts';
 
 const isUrgent = (marker) => Buffer.from(marker).readUInt32BE(9) > 0;
 

@@ -1,7 +1,7 @@
 // The lanes and the window of one reader, on a modelled line.
 import { expect, test } from 'vitest';
-import { Pieces } from '../../../src/group/transports/pieces.ts';
-import { Outbox } from '../../../src/server/relay/lanes/outbox.ts';
+import { Pieces } from '../../src/group/transports/pieces.ts';
+import { Outbox } from '../../src/relay/lanes/outbox.ts';
 import { hex } from './lanes.ts';
 
 const BYTES_MAX = 2 ** 20;

@@ -1,7 +1,7 @@
 // A table of real members, for the tests of relays.
 import { deepStrictEqual } from 'node:assert';
-import { ask } from '../../../dist/group.js';
-import { createInvitation, joinLobby } from '../../../dist/lobby.js';
+import { ask } from '../../dist/group.js';
+import { createInvitation, joinLobby } from '../../dist/lobby.js';
 
 /**
  * Seats the players in a lobby, and starts their group.

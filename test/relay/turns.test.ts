@@ -1,6 +1,6 @@
 // How the relay shares its work, in turns of the event loop that the test begins.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Turns } from '../../../src/server/relay/turns.ts';
+import { Turns } from '../../src/relay/turns.ts';
 
 /** Each connection is an address, a room, and the steps of each of its endless envelopes. Returns their shares of the steps, in percent. */
 function sharesOf(connections) {

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { ROOT } from '../../kit/tree.ts';
+import { ROOT } from '../kit/tree.ts';
 
 export const EXAMPLE = join(ROOT, 'examples/relay-worker');
 

@@ -1,7 +1,7 @@
 // The carry at whole tables in virtual time: on pages, and in the random evenings of the tables' campaign.
 import { expect, test } from 'vitest';
-import { addToTrail } from '../../src/lab/campaigns/tables/party.ts';
-import { runEvening } from '../../src/lab/campaigns/tables/run.ts';
+import { addToTrail } from '../../src/campaigns/tables/party.ts';
+import { runEvening } from '../../src/campaigns/tables/run.ts';
 import { rulesOf } from '../../src/screens/table/seat.ts';
 import { dataOf } from '../../src/screens/table/standings.ts';
 import { seeds } from '../kit/runs.ts';

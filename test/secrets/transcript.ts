@@ -1,6 +1,6 @@
 // Plays the tour between two members with fixed keys and seeds, and writes down what they send.
 
-import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/signatures/signature.ts';
 import { withInner } from '../../src/lab/rehearse/copies.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 import { startGame } from '../../src/screens/game/run-game.ts';

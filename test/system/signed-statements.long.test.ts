@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Committee } from '../../src/base/committee/committee.ts';
-import { replicate } from '../../src/cluster/replicate.ts';
-import { verifyApprovals } from '../../src/host/membership/definition/approvals.ts';
-import { initCluster } from '../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { verifyApprovals } from '../../src/clusters/host/membership/definition/approvals.ts';
+import { initCluster } from '../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/clusters/host/membership/definition/next.ts';
+import { replicate } from '../../src/clusters/member/replicate.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { votedBytes } from '../../src/proof/definition.ts';
 import { BlsCoin } from '../../src/protocol/bls/bls-coin.ts';

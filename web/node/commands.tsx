@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { commandsIn } from '../../src/machine/executor/describe.ts';
+import { commandsIn } from '../../src/clusters/machine/executor/describe.ts';
 import { Icon, type IconKind } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { count } from '../common/words.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { describeMessage } from '../../src/machine/executor/describe.ts';
+import { describeMessage } from '../../src/clusters/machine/executor/describe.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes } from '../common/words.ts';

@@ -1,6 +1,7 @@
-// Finds the outcomes of listed commands in the history feed of their machine: docs/reference/http.md, "Feeds".
+// Finds the outcomes of listed commands in the history feed of their machine: docs/clusters/reference/http.md, "Feeds".
+
+import type { JsonOf } from '../../src/clusters/server/http/schemas.ts';
 import type { HistoryCall, HistoryPage } from '../../src/node/calls/feed.ts';
-import type { JsonOf } from '../../src/server/http/schemas.ts';
 
 export type Machine = NonNullable<JsonOf<'Status'>['machines']>[number];
 

@@ -1,6 +1,10 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { diffOfRules, hasMoreLines } from '../../src/cli/rules/diff.ts';
-import { decodeRulesFile, type RulesFile, rulesDigest } from '../../src/machine/sandbox/rules-file.ts';
+import {
+  decodeRulesFile,
+  type RulesFile,
+  rulesDigest,
+} from '../../src/clusters/machine/sandbox/rules-file.ts';
 import { Text } from '../common/text.tsx';
 import { count } from '../common/words.ts';
 import { Excerpt } from './excerpt.tsx';

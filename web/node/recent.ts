@@ -1,6 +1,6 @@
-import { commandsIn, isHousekeeping } from '../../src/machine/executor/describe.ts';
+import { commandsIn, isHousekeeping } from '../../src/clusters/machine/executor/describe.ts';
+import type { JsonOf } from '../../src/clusters/server/http/schemas.ts';
 import { cursorOf } from '../../src/node/calls/cursors.ts';
-import type { JsonOf } from '../../src/server/http/schemas.ts';
 import type { CommandMessage } from './outcomes.ts';
 import { node, statusOf } from './server.ts';
 

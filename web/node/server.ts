@@ -1,5 +1,5 @@
-import { Endpoint, HttpError } from '../../src/client/requests/endpoint.ts';
-import type { JsonOf, SchemaName } from '../../src/server/http/schemas.ts';
+import { Endpoint, HttpError } from '../../src/clusters/client/requests/endpoint.ts';
+import type { JsonOf, SchemaName } from '../../src/clusters/server/http/schemas.ts';
 
 /** The paths that this page reads, and what each gives. */
 const PATHS = {

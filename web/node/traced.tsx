@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { NAME_PATTERN } from '../../src/base/name.ts';
-import type { JsonOf } from '../../src/server/http/schemas.ts';
+import type { JsonOf } from '../../src/clusters/server/http/schemas.ts';
 import { Text } from '../common/text.tsx';
 import { list } from '../common/words.ts';
 import { node } from './server.ts';

@@ -1,5 +1,5 @@
-import { pause } from '../../src/client/requests/pause.ts';
-import type { JsonOf } from '../../src/server/http/schemas.ts';
+import { pause } from '../../src/clusters/client/requests/pause.ts';
+import type { JsonOf } from '../../src/clusters/server/http/schemas.ts';
 import { NO_MESSAGES, type Recent, readOn } from './recent.ts';
 import { LONG_ANSWER_MS, read, statusOf } from './server.ts';
 

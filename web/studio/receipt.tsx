@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { Endpoint } from '../../src/client/requests/endpoint.ts';
+import { Endpoint } from '../../src/clusters/client/requests/endpoint.ts';
 import { ProofError } from '../../src/proof/error.ts';
 import { CONTENTS_PATH, fileBytesMax } from '../../src/proof/layout.ts';
 import { breakText } from '../../src/proof/recovery.ts';

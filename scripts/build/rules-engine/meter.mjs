@@ -1,5 +1,5 @@
 /**
- * Rewrites the WebAssembly of QuickJS so that nothing it does depends on the host: src/machine/deployment/README.md, "The meter". The
+ * Rewrites the WebAssembly of QuickJS so that nothing it does depends on the host: src/clusters/machine/deployment/README.md, "The meter". The
  * output is part of engine 1, and must never change.
  */
 import { helpersAmong } from './helpers.mjs';
@@ -28,7 +28,7 @@ import {
   VOID,
 } from './wasm.mjs';
 
-/** A store marks its block of 2^8 bytes. `src/machine/sandbox/heap.ts` has the same number. */
+/** A store marks its block of 2^8 bytes. `src/clusters/machine/sandbox/heap.ts` has the same number. */
 const BLOCK_BITS = 8;
 /** Copying or filling 2^4 bytes costs one unit of fuel. */
 const BULK_BITS = 4;

@@ -33,7 +33,7 @@ const UNMEASURED_SECONDS = 20;
 
 /** The long tests of groups and tables, their rounds, their relay, their campaigns, and what a rehearsal finds. */
 const GROUP_TESTS =
-  /^test\/(group\/|protocol\/(ask|rounds)\/|server\/relay\/|lab\/virtual\/(group|tables|browser-code)|lab\/rehearse\/mistakes)/;
+  /^test\/(group\/|protocol\/(ask|rounds)\/|relay\/|campaigns\/(group|tables|browser-code)|lab\/rehearse\/mistakes)/;
 
 const PAGES_ALWAYS = ['test/system/browser/dice.test.ts', 'test/system/browser/table.test.ts'];
 

@@ -1,6 +1,6 @@
 /** The page that lists all commands and their options, made from the commands themselves. */
 import { buildProgram } from '../../../dist/cli/program.js';
-import { SETTINGS } from '../../../dist/server/config/settings.js';
+import { SETTINGS } from '../../../dist/clusters/server/config/settings.js';
 
 /** @typedef {import('commander').Command} Command */
 

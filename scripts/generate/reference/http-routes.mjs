@@ -1,6 +1,6 @@
 /** The page that lists all routes, made from the OpenAPI description of a node. */
-import { describeApi } from '../../../dist/server/http/openapi.js';
-import { ROUTES } from '../../../dist/server/http/routes/all.js';
+import { describeApi } from '../../../dist/clusters/server/http/openapi.js';
+import { ROUTES } from '../../../dist/clusters/server/http/routes/all.js';
 
 /** A parameter that this many routes have is explained once. */
 const COMMON_ROUTES_MIN = 4;
@@ -64,7 +64,7 @@ const sectionOf = ({ path }) => Object.keys(SECTIONS).find((title) => SECTIONS[t
 
 export const page = `# HTTP routes
 
-<!-- Written by \`npm run api\`. Change the descriptions in src/server/http/routes/. -->
+<!-- Written by \`npm run api\`. Change the descriptions in src/clusters/server/http/routes/. -->
 
 These are all routes of a node's interface for its operator. \`GET /openapi.json\` also describes every field. [HTTP](http.md) has examples, errors, limits, and
 the [routes of the public listener](http.md#public-routes).

@@ -1,6 +1,6 @@
 /** The page that lists a node's metrics, made from their definitions. */
-import { CATALOG, DELIVERY_LATENCY } from '../../../dist/server/metrics/catalog.js';
-import { Traffic } from '../../../dist/server/metrics/traffic.js';
+import { CATALOG, DELIVERY_LATENCY } from '../../../dist/clusters/server/metrics/catalog.js';
+import { Traffic } from '../../../dist/clusters/server/metrics/traffic.js';
 
 const metrics = [
   ...CATALOG,
@@ -20,7 +20,7 @@ function rowOf({ name, help, kind, labels }) {
 
 export const page = `# List of metrics
 
-<!-- Written by \`npm run api\`. Change the descriptions in src/server/metrics/. -->
+<!-- Written by \`npm run api\`. Change the descriptions in src/clusters/server/metrics/. -->
 
 [Metrics](metrics.md) has useful queries, and explains the labels.
 

@@ -4,10 +4,10 @@ import { buildSync } from 'esbuild';
 
 const SOURCES = [
   'base/codec/lanes.ts',
-  'server/network-of.ts',
-  'server/relay/lanes/backlog.ts',
-  'server/relay/lanes/outbox.ts',
-  'server/relay/lanes/standing.ts',
+  'host/access/network-of.ts',
+  'relay/lanes/backlog.ts',
+  'relay/lanes/outbox.ts',
+  'relay/lanes/standing.ts',
 ];
 
 export const text = buildSync({

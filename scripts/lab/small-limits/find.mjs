@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 
-const LAYERS = ['protocol', 'node', 'group', 'machine', 'cluster'];
+const LAYERS = ['protocol', 'node', 'group', 'clusters/machine', 'clusters/member'];
 const LIMIT = /\b(?:[A-Z][A-Z_]*_MAX|KEPT|REMEMBERED)\b/g;
 const FORGETS = /\.(?:delete|shift|clear|splice)\(|\.slice\((?:0, )?-[A-Z]|#forget\w*\(/;
 /** A limit counts if it is named in this many lines, up to the one that forgets. */

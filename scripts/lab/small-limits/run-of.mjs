@@ -1,7 +1,7 @@
 /**
  * The `run` of a campaign that calls one function of the laboratory.
  *
- * @param {string} file below `dist/lab/campaigns/` @param {string} name of the function
+ * @param {string} file below `dist/campaigns/` @param {string} name of the function
  * @param {(seed: number) => object} [scenarioOf] its options beside the seed @returns {import('./table.mjs').Campaign['run']}
  */
 export const runOf =

@@ -23,7 +23,7 @@ export interface OpenClaim {
   readonly ready: Digest | undefined;
 }
 
-/** How far a member has got in the stream of a given-up (lost) member: src/cluster/epochs/README.md. */
+/** How far a member has got in the stream of a given-up (lost) member: src/clusters/member/epochs/README.md. */
 export interface StreamClaim {
   /** The id of the given-up (evicted) member whose stream this claim describes. */
   readonly sender: number;

@@ -1,6 +1,6 @@
 /**
  * The sizes that all members of a cluster agree on: they are in the cluster definition and are covered by its
- * digest. `docs/reference/limits.md` turns them into a ceiling on memory.
+ * digest. `docs/clusters/reference/limits.md` turns them into a ceiling on memory.
  */
 export interface Limits {
   /** The longest application message in bytes: from 1 byte to 64 MiB. */

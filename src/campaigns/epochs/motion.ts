@@ -1,9 +1,9 @@
-import { toHex } from '../../../base/bytes.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { admit } from '../../../cluster/votes/admission.ts';
-import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { type NextClusterOptions, nextCluster } from '../../../host/membership/definition/next.ts';
+import { toHex } from '../../base/bytes.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { type NextClusterOptions, nextCluster } from '../../clusters/host/membership/definition/next.ts';
+import { admit } from '../../clusters/member/votes/admission.ts';
 import { cardOf } from '../cluster.ts';
 import type { EpochMember, World } from './member.ts';
 

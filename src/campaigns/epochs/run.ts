@@ -1,18 +1,18 @@
-import { fromHex, toHex } from '../../../base/bytes.ts';
-import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
-import type { Prng } from '../../../base/prng.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { channelFrame, channelMessageIn } from '../../base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../base/codec/frame.ts';
+import type { Prng } from '../../base/prng.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../../host/membership/definition/definition.ts';
-import { initCluster } from '../../../host/membership/definition/init.ts';
-import { signCluster } from '../../../host/membership/definition/signatures.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { allowReserved, decisionMessage } from '../../../node/calls/reserved.ts';
-import { followEpochs, verifyReceipt } from '../../../proof/portable.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../clusters/host/membership/definition/signatures.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { allowReserved, decisionMessage } from '../../node/calls/reserved.ts';
+import { followEpochs, verifyReceipt } from '../../proof/portable.ts';
 import { cardOf, VirtualCluster } from '../cluster.ts';
 import { Auditor } from '../ledger/auditor.ts';
 import { FAULTS } from '../server.ts';

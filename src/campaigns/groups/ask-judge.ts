@@ -1,7 +1,7 @@
 /** Checks the promises of `ask` in one round, by what the programs of members that do not lie see in all their processes. */
 
-import type { AskResult, Question } from '../../../group/ask/types.ts';
-import type { Terms } from '../../../protocol/ask/codec.ts';
+import type { AskResult, Question } from '../../group/ask/types.ts';
+import type { Terms } from '../../protocol/ask/codec.ts';
 
 /** One question of a game. */
 export interface Turn {

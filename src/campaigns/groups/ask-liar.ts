@@ -1,22 +1,22 @@
 /** A faulty member that broadcasts and orders correctly, and lies in the messages of `ask`. */
 
-import { at } from '../../../base/assert.ts';
-import { concatBytes, fromHex } from '../../../base/bytes.ts';
-import { channelFrame } from '../../../base/codec/channel-frame.ts';
-import { encodeUtf8 } from '../../../base/utf8.ts';
-import { ASK_CHANNEL, ASK_MARKER } from '../../../group/ask/ask-runner.ts';
-import { compute } from '../../../group/books/key-exchange.ts';
-import type { GroupParts } from '../../../group/parts.ts';
-import { nodeExchange } from '../../../group/platforms/node-ciphers.ts';
-import { nativeSha256 as sha256 } from '../../../host/platform/sha256.ts';
-import { allowReserved } from '../../../node/calls/reserved.ts';
-import { pause } from '../../../node/clock.ts';
-import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
-import type { AskRound } from '../../../protocol/ask/ask-round.ts';
-import { type AskMessage, type Entry, encodeAsk, type Terms } from '../../../protocol/ask/codec.ts';
-import { type Computation, publicKeysOf, seal } from '../../../protocol/ask/sealing.ts';
-import { FIELD_BYTES } from '../../../protocol/rounds/codec.ts';
-import type { GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { concatBytes, fromHex } from '../../base/bytes.ts';
+import { channelFrame } from '../../base/codec/channel-frame.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { ASK_CHANNEL, ASK_MARKER } from '../../group/ask/ask-runner.ts';
+import { compute } from '../../group/books/key-exchange.ts';
+import type { GroupParts } from '../../group/parts.ts';
+import { nodeExchange } from '../../group/platforms/node-ciphers.ts';
+import { nativeSha256 as sha256 } from '../../host/platform/sha256.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
+import { allowReserved } from '../../node/calls/reserved.ts';
+import { pause } from '../../node/clock.ts';
+import { OPEN_ASKS_MAX } from '../../protocol/ask/ask-book.ts';
+import type { AskRound } from '../../protocol/ask/ask-round.ts';
+import { type AskMessage, type Entry, encodeAsk, type Terms } from '../../protocol/ask/codec.ts';
+import { type Computation, publicKeysOf, seal } from '../../protocol/ask/sealing.ts';
+import { FIELD_BYTES } from '../../protocol/rounds/codec.ts';
 import type { Turn } from './ask-judge.ts';
 
 /** The schema of the campaign accepts only the numbers that are finite. */

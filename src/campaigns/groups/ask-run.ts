@@ -3,17 +3,17 @@
  * Each member closes as soon as it has the last result.
  */
 
-import { at } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
-import { Committee } from '../../../base/committee/committee.ts';
-import type { Prng } from '../../../base/prng.ts';
-import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { AskOptions, Question } from '../../../group/ask/types.ts';
-import { deferred } from '../../../group/books/round-calls.ts';
-import { pause } from '../../../node/clock.ts';
-import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { Committee } from '../../base/committee/committee.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { AskOptions, Question } from '../../group/ask/types.ts';
+import { deferred } from '../../group/books/round-calls.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import { pause } from '../../node/clock.ts';
+import { OPEN_ASKS_MAX } from '../../protocol/ask/ask-book.ts';
 import { AskJudge, type Findings, type Turn } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
 import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';

@@ -1,7 +1,7 @@
 /** A faulty member that opens the draw of each question as soon as it has enough points, and may lie in that draw. */
 
-import type { GroupParts } from '../../../group/parts.ts';
-import { decodeRound, encodeRound, type RoundMessage } from '../../../protocol/rounds/codec.ts';
+import type { GroupParts } from '../../group/parts.ts';
+import { decodeRound, encodeRound, type RoundMessage } from '../../protocol/rounds/codec.ts';
 
 /** Returns the message to send instead; undefined to send none. */
 export type DrawLie = (message: RoundMessage) => RoundMessage | undefined;

@@ -3,15 +3,15 @@
  * members start late, miss turns, go offline and lose power. Two or three members form a unanimous group.
  */
 
-import { at } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
-import { codeOf } from '../../../base/realm.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { AskOptions } from '../../../group/ask/types.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import { roundBytes } from '../../../node/engine/backlog/vote-bytes.ts';
-import type { AskBook } from '../../../protocol/ask/ask-book.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { codeOf } from '../../base/realm.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { AskOptions } from '../../group/ask/types.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import { roundBytes } from '../../node/engine/backlog/vote-bytes.ts';
+import type { AskBook } from '../../protocol/ask/ask-book.ts';
 import type { Findings } from './ask-judge.ts';
 import { demand } from './ask-run.ts';
 import { DRAW_LIES, lieInDraws, peekAtDraw } from './dice-liar.ts';

@@ -3,11 +3,11 @@
  * Every bid must count. Or a correct member sends the burst, and a rival that pretends to lag must gain little.
  */
 
-import { assert, at } from '../../../base/assert.ts';
-import { thresholdsOf } from '../../../base/committee/thresholds.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import { planOf } from '../../../group/member/definition.ts';
-import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
+import { assert, at } from '../../base/assert.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import { ask } from '../../group/ask/ask.ts';
+import { planOf } from '../../group/member/definition.ts';
+import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../lab/virtual/group-world.ts';
 import { throttle } from './lines.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { HONEST, type Tactic } from './tactics.ts';

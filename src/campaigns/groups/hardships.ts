@@ -1,10 +1,10 @@
 /** What the members of a game suffer: a hostile relay, logs that are trimmed in mid-round, or quotas that end in the last round. */
 
-import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import { pause } from '../../../node/clock.ts';
-import { roundBytes } from '../../../node/engine/backlog/vote-bytes.ts';
-import type { GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import type { GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import { pause } from '../../node/clock.ts';
+import { roundBytes } from '../../node/engine/backlog/vote-bytes.ts';
 
 export const HARDSHIPS = ['relay', 'retention', 'quota'] as const;
 export type Hardship = (typeof HARDSHIPS)[number];

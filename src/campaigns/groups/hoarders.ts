@@ -1,15 +1,15 @@
 /** Faulty members of a group that contradict nothing. They only try to use up what the others have: storage, places and patience. */
 
-import { encodeAgreementFrames } from '../../../base/codec/agreement-frame.ts';
-import { encodeEnd } from '../../../base/codec/end.ts';
-import { encodeMark } from '../../../base/codec/mark.ts';
-import { encodeFrame } from '../../../base/codec/message-codec.ts';
-import type { Prng } from '../../../base/prng.ts';
-import type { GroupParts } from '../../../group/parts.ts';
-import type { EpochHooks } from '../../../node/running-epoch.ts';
-import { Agreements } from '../../../protocol/member/agreements/agreements.ts';
-import { SilentMember } from '../../simulator/world/attacker.ts';
-import { markingBy } from '../../virtual/false-marks.ts';
+import { encodeAgreementFrames } from '../../base/codec/agreement-frame.ts';
+import { encodeEnd } from '../../base/codec/end.ts';
+import { encodeMark } from '../../base/codec/mark.ts';
+import { encodeFrame } from '../../base/codec/message-codec.ts';
+import type { Prng } from '../../base/prng.ts';
+import { markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import type { GroupParts } from '../../group/parts.ts';
+import { SilentMember } from '../../lab/simulator/world/attacker.ts';
+import type { EpochHooks } from '../../node/running-epoch.ts';
+import { Agreements } from '../../protocol/member/agreements/agreements.ts';
 
 /** One way to be greedy. The member runs without a quota of its own. */
 export interface Hoarder {

@@ -3,12 +3,12 @@
  * that finish and leave. It judges only what programs see, and demands progress.
  */
 
-import { at } from '../../../base/assert.ts';
-import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import type { JoinedGroup } from '../../../group/member/types.ts';
-import type { GroupParts } from '../../../group/parts.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import type { JoinedGroup } from '../../group/member/types.ts';
+import type { GroupParts } from '../../group/parts.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
 import { HOARDERS, type Hoarder } from './hoarders.ts';
 
 const KIB = 1_024;

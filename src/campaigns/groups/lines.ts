@@ -1,6 +1,6 @@
 /** The access lines of a group's members in virtual time: each has one uplink to the relay and one downlink from it. */
 
-import type { GroupWorld } from '../../virtual/group-world.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
 
 /** What a member's two directions carry, in kbit/s. */
 export interface Line {

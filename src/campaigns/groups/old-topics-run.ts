@@ -3,17 +3,17 @@
  * call old topics again, while a liar enters old topics anew and opens more than it may.
  */
 
-import { at } from '../../../base/assert.ts';
-import { concatBytes, toHex } from '../../../base/bytes.ts';
-import { codeOf } from '../../../base/realm.ts';
-import { ASK_MARKER } from '../../../group/ask/ask-runner.ts';
-import { ROUND_MARKER } from '../../../group/rounds/round-runner.ts';
-import { allowReserved } from '../../../node/calls/reserved.ts';
-import { OPEN_ASKS_MAX } from '../../../protocol/ask/ask-book.ts';
-import { encodeAsk } from '../../../protocol/ask/codec.ts';
-import { encodeRound } from '../../../protocol/rounds/codec.ts';
-import { OPEN_ROUNDS_MAX } from '../../../protocol/rounds/round-book.ts';
-import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { concatBytes, toHex } from '../../base/bytes.ts';
+import { codeOf } from '../../base/realm.ts';
+import { ASK_MARKER } from '../../group/ask/ask-runner.ts';
+import { ROUND_MARKER } from '../../group/rounds/round-runner.ts';
+import { type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import { allowReserved } from '../../node/calls/reserved.ts';
+import { OPEN_ASKS_MAX } from '../../protocol/ask/ask-book.ts';
+import { encodeAsk } from '../../protocol/ask/codec.ts';
+import { encodeRound } from '../../protocol/rounds/codec.ts';
+import { OPEN_ROUNDS_MAX } from '../../protocol/rounds/round-book.ts';
 import type { Findings } from './ask-judge.ts';
 import { demand } from './ask-run.ts';
 import { fillLogs, withHardship } from './hardships.ts';

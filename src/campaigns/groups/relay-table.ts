@@ -1,9 +1,9 @@
 /** Correct members around one or two relays, whose turns are timed. Each member has one line for both relays. */
 
-import { at } from '../../../base/assert.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { AskOptions } from '../../../group/ask/types.ts';
-import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { AskOptions } from '../../group/ask/types.ts';
+import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../lab/virtual/group-world.ts';
 import { throttle } from './lines.ts';
 import { SecondRelay } from './second-relay.ts';
 

@@ -1,4 +1,4 @@
-import type { GroupWorld, SentPacket } from '../../virtual/group-world.ts';
+import type { GroupWorld, SentPacket } from '../../lab/virtual/group-world.ts';
 
 /** How many packets the relay keeps, to send them again. */
 const KEPT_MAX = 2_000;

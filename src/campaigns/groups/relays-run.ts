@@ -3,12 +3,12 @@
  * hostile relay, every timely answer of a correct member must count, and the bad relay never mends its ways.
  */
 
-import { at } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { AskOptions } from '../../../group/ask/types.ts';
-import { planOf } from '../../../group/member/definition.ts';
-import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { AskOptions } from '../../group/ask/types.ts';
+import { planOf } from '../../group/member/definition.ts';
+import { type GroupProcess, GroupWorld, type ProcessOptions } from '../../lab/virtual/group-world.ts';
 import { AskJudge, type Findings } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
 import { demand, NUMBER } from './ask-run.ts';

@@ -1,8 +1,8 @@
 /** A second relay in a world, which may be dishonest. The world's own relay stays as it is. */
 
-import { PACKET_KIND } from '../../../group/links/packet.ts';
-import type { GroupTransport } from '../../../group/member/transport.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions, SentPacket } from '../../virtual/group-world.ts';
+import { PACKET_KIND } from '../../group/links/packet.ts';
+import type { GroupTransport } from '../../group/member/transport.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions, SentPacket } from '../../lab/virtual/group-world.ts';
 
 /** How many packets the relay keeps, to send them again. */
 const KEPT_MAX = 2_000;

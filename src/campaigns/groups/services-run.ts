@@ -3,15 +3,15 @@
  * liars. Each correct service must process each report once, and the log and what a member holds in memory must level off.
  */
 
-import { at } from '../../../base/assert.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import type { Prng } from '../../../base/prng.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import type { GroupParts } from '../../../group/parts.ts';
-import { voteBytes } from '../../../node/engine/backlog/vote-bytes.ts';
-import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
-import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import type { Prng } from '../../base/prng.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { falseMarks, markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import type { GroupParts } from '../../group/parts.ts';
+import { type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import { voteBytes } from '../../node/engine/backlog/vote-bytes.ts';
 import { HOARDERS, type Hoarder } from './hoarders.ts';
 
 const KEEP_MS = 20_000;

@@ -1,20 +1,20 @@
 /** Faulty members of a group that follow a `Tactic`. Each runs the real engine, and changes what that sends. */
 
-import { at } from '../../../base/assert.ts';
-import { batchBytesMax } from '../../../base/codec/batch.ts';
-import { FRAME_KIND } from '../../../base/codec/frame.ts';
-import { decodeMessages } from '../../../base/codec/frame-cursor.ts';
-import { markOf } from '../../../base/codec/mark.ts';
-import type { MemberMessage } from '../../../base/codec/message.ts';
-import { beginFrame, encodeFrame } from '../../../base/codec/message-codec.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import type { GroupInternals } from '../../../group/start.ts';
-import type { OrderView } from '../../../node/calls/node.ts';
-import type { EpochHooks } from '../../../node/running-epoch.ts';
-import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions } from '../../virtual/group-world.ts';
-import { framesIn } from '../../virtual-ports/links.ts';
+import { at } from '../../base/assert.ts';
+import { batchBytesMax } from '../../base/codec/batch.ts';
+import { FRAME_KIND } from '../../base/codec/frame.ts';
+import { decodeMessages } from '../../base/codec/frame-cursor.ts';
+import { markOf } from '../../base/codec/mark.ts';
+import type { MemberMessage } from '../../base/codec/message.ts';
+import { beginFrame, encodeFrame } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { falseMarks, markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import { framesIn } from '../../clusters/lab/virtual-ports/links.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import type { GroupInternals } from '../../group/start.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions } from '../../lab/virtual/group-world.ts';
+import type { OrderView } from '../../node/calls/node.ts';
+import type { EpochHooks } from '../../node/running-epoch.ts';
 import { SlowLine } from './slow-line.ts';
 import { HONEST, type Tactic, type Treatment } from './tactics.ts';
 

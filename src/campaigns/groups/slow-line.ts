@@ -1,4 +1,4 @@
-import type { GroupWorld } from '../../virtual/group-world.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
 
 /** The shortest time between two parts of a frame that is sent slowly. */
 const STEP_MS = 50;

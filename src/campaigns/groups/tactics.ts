@@ -1,6 +1,6 @@
 /** What faulty members of a group do to slow it down. A *victim* is a correct member that they treat worse than the others. */
 
-import type { Prng } from '../../../base/prng.ts';
+import type { Prng } from '../../base/prng.ts';
 
 /** What a liar does with a message: `late` sends it after `lateMs`, and `trickled` at `bytesPerSecond`. */
 export type Treatment = 'sent' | 'withheld' | 'late' | 'trickled';

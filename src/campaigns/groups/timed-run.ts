@@ -5,12 +5,12 @@
  * player, who answers at once.
  */
 
-import { at } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { AskOptions } from '../../../group/ask/types.ts';
-import { planOf } from '../../../group/member/definition.ts';
-import { type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { AskOptions } from '../../group/ask/types.ts';
+import { planOf } from '../../group/member/definition.ts';
+import { type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
 import { SlowLiars } from './slow-liars.ts';
 import { drawTactic, HONEST, TACTICS, type Tactic } from './tactics.ts';
 

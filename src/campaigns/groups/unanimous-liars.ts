@@ -3,21 +3,21 @@
  * only then follow their plot.
  */
 
-import { at } from '../../../base/assert.ts';
-import { encodeBatch } from '../../../base/codec/batch.ts';
-import { encodeEnd } from '../../../base/codec/end.ts';
-import type { EncodedMark } from '../../../base/codec/mark.ts';
-import type { CodedMessage, MemberMessage } from '../../../base/codec/message.ts';
-import { encodeFrame } from '../../../base/codec/message-codec.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { thresholdsOf } from '../../../base/committee/thresholds.ts';
-import { PayloadHasher } from '../../../base/crypto/digest.ts';
-import { encodeUtf8 } from '../../../base/utf8.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import type { OrdererOptions } from '../../../node/engine/ordering/orderer.ts';
-import { falseMarks, markingBy } from '../../virtual/false-marks.ts';
-import type { GroupProcess, GroupWorld, ProcessOptions } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { encodeBatch } from '../../base/codec/batch.ts';
+import { encodeEnd } from '../../base/codec/end.ts';
+import type { EncodedMark } from '../../base/codec/mark.ts';
+import type { CodedMessage, MemberMessage } from '../../base/codec/message.ts';
+import { encodeFrame } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { thresholdsOf } from '../../base/committee/thresholds.ts';
+import { PayloadHasher } from '../../base/crypto/digest.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { falseMarks, markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import type { GroupProcess, GroupWorld, ProcessOptions } from '../../lab/virtual/group-world.ts';
+import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
 import type { Turn } from './ask-judge.ts';
 import { AskLiar } from './ask-liar.ts';
 

@@ -5,19 +5,19 @@
  * A member that reloads hears nobody until it has returned all its earlier results again, since no peer need supply them twice.
  */
 
-import { at } from '../../../base/assert.ts';
-import { toHex } from '../../../base/bytes.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { type Thresholds, thresholdsOf, UnanimousCommittee } from '../../../base/committee/thresholds.ts';
-import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import type { Question } from '../../../group/ask/types.ts';
-import { deferred } from '../../../group/books/round-calls.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import { assertSame } from '../../../group/rounds/assert-same.ts';
-import type { Delivery } from '../../../node/calls/node.ts';
-import { pause } from '../../../node/clock.ts';
-import { type GroupCode, type GroupProcess, GroupWorld } from '../../virtual/group-world.ts';
+import { at } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { type Thresholds, thresholdsOf, UnanimousCommittee } from '../../base/committee/thresholds.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { ask } from '../../group/ask/ask.ts';
+import type { Question } from '../../group/ask/types.ts';
+import { deferred } from '../../group/books/round-calls.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import { assertSame } from '../../group/rounds/assert-same.ts';
+import { type GroupCode, type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
+import type { Delivery } from '../../node/calls/node.ts';
+import { pause } from '../../node/clock.ts';
 import { AskJudge, type Findings } from './ask-judge.ts';
 import { demand, drawTurns, NUMBER } from './ask-run.ts';
 import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';

@@ -1,24 +1,24 @@
-import { fromBase64, toBase64 } from '../../../base/base64.ts';
-import { toByteString } from '../../../base/bytes.ts';
-import { channelFrame } from '../../../base/codec/channel-frame.ts';
-import type { Prng } from '../../../base/prng.ts';
-import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
-import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { SEAL_NUMBERS } from '../../../machine/executor/model/messages.ts';
-import { MachineMessages } from '../../../machine/executor/outgoing.ts';
-import type { CheckedRules } from '../../../machine/executor/rules/check-rules.ts';
+import { fromBase64, toBase64 } from '../../base/base64.ts';
+import { toByteString } from '../../base/bytes.ts';
+import { channelFrame } from '../../base/codec/channel-frame.ts';
+import type { Prng } from '../../base/prng.ts';
+import { SEAL_NUMBERS } from '../../clusters/machine/executor/model/messages.ts';
+import { MachineMessages } from '../../clusters/machine/executor/outgoing.ts';
+import type { CheckedRules } from '../../clusters/machine/executor/rules/check-rules.ts';
 import {
   decodePeerMessage,
   encodePeerMessage,
   type PeerMessage,
   type SealOffer,
-} from '../../../machine/messaging/peer-messages.ts';
+} from '../../clusters/machine/messaging/peer-messages.ts';
 import {
   decodeMessage as decodeTransferMessage,
   encodeMessage as encodeTransferMessage,
-} from '../../../machine/transfer/messages.ts';
-import { allowReserved } from '../../../node/calls/reserved.ts';
+} from '../../clusters/machine/transfer/messages.ts';
+import type { ClusterNode } from '../../clusters/member/epochs/internals.ts';
+import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { allowReserved } from '../../node/calls/reserved.ts';
 import type { Lie } from './plan.ts';
 import { FINGERPRINT, type Payment } from './rules.ts';
 

@@ -1,28 +1,28 @@
 // The correct and faulty members of the ledger campaign, a randomised fault test of a replicated ledger. Each member is
 // a simulated server with a simulated operator.
 
-import { channelFrame } from '../../../base/codec/channel-frame.ts';
-import { PayloadHasher } from '../../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import type { ClusterNode, NodeInternals } from '../../../cluster/epochs/internals.ts';
-import { type AnyMachine, openMachine, replicate } from '../../../cluster/replicate.ts';
+import { channelFrame } from '../../base/codec/channel-frame.ts';
+import { PayloadHasher } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../../host/membership/definition/definition.ts';
-import type { Logger } from '../../../host/options/api.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { checkRules } from '../../../machine/executor/rules/check-rules.ts';
-import { Replica } from '../../../machine/replica/replica.ts';
-import type { MachineWait } from '../../../node/calls/machines.ts';
-import { pause } from '../../../node/clock.ts';
-import { Node } from '../../../node/node.ts';
-import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
-import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/adversaries.ts';
-import { CRASH_WAYS } from '../../virtual/disk.ts';
-import { falseRoots } from '../../virtual/false-roots.ts';
-import { RecordChecker } from '../../virtual/record-checker.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import type { Logger } from '../../clusters/host/options/api.ts';
+import { falseRoots } from '../../clusters/lab/virtual/false-roots.ts';
+import { RecordChecker } from '../../clusters/lab/virtual/record-checker.ts';
+import { checkRules } from '../../clusters/machine/executor/rules/check-rules.ts';
+import { Replica } from '../../clusters/machine/replica/replica.ts';
+import type { ClusterNode, NodeInternals } from '../../clusters/member/epochs/internals.ts';
+import { type AnyMachine, openMachine, replicate } from '../../clusters/member/replicate.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { ADVERSARIES, type AdversaryName } from '../../lab/simulator/adversary/adversaries.ts';
+import { CRASH_WAYS } from '../../lab/virtual/disk.ts';
+import type { MachineWait } from '../../node/calls/machines.ts';
+import { pause } from '../../node/clock.ts';
+import { Node } from '../../node/node.ts';
+import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { DISK_ERRORS, FAULTS, type Fault, type ServerProcess, type VirtualServer } from '../server.ts';
 import type { Agenda } from './agreed/agenda.ts';
 import { RULES_TOPIC, RulesLiar } from './agreed/liar.ts';

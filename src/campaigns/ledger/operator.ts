@@ -1,4 +1,4 @@
-import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import type { Agenda } from './agreed/agenda.ts';
 import { MEMO } from './customer.ts';
 import { namesMachine } from './plan.ts';

@@ -1,4 +1,4 @@
-import { Prng } from '../../../base/prng.ts';
+import { Prng } from '../../base/prng.ts';
 import type { Fault } from '../server.ts';
 import { type AgreedPlan, agreedPlan } from './agreed/plan.ts';
 

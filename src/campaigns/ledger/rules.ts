@@ -1,7 +1,7 @@
 // The rules of the test ledger, in two versions, and with the state as one object or as keys and values.
 
-import { SEAL_WORK } from '../../../machine/executor/machine.ts';
-import { Refusal } from '../../../machine/executor/model/refusal.ts';
+import { SEAL_WORK } from '../../clusters/machine/executor/machine.ts';
+import { Refusal } from '../../clusters/machine/executor/model/refusal.ts';
 import type {
   CommandContext,
   RulesVersion,
@@ -9,8 +9,8 @@ import type {
   Transaction,
   TransactRules,
   VersionedRules,
-} from '../../../machine/executor/rules/rules.ts';
-import type { Key } from '../../../proof/trie/key.ts';
+} from '../../clusters/machine/executor/rules/rules.ts';
+import type { Key } from '../../proof/trie/key.ts';
 import type { LedgerPlan } from './plan.ts';
 
 export const BALANCE = 100;

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { RecordChecker } from '../../virtual/record-checker.ts';
+import { channelFrame, channelMessageIn } from '../../base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../base/codec/frame.ts';
+import { RecordChecker } from '../../clusters/lab/virtual/record-checker.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { VirtualCluster } from '../cluster.ts';
 import { Agenda } from './agreed/agenda.ts';
 import { RULES_TOPIC, VOTES_TOPIC } from './agreed/liar.ts';

@@ -1,9 +1,9 @@
-import type { Prng } from '../../../base/prng.ts';
-import type { NodeInternals } from '../../../cluster/epochs/internals.ts';
-import type { AnyMachine } from '../../../cluster/replicate.ts';
-import type { Replica } from '../../../machine/replica/replica.ts';
-import type { Node } from '../../../node/node.ts';
-import type { RecordChecker } from '../../virtual/record-checker.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { RecordChecker } from '../../clusters/lab/virtual/record-checker.ts';
+import type { Replica } from '../../clusters/machine/replica/replica.ts';
+import type { NodeInternals } from '../../clusters/member/epochs/internals.ts';
+import type { AnyMachine } from '../../clusters/member/replicate.ts';
+import type { Node } from '../../node/node.ts';
 import type { VirtualCluster } from '../cluster.ts';
 import type { VirtualServer } from '../server.ts';
 import type { Auditor } from './auditor.ts';

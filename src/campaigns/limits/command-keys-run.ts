@@ -1,10 +1,10 @@
 /** One seeded run in which members use more idempotency keys than their machine's window holds, retry old ones, and restart. */
 
-import { at } from '../../../base/assert.ts';
-import { Prng } from '../../../base/prng.ts';
-import { replicate } from '../../../cluster/replicate.ts';
-import { KEYS_MAX } from '../../../machine/executor/state/key-memory.ts';
-import { createTestCluster } from '../../testing/cluster.ts';
+import { at } from '../../base/assert.ts';
+import { Prng } from '../../base/prng.ts';
+import { createTestCluster } from '../../clusters/lab/testing/cluster.ts';
+import { KEYS_MAX } from '../../clusters/machine/executor/state/key-memory.ts';
+import { replicate } from '../../clusters/member/replicate.ts';
 
 const STEPS = 60;
 /** Only these members submit, so that each uses many keys. */

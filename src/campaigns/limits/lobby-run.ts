@@ -3,9 +3,9 @@
  * limits are small. The relays repeat old packets, and hold a request back until its stamp has expired.
  */
 
-import { at } from '../../../base/assert.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { REMOVED_MAX } from '../../../group/lobby/messages.ts';
+import { at } from '../../base/assert.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { REMOVED_MAX } from '../../group/lobby/messages.ts';
 import type { Device } from '../tables/device.ts';
 import { Evening, NAMES, type Packet } from '../tables/evening.ts';
 

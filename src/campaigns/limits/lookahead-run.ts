@@ -1,10 +1,10 @@
 /** One seeded run of broadcasters on lossy links. One falls further behind a busy sender than it may look ahead, if that limit is small. */
 
-import { at } from '../../../base/assert.ts';
-import { Committee } from '../../../base/committee/committee.ts';
-import { Prng } from '../../../base/prng.ts';
-import { decodeUtf8 } from '../../../base/utf8.ts';
-import { MemberDriver } from '../../../protocol/broadcaster/member-driver.ts';
+import { at } from '../../base/assert.ts';
+import { Committee } from '../../base/committee/committee.ts';
+import { Prng } from '../../base/prng.ts';
+import { decodeUtf8 } from '../../base/utf8.ts';
+import { MemberDriver } from '../../protocol/broadcaster/member-driver.ts';
 
 const MESSAGES = 600;
 const MESSAGES_PER_TICK = 10;

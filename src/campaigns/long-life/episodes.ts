@@ -1,8 +1,8 @@
 /** Parts of a long life that chance would not arrange. All members are connected before and after each. */
 
-import { VALUE_BYTES_MAX } from '../../../base/codec/agreement-frame.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { OWN_VALUES_MAX, SETTLED_TOPICS_MAX } from '../../../protocol/member/agreements/agreements.ts';
+import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { OWN_VALUES_MAX, SETTLED_TOPICS_MAX } from '../../protocol/member/agreements/agreements.ts';
 import type { Life } from './life.ts';
 
 /** Until a group's links have ended, they keep all messages for an absent member. */

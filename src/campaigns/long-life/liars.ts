@@ -1,8 +1,8 @@
 /** The liars of a long life. They run the correct code, and also withhold decisions, replay old true messages and start topics. */
 
-import type { TopicMessage } from '../../../base/codec/agreement-frame.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { announcedValue } from '../../../protocol/member/agreements/forms.ts';
+import type { TopicMessage } from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { announcedValue } from '../../protocol/member/agreements/forms.ts';
 import type { Life } from './life.ts';
 
 /** The INITIAL with which a liar proposes a bit, with local coins. */

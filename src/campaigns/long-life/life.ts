@@ -1,16 +1,16 @@
 /** Whole members that agree on many topics, on disks that lose power, and a judge of all that the correct ones say and return. */
 
-import { toHex } from '../../../base/bytes.ts';
-import type { TopicMessage } from '../../../base/codec/agreement-frame.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { codeOf } from '../../../base/realm.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { decodeUtf8 } from '../../../base/utf8.ts';
-import type { GroupPlan } from '../../../group/member/definition.ts';
-import type { AgreementView } from '../../../node/calls/agreement.ts';
-import type { TopicValue } from '../../../protocol/member/agreements/effect.ts';
-import { aboutBytes, announcedValue } from '../../../protocol/member/agreements/forms.ts';
-import type { GroupWorld } from '../../virtual/group-world.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { TopicMessage } from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { decodeUtf8 } from '../../base/utf8.ts';
+import type { GroupPlan } from '../../group/member/definition.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
+import type { AgreementView } from '../../node/calls/agreement.ts';
+import type { TopicValue } from '../../protocol/member/agreements/effect.ts';
+import { aboutBytes, announcedValue } from '../../protocol/member/agreements/forms.ts';
 import { type Build, Scene } from '../stalls/scene.ts';
 
 /** A group's log then has short segments, and soon drops them. */

@@ -1,11 +1,11 @@
 /** One run of the campaign `long-life`, which needs a copy of the build with small limits. `scripts/lab/README.md` describes it. */
 
-import type { NodeId } from '../../../base/committee/committee.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import {
   OWN_VALUES_MAX,
   PEER_TOPICS_MAX,
   PEER_VALUES_MAX,
-} from '../../../protocol/member/agreements/agreements.ts';
+} from '../../protocol/member/agreements/agreements.ts';
 import { longDecisions, twoAbsences } from './episodes.ts';
 import { Liars } from './liars.ts';
 import { Life, type LifeOptions, type Proposal } from './life.ts';

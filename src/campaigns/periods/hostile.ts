@@ -1,6 +1,6 @@
 /** What the network does in a hostile period. Each period ends with links that are up and timely. */
 
-import { at } from '../../../base/assert.ts';
+import { at } from '../../base/assert.ts';
 import { type Scene, TIMELY_MS } from './scene.ts';
 
 /** A round in which links are up takes far less, unless members pause. */

@@ -1,6 +1,6 @@
 /** What liars do with their marks. Each conduct lasts until the next one is chosen. */
 
-import type { NodeId } from '../../../base/committee/committee.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import type { Scene } from './scene.ts';
 
 /** An instance that no stream reaches. */

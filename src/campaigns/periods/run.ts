@@ -1,9 +1,9 @@
 /** One run of the campaign `periods`: hostile and timely periods in turn. `scripts/lab/README.md` has the checkers. */
 
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import { Prng } from '../../../base/prng.ts';
-import { TIMEOUT_MS_MAX } from '../../../node/engine/ordering/backoff.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { Prng } from '../../base/prng.ts';
+import { TIMEOUT_MS_MAX } from '../../node/engine/ordering/backoff.ts';
 import { delayMembers, failRounds, stagger } from './hostile.ts';
 import { blockStream, CONDUCTS } from './liars.ts';
 import { Scene } from './scene.ts';

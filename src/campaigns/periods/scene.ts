@@ -1,17 +1,17 @@
 /** Whole members of a group or an ordered cluster in virtual time, on links whose delay and failures a script controls. */
 
-import { assert, at } from '../../../base/assert.ts';
-import type { EncodedMark } from '../../../base/codec/mark.ts';
-import { Committee, type NodeId } from '../../../base/committee/committee.ts';
-import type { Limits } from '../../../base/committee/limits.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import type { OrderView } from '../../../node/calls/node.ts';
-import type { Backlog } from '../../../node/log/memory-store.ts';
-import type { Node } from '../../../node/node.ts';
-import type { EpochHooks } from '../../../node/running-epoch.ts';
-import { type OrderOptions, TotalOrder } from '../../../protocol/order/total-order.ts';
-import { markingBy } from '../../virtual/false-marks.ts';
-import { GroupWorld, type ProcessOptions } from '../../virtual/group-world.ts';
+import { assert, at } from '../../base/assert.ts';
+import type { EncodedMark } from '../../base/codec/mark.ts';
+import { Committee, type NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import { GroupWorld, type ProcessOptions } from '../../lab/virtual/group-world.ts';
+import type { OrderView } from '../../node/calls/node.ts';
+import type { Backlog } from '../../node/log/memory-store.ts';
+import type { Node } from '../../node/node.ts';
+import type { EpochHooks } from '../../node/running-epoch.ts';
+import { type OrderOptions, TotalOrder } from '../../protocol/order/total-order.ts';
 import { CLUSTER_CODE, ClusterMembers } from '../stalls/cluster-members.ts';
 
 /** The one-way time of a timely link. */

@@ -1,5 +1,5 @@
-import { toHex } from '../../../base/bytes.ts';
-import type { AgreeingNode } from '../../../node/calls/agreement.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { AgreeingNode } from '../../node/calls/agreement.ts';
 import type { World } from '../epochs/member.ts';
 import type { Waits } from './waits.ts';
 

@@ -1,23 +1,23 @@
 // All that the replaying liar knows of formats: how to take messages out of frames, and how to frame them again.
-import { concatBytes } from '../../../base/bytes.ts';
+import { concatBytes } from '../../base/bytes.ts';
 import {
   decodeAgreementFrame,
   encodeAgreementFrames,
   type TopicMessage,
-} from '../../../base/codec/agreement-frame.ts';
-import { decodeBatch, unsignedBatch } from '../../../base/codec/batch.ts';
-import { CHANNEL_BODY_BYTES_MAX, channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
-import { decodeMessages, type MessageBounds } from '../../../base/codec/frame-cursor.ts';
-import { markOf } from '../../../base/codec/mark.ts';
-import type { MemberMessage } from '../../../base/codec/message.ts';
-import { beginFrame, FramePacker, frameBytesMax } from '../../../base/codec/message-codec.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { PayloadHasher, SIGNATURE_BYTES, type Sign } from '../../../base/crypto/digest.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { RESERVED_PREFIX } from '../../../node/calls/reserved.ts';
-import { batchSigner } from '../../../protocol/member/proof.ts';
-import { framesIn } from '../../virtual-ports/links.ts';
+} from '../../base/codec/agreement-frame.ts';
+import { decodeBatch, unsignedBatch } from '../../base/codec/batch.ts';
+import { CHANNEL_BODY_BYTES_MAX, channelFrame, channelMessageIn } from '../../base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../base/codec/frame.ts';
+import { decodeMessages, type MessageBounds } from '../../base/codec/frame-cursor.ts';
+import { markOf } from '../../base/codec/mark.ts';
+import type { MemberMessage } from '../../base/codec/message.ts';
+import { beginFrame, FramePacker, frameBytesMax } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { PayloadHasher, SIGNATURE_BYTES, type Sign } from '../../base/crypto/digest.ts';
+import { framesIn } from '../../clusters/lab/virtual-ports/links.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { batchSigner } from '../../protocol/member/proof.ts';
 import { isObject, jsonIn } from './fields.ts';
 
 /** The epoch in which a message travels. */

@@ -1,7 +1,7 @@
 // Finds the fields of a message without knowing its format, and exchanges them between messages.
-import { bytesEqual, concatBytes } from '../../../base/bytes.ts';
-import type { Prng } from '../../../base/prng.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { bytesEqual, concatBytes } from '../../base/bytes.ts';
+import type { Prng } from '../../base/prng.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 
 /** A part of a message, at any depth. */
 interface Field {

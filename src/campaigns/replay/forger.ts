@@ -1,7 +1,7 @@
-import { concatBytes } from '../../../base/bytes.ts';
-import type { Sign } from '../../../base/crypto/digest.ts';
-import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
-import { Identity } from '../../../host/membership/identity/identity.ts';
+import { concatBytes } from '../../base/bytes.ts';
+import type { Sign } from '../../base/crypto/digest.ts';
+import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
+import { Identity } from '../../clusters/host/membership/identity/identity.ts';
 import type { Exchange } from './fields.ts';
 
 /** The ways in which messages hold signatures and digests. `latin1` stands for the bytes themselves. */

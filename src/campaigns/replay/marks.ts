@@ -1,6 +1,6 @@
-import type { EncodedMark } from '../../../base/codec/mark.ts';
-import type { EngineHooks } from '../../../node/engine/assemble.ts';
-import { markingBy } from '../../virtual/false-marks.ts';
+import type { EncodedMark } from '../../base/codec/mark.ts';
+import { markingBy } from '../../clusters/lab/virtual/false-marks.ts';
+import type { EngineHooks } from '../../node/engine/assemble.ts';
 import type { Envelope, Epoch } from './envelopes.ts';
 import type { Replayer } from './replayer.ts';
 

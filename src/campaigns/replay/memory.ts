@@ -1,6 +1,6 @@
-import { toHex } from '../../../base/bytes.ts';
-import type { Prng } from '../../../base/prng.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { Prng } from '../../base/prng.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { contentsOf, type Envelope, type Epoch, envelopesIn, kindOf, routeOf } from './envelopes.ts';
 
 /** The messages of one kind, oldest first. */

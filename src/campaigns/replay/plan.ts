@@ -1,4 +1,4 @@
-import { Prng } from '../../../base/prng.ts';
+import { Prng } from '../../base/prng.ts';
 
 /** The acts that can come in any order. All but the last two change the epoch. */
 const ACTS = ['limit', 'deploy', 'replace', 'grow', 'key', 'absence', 'restart'] as const;

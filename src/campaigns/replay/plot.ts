@@ -1,4 +1,4 @@
-import type { Prng } from '../../../base/prng.ts';
+import type { Prng } from '../../base/prng.ts';
 import type { World } from '../epochs/member.ts';
 import { Forger } from './forger.ts';
 import { Memory } from './memory.ts';

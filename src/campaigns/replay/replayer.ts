@@ -1,6 +1,6 @@
-import { bytesEqual, toHex } from '../../../base/bytes.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import type { Sign } from '../../../base/crypto/digest.ts';
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Sign } from '../../base/crypto/digest.ts';
 import { type Envelope, type Epoch, envelopesIn, frameOf, routeOf, signedAs } from './envelopes.ts';
 import { exchange, relabel } from './fields.ts';
 import type { Shelf } from './memory.ts';

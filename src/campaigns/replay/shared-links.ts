@@ -1,9 +1,9 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import { LOG_ID_BYTES } from '../../../base/codec/handshake.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import type { LinkEvents, LinkPort, NodeLinks } from '../../../node/ports.ts';
-import { VirtualEndpoint } from '../../virtual-ports/endpoint.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { VirtualEndpoint } from '../../clusters/lab/virtual-ports/endpoint.ts';
+import type { LinkEvents, LinkPort, NodeLinks } from '../../node/ports.ts';
 
 /** The liar always shows this log, so that peers notice neither a second copy nor a restored disk. */
 const CLAIM = { logId: new Uint8Array(LOG_ID_BYTES).fill(1), position: 1 };

@@ -1,4 +1,4 @@
-import { reasonOf } from '../../../base/reason.ts';
+import { reasonOf } from '../../base/reason.ts';
 import type { World } from '../epochs/member.ts';
 
 /** The virtual time of one step. */

@@ -1,21 +1,21 @@
 /** Whole members of a cluster on the clock of a `GroupWorld`, with links in memory, and logs in memory or on its disks. */
 
-import type { NodeId } from '../../../base/committee/committee.ts';
-import type { Limits } from '../../../base/committee/limits.ts';
-import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../../host/storage/file-store.ts';
-import { newLogIdentity } from '../../../host/storage/open-log.ts';
-import { KEEP_ALL } from '../../../host/storage/retention.ts';
-import type { NodeClock } from '../../../node/clock.ts';
-import { EventReporter } from '../../../node/event-reporter.ts';
-import type { Backlog } from '../../../node/log/memory-store.ts';
-import type { Node } from '../../../node/node.ts';
-import type { Coin } from '../../../protocol/coin/coin.ts';
-import { planOf } from '../../testing/options.ts';
-import { type Surroundings, startProcess, testPlatform } from '../../testing/process.ts';
-import { MemoryDisk } from '../../testing/storage.ts';
-import type { GroupWorld } from '../../virtual/group-world.ts';
-import { VirtualEndpoint, type VirtualWires } from '../../virtual-ports/endpoint.ts';
-import { framesIn } from '../../virtual-ports/links.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { planOf } from '../../clusters/lab/testing/options.ts';
+import { type Surroundings, startProcess, testPlatform } from '../../clusters/lab/testing/process.ts';
+import { MemoryDisk } from '../../clusters/lab/testing/storage.ts';
+import { VirtualEndpoint, type VirtualWires } from '../../clusters/lab/virtual-ports/endpoint.ts';
+import { framesIn } from '../../clusters/lab/virtual-ports/links.ts';
+import { FileStore, SHORTEST_SEGMENT_BYTES } from '../../host/storage/file-store.ts';
+import { newLogIdentity } from '../../host/storage/open-log.ts';
+import { KEEP_ALL } from '../../host/storage/retention.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import { EventReporter } from '../../node/event-reporter.ts';
+import type { Backlog } from '../../node/log/memory-store.ts';
+import type { Node } from '../../node/node.ts';
+import type { Coin } from '../../protocol/coin/coin.ts';
 
 /** The parts of one build that a member of a cluster starts with. */
 export const CLUSTER_CODE = {

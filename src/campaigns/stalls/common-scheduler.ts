@@ -3,14 +3,14 @@
  * others with both. If the coin shows the other value, the estimates still differ. Otherwise that member alone decides.
  */
 
-import type { Bit } from '../../../base/bit.ts';
+import type { Bit } from '../../base/bit.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-} from '../../../base/codec/agreement-message.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { only } from '../../../protocol/agreement/mmr/round.ts';
+} from '../../base/codec/agreement-message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { only } from '../../protocol/agreement/mmr/round.ts';
 import type { Scene } from './scene.ts';
 import { Scheduler, type Sent } from './scheduler.ts';
 

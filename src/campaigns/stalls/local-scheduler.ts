@@ -3,11 +3,11 @@
  * toss one by one until enough have 0, and lets the others adopt. Among 3f+1 it loses only if all correct members toss 1.
  */
 
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { decodeWideAfter, encodeWideAfter } from '../../../protocol/agreement/bracha87/codec.ts';
-import { CHAINED_PHASES } from '../../../protocol/agreement/bracha87/late-phases.ts';
-import { flagged, STEPS, type Step, valuesOf } from '../../../protocol/agreement/bracha87/steps.ts';
-import type { ShortMessage } from '../../../protocol/broadcast/short.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { decodeWideAfter, encodeWideAfter } from '../../protocol/agreement/bracha87/codec.ts';
+import { CHAINED_PHASES } from '../../protocol/agreement/bracha87/late-phases.ts';
+import { flagged, STEPS, type Step, valuesOf } from '../../protocol/agreement/bracha87/steps.ts';
+import type { ShortMessage } from '../../protocol/broadcast/short.ts';
 import { Scheduler, type Sent } from './scheduler.ts';
 
 /** A vote in the broadcast of `sender`. `round` counts the steps of all phases, from 0. */

@@ -1,12 +1,12 @@
 /** One run of the campaign against the termination of agreements. `scripts/lab/README.md` describes it. */
 
-import { AGREEMENT_FORMS } from '../../../base/codec/agreement-frame.ts';
-import { encodeAgreement } from '../../../base/codec/agreement-message.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import { Prng } from '../../../base/prng.ts';
-import { encodeBracha87 } from '../../../protocol/agreement/bracha87/codec.ts';
-import { CHAINED_PHASES, SLIDING_FROM } from '../../../protocol/agreement/bracha87/late-phases.ts';
+import { AGREEMENT_FORMS } from '../../base/codec/agreement-frame.ts';
+import { encodeAgreement } from '../../base/codec/agreement-message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { Prng } from '../../base/prng.ts';
+import { encodeBracha87 } from '../../protocol/agreement/bracha87/codec.ts';
+import { CHAINED_PHASES, SLIDING_FROM } from '../../protocol/agreement/bracha87/late-phases.ts';
 import { CommonScheduler } from './common-scheduler.ts';
 import { LocalScheduler } from './local-scheduler.ts';
 import { Scene, type SceneOptions } from './scene.ts';

@@ -4,27 +4,27 @@
  * The first f members are the liars. They run the correct code, so that links, the order and other agreements work.
  */
 
-import { assert } from '../../../base/assert.ts';
-import type { Bit } from '../../../base/bit.ts';
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
 import {
   type AgreementForm,
   decodeAgreementFrame,
   encodeAgreementFrames,
   type TopicMessage,
-} from '../../../base/codec/agreement-frame.ts';
-import { FRAME_KIND } from '../../../base/codec/frame.ts';
-import { Committee, type NodeId } from '../../../base/committee/committee.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import { Prng } from '../../../base/prng.ts';
-import type { JoinedGroup } from '../../../group/member/types.ts';
-import type { AgreeingNode, AgreementView } from '../../../node/calls/agreement.ts';
-import { shownValue } from '../../../node/calls/explain.ts';
-import type { Node } from '../../../node/node.ts';
-import { PredictableCoin } from '../../testing/coin.ts';
-import { EPOCH } from '../../testing/options.ts';
-import type { Surroundings } from '../../testing/process.ts';
-import { type GroupCode, GroupWorld, NODE_CODE, type ProcessOptions } from '../../virtual/group-world.ts';
-import { framesIn } from '../../virtual-ports/links.ts';
+} from '../../base/codec/agreement-frame.ts';
+import { FRAME_KIND } from '../../base/codec/frame.ts';
+import { Committee, type NodeId } from '../../base/committee/committee.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { Prng } from '../../base/prng.ts';
+import { PredictableCoin } from '../../clusters/lab/testing/coin.ts';
+import { EPOCH } from '../../clusters/lab/testing/options.ts';
+import type { Surroundings } from '../../clusters/lab/testing/process.ts';
+import { framesIn } from '../../clusters/lab/virtual-ports/links.ts';
+import type { JoinedGroup } from '../../group/member/types.ts';
+import { type GroupCode, GroupWorld, NODE_CODE, type ProcessOptions } from '../../lab/virtual/group-world.ts';
+import type { AgreeingNode, AgreementView } from '../../node/calls/agreement.ts';
+import { shownValue } from '../../node/calls/explain.ts';
+import type { Node } from '../../node/node.ts';
 import { CLUSTER_CODE, type ClusterCode, ClusterMembers } from './cluster-members.ts';
 
 export const TOPIC = 'question';

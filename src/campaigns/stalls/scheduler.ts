@@ -6,9 +6,9 @@
  * link. It learns a coin only from messages that have been sent. It neither forges nor drops a message of a correct member.
  */
 
-import { concatBytes } from '../../../base/bytes.ts';
-import type { TopicMessage } from '../../../base/codec/agreement-frame.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
+import { concatBytes } from '../../base/bytes.ts';
+import type { TopicMessage } from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import { type Scene, TOPIC } from './scene.ts';
 
 /** In an agreement on bytes: the head of a message of the attacked agreement, and the kinds around it. */

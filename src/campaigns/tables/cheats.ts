@@ -1,10 +1,10 @@
 /** The liars and the bad relay of an evening. */
 
-import { toHex } from '../../../base/bytes.ts';
-import type { Prng } from '../../../base/prng.ts';
-import type { TableMessage } from '../../../group/lobby/table/messages.ts';
-import { type Holder, NOBODY } from '../../../group/lobby/table/sitting.ts';
-import type { SittingGroup } from '../../../group/lobby/table/sitting-group.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { TableMessage } from '../../group/lobby/table/messages.ts';
+import { type Holder, NOBODY } from '../../group/lobby/table/sitting.ts';
+import type { SittingGroup } from '../../group/lobby/table/sitting-group.ts';
 import type { Evening, Packet } from './evening.ts';
 
 const KEPT_PACKETS_MAX = 2_000;

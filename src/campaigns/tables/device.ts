@@ -1,22 +1,22 @@
 /** One person's device in virtual time: a real table, with real groups and logs, over a simulated disk and simulated relays. */
 
-import { assert } from '../../../base/assert.ts';
-import { fromHex } from '../../../base/bytes.ts';
-import type { SeatRecord } from '../../../group/lobby/seat-store.ts';
-import { decodeCertificate } from '../../../group/lobby/table/certificate.ts';
-import { openTable } from '../../../group/lobby/table/open.ts';
-import type { Sitting } from '../../../group/lobby/table/sitting.ts';
-import type { SittingGroup } from '../../../group/lobby/table/sitting-group.ts';
-import type { TableRecord } from '../../../group/lobby/table/table-store.ts';
-import type { Table, TableGame, TableOptions, TableStatus } from '../../../group/lobby/table/types.ts';
-import type { LobbyOptions, Roster } from '../../../group/lobby/types.ts';
-import type { GroupTransport } from '../../../group/member/transport.ts';
-import type { JoinedGroup } from '../../../group/member/types.ts';
-import { logStorage } from '../../../group/platforms/log-storage.ts';
-import { PLATFORM } from '../../../group/platforms/node.ts';
-import type { GroupPlatform } from '../../../group/platforms/platform.ts';
-import { CRASH_WAYS, type DiskCalls, VirtualDisk } from '../../virtual/disk.ts';
-import type { GroupWorld } from '../../virtual/group-world.ts';
+import { assert } from '../../base/assert.ts';
+import { fromHex } from '../../base/bytes.ts';
+import type { SeatRecord } from '../../group/lobby/seat-store.ts';
+import { decodeCertificate } from '../../group/lobby/table/certificate.ts';
+import { openTable } from '../../group/lobby/table/open.ts';
+import type { Sitting } from '../../group/lobby/table/sitting.ts';
+import type { SittingGroup } from '../../group/lobby/table/sitting-group.ts';
+import type { TableRecord } from '../../group/lobby/table/table-store.ts';
+import type { Table, TableGame, TableOptions, TableStatus } from '../../group/lobby/table/types.ts';
+import type { LobbyOptions, Roster } from '../../group/lobby/types.ts';
+import type { GroupTransport } from '../../group/member/transport.ts';
+import type { JoinedGroup } from '../../group/member/types.ts';
+import { logStorage } from '../../group/platforms/log-storage.ts';
+import { PLATFORM } from '../../group/platforms/node.ts';
+import type { GroupPlatform } from '../../group/platforms/platform.ts';
+import { CRASH_WAYS, type DiskCalls, VirtualDisk } from '../../lab/virtual/disk.ts';
+import type { GroupWorld } from '../../lab/virtual/group-world.ts';
 
 const WRITE_MS = 1;
 

@@ -1,10 +1,10 @@
 /** An evening at one table in virtual time, with relays that a test controls. */
 
-import { ask } from '../../../group/ask/ask.ts';
-import { invite } from '../../../group/lobby/open.ts';
-import type { LobbyOptions } from '../../../group/lobby/types.ts';
-import type { GroupTransport } from '../../../group/member/transport.ts';
-import { GroupWorld } from '../../virtual/group-world.ts';
+import { ask } from '../../group/ask/ask.ts';
+import { invite } from '../../group/lobby/open.ts';
+import type { LobbyOptions } from '../../group/lobby/types.ts';
+import type { GroupTransport } from '../../group/member/transport.ts';
+import { GroupWorld } from '../../lab/virtual/group-world.ts';
 import { Device, type Rules, type Surroundings } from './device.ts';
 
 export const NAMES: readonly string[] = 'Anna Ben Cleo Dan Eva Finn Gus Hana Ivo Jade Kurt Mia'.split(' ');

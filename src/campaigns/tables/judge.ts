@@ -1,8 +1,8 @@
 /** Checks the safety of an evening against what its people have done. Each violation begins with the name of its checker. */
 
-import { toHex } from '../../../base/bytes.ts';
-import { decodeResult } from '../../../group/lobby/table/result.ts';
-import type { Attempt } from '../../../group/lobby/table/short-codes/attempts.ts';
+import { toHex } from '../../base/bytes.ts';
+import { decodeResult } from '../../group/lobby/table/result.ts';
+import type { Attempt } from '../../group/lobby/table/short-codes/attempts.ts';
 import {
   encodeSitting,
   type Holder,
@@ -11,8 +11,8 @@ import {
   type Sitting,
   seatOf,
   thresholdsAt,
-} from '../../../group/lobby/table/sitting.ts';
-import { CHANGES_MAX } from '../../../group/lobby/table/switching.ts';
+} from '../../group/lobby/table/sitting.ts';
+import { CHANGES_MAX } from '../../group/lobby/table/switching.ts';
 import type { Device } from './device.ts';
 
 export const SEATS_MIN = 2;

@@ -1,11 +1,11 @@
 /** The people of a random evening, and what they can do. */
 
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { ask } from '../../../group/ask/ask.ts';
-import { CHECKS } from '../../../group/lobby/table/checks.ts';
-import { NOBODY, thresholdsAt } from '../../../group/lobby/table/sitting.ts';
-import type { SittingGroup } from '../../../group/lobby/table/sitting-group.ts';
-import type { Table, TableStatus } from '../../../group/lobby/table/types.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { ask } from '../../group/ask/ask.ts';
+import { CHECKS } from '../../group/lobby/table/checks.ts';
+import { NOBODY, thresholdsAt } from '../../group/lobby/table/sitting.ts';
+import type { SittingGroup } from '../../group/lobby/table/sitting-group.ts';
+import type { Table, TableStatus } from '../../group/lobby/table/types.ts';
 import { badRelayOf, drawLie } from './cheats.ts';
 import type { Device, Rules } from './device.ts';
 import { Evening } from './evening.ts';

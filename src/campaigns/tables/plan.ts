@@ -1,7 +1,7 @@
 /** What a seed decides about an evening before it begins. */
 
-import { faultyMax } from '../../../base/committee/quorum.ts';
-import { Prng } from '../../../base/prng.ts';
+import { faultyMax } from '../../base/committee/quorum.ts';
+import { Prng } from '../../base/prng.ts';
 
 /** What can happen in a step, each with its weight. */
 const WEIGHTS = {

@@ -3,9 +3,9 @@
  * must end their farewells and play again. At last everybody leaves.
  */
 
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { thresholdsAt } from '../../../group/lobby/table/sitting.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { thresholdsAt } from '../../group/lobby/table/sitting.ts';
 import { type Person, SEATS_MIN } from './judge.ts';
 import { Party, type Pastime } from './party.ts';
 import { type EveningPlan, type EveningScenario, planOfEvening } from './plan.ts';

@@ -1,9 +1,9 @@
 // Progress and result output of the `quorumcast backup` commands.
 
 import { shellWord } from '../../base/shell-word.ts';
-import type { Backup } from '../../cluster/backup/backup.ts';
-import type { BackupWork } from '../../cluster/backup/contents.ts';
-import { REPAIR_HINT } from '../../cluster/backup/layout.ts';
+import type { Backup } from '../../clusters/member/backup/backup.ts';
+import type { BackupWork } from '../../clusters/member/backup/contents.ts';
+import { REPAIR_HINT } from '../../clusters/member/backup/layout.ts';
 import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { ProofError } from '../../proof/error.ts';
 import { COPY_HINTS } from '../../proof/reader.ts';

@@ -1,6 +1,6 @@
 import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
 import { visible } from '../../base/visible.ts';
-import type { AgreementViewJson } from '../../host/options/agreement-json.ts';
+import type { AgreementViewJson } from '../../clusters/host/options/agreement-json.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { type PayloadOptions, readPayload } from '../input/payload.ts';
 import { checkForFileName } from '../input/slips.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { AgreementViewJson } from '../../host/options/agreement-json.ts';
+import type { AgreementViewJson } from '../../clusters/host/options/agreement-json.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

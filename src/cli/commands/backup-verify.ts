@@ -1,7 +1,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { visible } from '../../base/visible.ts';
-import { openBackup } from '../../cluster/backup/backup.ts';
-import { verifyBackup } from '../../cluster/backup/contents.ts';
+import { openBackup } from '../../clusters/member/backup/backup.ts';
+import { verifyBackup } from '../../clusters/member/backup/contents.ts';
 import { ProofError } from '../../proof/error.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import { pathFrom } from '../input/files.ts';

@@ -1,11 +1,11 @@
 import { toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { visible } from '../../base/visible.ts';
-import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
-import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
-import { makeBackup } from '../../cluster/export/make-backup.ts';
-import { Unanswered } from '../../cluster/export/unanswered.ts';
-import type { KnownMachines } from '../../cluster/votes/machine-list.ts';
+import type { BackupSource, MachineSource } from '../../clusters/member/backup/source.ts';
+import { openStoppedMember } from '../../clusters/member/backup/stopped-member.ts';
+import { makeBackup } from '../../clusters/member/export/make-backup.ts';
+import { Unanswered } from '../../clusters/member/export/unanswered.ts';
+import type { KnownMachines } from '../../clusters/member/votes/machine-list.ts';
 import { splitHashes } from '../../proof/tree.ts';
 import { absentText, backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import { interrupted, NodeClient } from '../http/http-client.ts';

@@ -1,4 +1,4 @@
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';

@@ -1,4 +1,4 @@
-import { makeCard, serializeCard, writeCard } from '../../host/membership/identity/card.ts';
+import { makeCard, serializeCard, writeCard } from '../../clusters/host/membership/identity/card.ts';
 import { remarkOnReach, requireAddress } from '../input/addresses.ts';
 import { pathFrom } from '../input/files.ts';
 import { ownKeys } from '../service/own-keys.ts';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import { dealCoin, writeCoinKeyShare } from '../../host/membership/coin-share.ts';
+import { dealCoin, writeCoinKeyShare } from '../../clusters/host/membership/coin-share.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
 import { makeFolder } from '../../host/platform/durable-file.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';

@@ -1,5 +1,5 @@
-import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { diffClusters } from '../../host/membership/definition/next.ts';
+import { loadClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { diffClusters } from '../../clusters/host/membership/definition/next.ts';
 import { pathFrom } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

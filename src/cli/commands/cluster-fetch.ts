@@ -2,7 +2,7 @@ import { visible } from '../../base/visible.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { presentAt } from '../http/present.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';

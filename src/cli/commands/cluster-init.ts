@@ -2,9 +2,9 @@ import { shellWord } from '../../base/shell-word.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { initCluster } from '../../host/membership/definition/init.ts';
-import type { Card } from '../../host/membership/identity/card.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../clusters/host/membership/definition/init.ts';
+import type { Card } from '../../clusters/host/membership/identity/card.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { withoutPositions } from '../../host/platform/strict-json.ts';
 import { remarkOnMembers } from '../input/addresses.ts';

@@ -2,8 +2,8 @@ import { shellWord } from '../../base/shell-word.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { joinCluster } from '../../host/membership/definition/next.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { joinCluster } from '../../clusters/host/membership/definition/next.ts';
 import { remarkOnMembers } from '../input/addresses.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';

@@ -2,9 +2,9 @@ import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { diffClusters } from '../../host/membership/definition/next.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { diffClusters } from '../../clusters/host/membership/definition/next.ts';
+import { verifySignatures } from '../../clusters/host/membership/definition/signatures.ts';
 import { pathFrom, replaceFile } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';

@@ -1,21 +1,21 @@
 import { shellWord } from '../../base/shell-word.ts';
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import { readRecordKeys } from '../../cluster/sync/record-keys.ts';
-import { formerMembersOnDisk, lastSeqsOf } from '../../cluster/votes/former-members.ts';
-import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
-import { describeChanges } from '../../host/membership/definition/changes.ts';
+import { requireEnoughStaying } from '../../clusters/host/membership/definition/approvals.ts';
+import { describeChanges } from '../../clusters/host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
 import {
   missingRecordKeys,
   type NextClusterOptions,
   nextCluster,
-} from '../../host/membership/definition/next.ts';
+} from '../../clusters/host/membership/definition/next.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import type { EpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import { readRecordKeys } from '../../clusters/member/sync/record-keys.ts';
+import { formerMembersOnDisk, lastSeqsOf } from '../../clusters/member/votes/former-members.ts';
 import { remarkOnMembers } from '../input/addresses.ts';
 import { type ChangeOptions, readChange } from '../input/definition-options.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
+import type { ProposalsView } from '../../clusters/member/epochs/changing-node.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { effectLines, effectsAt } from '../rules/effects.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';

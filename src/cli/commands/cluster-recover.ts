@@ -2,17 +2,21 @@ import { rm, stat } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import { visible } from '../../base/visible.ts';
-import type { BackupWork } from '../../cluster/backup/contents.ts';
-import { MANIFEST_PATH } from '../../cluster/backup/layout.ts';
-import { type RecoveredCluster, type RecoverySource, recoverCluster } from '../../cluster/backup/recover.ts';
-import { openStoppedMember } from '../../cluster/backup/stopped-member.ts';
-import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { makeBackup } from '../../cluster/export/make-backup.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import type { BackupWork } from '../../clusters/member/backup/contents.ts';
+import { MANIFEST_PATH } from '../../clusters/member/backup/layout.ts';
+import {
+  type RecoveredCluster,
+  type RecoverySource,
+  recoverCluster,
+} from '../../clusters/member/backup/recover.ts';
+import { openStoppedMember } from '../../clusters/member/backup/stopped-member.ts';
+import { readEpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { makeBackup } from '../../clusters/member/export/make-backup.ts';
 import { ProofError } from '../../proof/error.ts';
 import { withProgress } from '../backup/report.ts';
 import { interrupted } from '../http/http-client.ts';

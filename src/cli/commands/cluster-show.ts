@@ -1,4 +1,4 @@
-import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { loadClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import { pathFrom } from '../input/files.ts';
 import { remarkIfSuperseded } from '../member/member-here.ts';
 import type { Cli } from '../shell/cli.ts';

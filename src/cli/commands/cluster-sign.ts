@@ -5,16 +5,20 @@ import {
   approveCluster,
   requireEnoughStaying,
   verifyApprovals,
-} from '../../host/membership/definition/approvals.ts';
-import { noteApproval } from '../../host/membership/definition/approved.ts';
+} from '../../clusters/host/membership/definition/approvals.ts';
+import { noteApproval } from '../../clusters/host/membership/definition/approved.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { requireMember, signCluster, verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { loadCard } from '../../host/membership/identity/card.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { newRulesIn } from '../../clusters/host/membership/definition/machines.ts';
+import {
+  requireMember,
+  signCluster,
+  verifySignatures,
+} from '../../clusters/host/membership/definition/signatures.ts';
+import { loadCard } from '../../clusters/host/membership/identity/card.ts';
 import { follows } from '../../proof/definition.ts';
 import { isShort, requireDigest } from '../input/digest-check.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
@@ -178,7 +182,7 @@ function whatNext(
   }
   if (key === undefined) return `${each}\n      \`quorumcast service start ${file} --found\``;
   const cluster = file === 'cluster.json' ? '' : ` --cluster ${file}`;
-  return `${each}, with its own key,\n      \`quorumcast run${cluster} --identity ${key}\`\n      or installs both for a service: docs/guides/operations.md`;
+  return `${each}, with its own key,\n      \`quorumcast run${cluster} --identity ${key}\`\n      or installs both for a service: docs/clusters/guides/operations.md`;
 }
 
 /** The previous definition: as given, otherwise the `cluster.json` next to this one, if it matches. */

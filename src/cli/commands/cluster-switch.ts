@@ -1,9 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import type { EpochsView } from '../../clusters/member/epochs/changing-node.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { requireDigest } from '../input/digest-check.ts';
 import { pathFrom } from '../input/files.ts';

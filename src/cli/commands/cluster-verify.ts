@@ -1,6 +1,6 @@
-import { requireSuccessor, verifyApprovals } from '../../host/membership/definition/approvals.ts';
-import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
+import { requireSuccessor, verifyApprovals } from '../../clusters/host/membership/definition/approvals.ts';
+import { loadClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { verifySignatures } from '../../clusters/host/membership/definition/signatures.ts';
 import { follows } from '../../proof/definition.ts';
 import { requireDigest } from '../input/digest-check.ts';
 import { pathFrom } from '../input/files.ts';

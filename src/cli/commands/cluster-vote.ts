@@ -1,10 +1,10 @@
 import { fromHex } from '../../base/bytes.ts';
-import { pause } from '../../client/requests/pause.ts';
-import { unknownProposal } from '../../cluster/votes/explain.ts';
-import { proposalNamed } from '../../cluster/votes/short-digests.ts';
-import { noteVote } from '../../host/membership/definition/approved.ts';
-import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
-import { shortDigest } from '../../host/membership/definition/definition.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import { noteVote } from '../../clusters/host/membership/definition/approved.ts';
+import { namesDigest, plainDigest } from '../../clusters/host/membership/definition/ballot.ts';
+import { shortDigest } from '../../clusters/host/membership/definition/definition.ts';
+import { unknownProposal } from '../../clusters/member/votes/explain.ts';
+import { proposalNamed } from '../../clusters/member/votes/short-digests.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

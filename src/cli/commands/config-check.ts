@@ -3,20 +3,20 @@ import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { isLoopback } from '../../base/loopback.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { checkDataDir, startingMember } from '../../cluster/epochs/epochs-on-disk.ts';
-import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
-import { openCoinAtStart } from '../../host/membership/coin-share.ts';
+import { openCoinAtStart } from '../../clusters/host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { requireSignatures } from '../../host/membership/definition/signatures.ts';
-import { type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { requireSignatures } from '../../clusters/host/membership/definition/signatures.ts';
+import { type Identity, loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import { checkDataDir, startingMember } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { refuseJoiningInMemory } from '../../clusters/member/epochs/refusals.ts';
+import { type Config, type LoadedConfig, requireIdentity } from '../../clusters/server/config/load.ts';
+import { loadUserIds } from '../../clusters/server/sign-in/ids.ts';
+import { checkSignIn } from '../../clusters/server/sign-in/settings.ts';
+import { readMemberToken } from '../../host/access/token.ts';
 import { parseAddress } from '../../host/platform/address.ts';
-import { type Config, type LoadedConfig, requireIdentity } from '../../server/config/load.ts';
-import { loadUserIds } from '../../server/sign-in/ids.ts';
-import { checkSignIn } from '../../server/sign-in/settings.ts';
-import { readMemberToken } from '../../server/token.ts';
 import { exists } from '../input/files.ts';
 import { loadMachines, refuseAgreed, requireOrder } from '../member/machine-modules.ts';
 import { listenError, requireTwoPorts } from '../member/ports.ts';

@@ -1,6 +1,6 @@
-import { loadConfig } from '../../server/config/load.ts';
-import { SETTINGS } from '../../server/config/settings.ts';
-import { formatSetting } from '../../server/config/values.ts';
+import { loadConfig } from '../../clusters/server/config/load.ts';
+import { SETTINGS } from '../../clusters/server/config/settings.ts';
+import { formatSetting } from '../../clusters/server/config/values.ts';
 import type { Cli } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 
@@ -22,6 +22,8 @@ export async function run({ terminal, cwd, env }: Cli, args: readonly string[]):
     origin === file ? 'file' : origin,
   ]);
   terminal.table([['SETTING', 'VALUE', 'FROM'], ...rows]);
-  terminal.talk(`\n${SETTINGS.length} settings; each can be set by its variable, see docs/reference/cli.md`);
+  terminal.talk(
+    `\n${SETTINGS.length} settings; each can be set by its variable, see docs/clusters/reference/cli.md`,
+  );
   return EXIT.ok;
 }

@@ -1,4 +1,4 @@
-import { configJsonSchema } from '../../server/config/schema.ts';
+import { configJsonSchema } from '../../clusters/server/config/schema.ts';
 import type { Cli } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';
 

@@ -1,27 +1,27 @@
 import { existsSync } from 'node:fs';
 import * as v from 'valibot';
 import { visible } from '../../base/visible.ts';
-import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
-import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
+import { openCoinAtStart } from '../../clusters/host/membership/coin-share.ts';
+import {
+  type ClusterDefinition,
+  loadClusterDefinition,
+} from '../../clusters/host/membership/definition/definition.ts';
+import { loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import type { NodeStatus, PeerView } from '../../clusters/host/options/api.ts';
+import { JOIN_HINT } from '../../clusters/member/change/joining-node.ts';
+import type { EpochsView } from '../../clusters/member/epochs/changing-node.ts';
 import {
   readEpochsOnDisk,
   type StartingMember,
   startingMember,
-} from '../../cluster/epochs/epochs-on-disk.ts';
-import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
-import { openCoinAtStart } from '../../host/membership/coin-share.ts';
-import {
-  type ClusterDefinition,
-  loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { loadIdentity } from '../../host/membership/identity/identity.ts';
-import type { NodeStatus, PeerView } from '../../host/options/api.ts';
+} from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { refuseJoiningInMemory } from '../../clusters/member/epochs/refusals.ts';
+import { type LoadedConfig, loadConfig, requireIdentity } from '../../clusters/server/config/load.ts';
+import { ownTokenFile } from '../../clusters/server/own-token.ts';
+import { readMemberToken } from '../../host/access/token.ts';
 import type { HostLimit } from '../../host/platform/host-limits.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { dialsHere } from '../../node/calls/link-advice.ts';
-import { type LoadedConfig, loadConfig, requireIdentity } from '../../server/config/load.ts';
-import { ownTokenFile } from '../../server/own-token.ts';
-import { readMemberToken } from '../../server/token.ts';
 import { examineProposals, examineRunningEpoch, examineStoppedEpoch, isJoining } from '../doctor/epochs.ts';
 import { type DoctorFinding, fail, failed, note, ok, warn } from '../doctor/finding.ts';
 import { examineLimits } from '../doctor/host.ts';

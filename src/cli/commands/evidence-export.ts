@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import type { Evidence } from '../../host/options/api.ts';
+import type { Evidence } from '../../clusters/host/options/api.ts';
 import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';

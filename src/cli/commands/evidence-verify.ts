@@ -2,10 +2,10 @@ import { visible } from '../../base/visible.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { checkProof, parseProof } from '../../host/membership/document.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { verifySignatures } from '../../clusters/host/membership/definition/signatures.ts';
+import { checkProof, parseProof } from '../../clusters/host/membership/document.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import { policyOf } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';
 import { judgeFork, parseFork } from '../../proof/fork.ts';

@@ -1,4 +1,4 @@
-import type { Evidence } from '../../host/options/api.ts';
+import type { Evidence } from '../../clusters/host/options/api.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

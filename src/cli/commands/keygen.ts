@@ -2,8 +2,17 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { type Card, makeCard, serializeCard, writeCard } from '../../host/membership/identity/card.ts';
-import { generateIdentity, type Identity, writeIdentity } from '../../host/membership/identity/identity.ts';
+import {
+  type Card,
+  makeCard,
+  serializeCard,
+  writeCard,
+} from '../../clusters/host/membership/identity/card.ts';
+import {
+  generateIdentity,
+  type Identity,
+  writeIdentity,
+} from '../../clusters/host/membership/identity/identity.ts';
 import { makeFolder } from '../../host/platform/durable-file.ts';
 import { remarkOnReach, requireAddress } from '../input/addresses.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';

@@ -1,4 +1,4 @@
-import { relayOutbox } from '../../client/bridges/outbox.ts';
+import { relayOutbox } from '../../clusters/client/bridges/outbox.ts';
 import { type PostgresOptions, withPostgres } from '../postgres/postgres.ts';
 import type { Cli } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

@@ -1,4 +1,4 @@
-import type { PeerView } from '../../host/options/api.ts';
+import type { PeerView } from '../../clusters/host/options/api.ts';
 import { violationsOf } from '../../node/calls/limit-violations.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import {
   type AuditOptions,
   type AuditReport,

@@ -1,7 +1,7 @@
 import { visible } from '../../base/visible.ts';
-import { exportOnce } from '../../cluster/export/export.ts';
-import { ExportFolder } from '../../cluster/export/folder.ts';
-import { Unanswered } from '../../cluster/export/unanswered.ts';
+import { exportOnce } from '../../clusters/member/export/export.ts';
+import { ExportFolder } from '../../clusters/member/export/folder.ts';
+import { Unanswered } from '../../clusters/member/export/unanswered.ts';
 import type { OpenRecord } from '../../proof/audit.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { pathFrom } from '../input/files.ts';

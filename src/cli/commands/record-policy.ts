@@ -19,8 +19,8 @@ export async function run(cli: Cli, _args: readonly string[], options: PolicyOpt
 
 async function policyIn(path: string): Promise<string> {
   // These are loaded late: asking a node needs neither, and starts much faster without them.
-  const { loadClusterDefinition } = await import('../../host/membership/definition/definition.ts');
-  const { nativeCrypto } = await import('../../host/membership/identity/signature.ts');
+  const { loadClusterDefinition } = await import('../../clusters/host/membership/definition/definition.ts');
+  const { nativeCrypto } = await import('../../host/signatures/signature.ts');
   const { EpochChain } = await import('../../proof/epochs.ts');
   const { formatPolicy } = await import('../../proof/policy.ts');
   const { newestEpoch } = await import('../../proof/epochs.ts');

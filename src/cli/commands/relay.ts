@@ -1,9 +1,9 @@
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
+import { readToken } from '../../host/access/token.ts';
 import { openFilesMax } from '../../host/platform/open-files.ts';
-import { openFilesWarning, RELAY_LIMITS } from '../../server/relay/limits.ts';
-import { type Relay, type RelayOptions, startRelay } from '../../server/relay/relay.ts';
-import { readToken } from '../../server/token.ts';
+import { openFilesWarning, RELAY_LIMITS } from '../../relay/limits.ts';
+import { type Relay, type RelayOptions, startRelay } from '../../relay/relay.ts';
 import { pathFrom } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { buildRulesFile } from '../../host/bundler/build.ts';
-import { isRulesFile } from '../../machine/sandbox/rules-file.ts';
+import { buildRulesFile } from '../../clusters/host/bundler/build.ts';
+import { isRulesFile } from '../../clusters/machine/sandbox/rules-file.ts';
 import type { RulesLimits } from '../../node/loaded-rules.ts';
 import { pathFrom, replaceFile } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';

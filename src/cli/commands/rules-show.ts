@@ -1,7 +1,7 @@
 import { visible } from '../../base/visible.ts';
-import { withoutMigrationMark } from '../../host/bundler/migration-mark.ts';
+import { withoutMigrationMark } from '../../clusters/host/bundler/migration-mark.ts';
+import { decodeRulesFile, type RulesFile, rulesDigest } from '../../clusters/machine/sandbox/rules-file.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { decodeRulesFile, type RulesFile, rulesDigest } from '../../machine/sandbox/rules-file.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
 import { diffOfRules, linesOf } from '../rules/diff.ts';
 import { printEffects } from '../rules/effects.ts';

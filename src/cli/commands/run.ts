@@ -1,25 +1,25 @@
 import { EventEmitter, once } from 'node:events';
 import { shellWord } from '../../base/shell-word.ts';
-import { startNode } from '../../cluster/create-node/create-node.ts';
-import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
-import { hostMachine, openMachine } from '../../cluster/replicate.ts';
-import type { ClosableLogger } from '../../host/logging/logger.ts';
+import type { ClosableLogger } from '../../clusters/host/logging/logger.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { loadIdentity } from '../../host/membership/identity/identity.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import { startNode } from '../../clusters/member/create-node/create-node.ts';
+import type { ClusterNode, NodeInternals } from '../../clusters/member/epochs/internals.ts';
+import { hostMachine, openMachine } from '../../clusters/member/replicate.ts';
 import {
   type Config,
   type EffectiveSetting,
   type LoadedConfig,
   loadConfig,
-} from '../../server/config/load.ts';
-import type { PublicServer } from '../../server/http/public/server.ts';
-import type { HttpServer } from '../../server/http/server.ts';
-import { loadNodeService, type NodeService } from '../../server/service.ts';
-import { readMemberToken } from '../../server/token.ts';
+} from '../../clusters/server/config/load.ts';
+import type { PublicServer } from '../../clusters/server/http/public/server.ts';
+import type { HttpServer } from '../../clusters/server/http/server.ts';
+import { loadNodeService, type NodeService } from '../../clusters/server/service.ts';
+import { readMemberToken } from '../../host/access/token.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
 import { pathFrom } from '../input/files.ts';
 import { flagsOf, type SettingOptions } from '../input/setting-options.ts';
 import { forwardingRulesOutput } from '../local/rules-output.ts';

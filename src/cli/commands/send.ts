@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { LineKeys, randomKey } from '../http/line-keys.ts';
 import { pathFrom } from '../input/files.ts';

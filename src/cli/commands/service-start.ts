@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { loadClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import { isShort } from '../input/digest-check.ts';
 import { pathFrom } from '../input/files.ts';
 import { type JoinOptions, joinRequest } from '../member/admission.ts';

@@ -1,5 +1,5 @@
-import { sinkToPostgres } from '../../client/bridges/sink.ts';
-import { sinkSchema } from '../../client/bridges/tables.ts';
+import { sinkToPostgres } from '../../clusters/client/bridges/sink.ts';
+import { sinkSchema } from '../../clusters/client/bridges/tables.ts';
 import { type PostgresOptions, withPostgres } from '../postgres/postgres.ts';
 import type { Cli } from '../shell/cli.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

@@ -1,4 +1,4 @@
-import type { DeliveryGap } from '../../host/options/api.ts';
+import type { DeliveryGap } from '../../clusters/host/options/api.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { parseMessageName } from '../input/values.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';

@@ -1,6 +1,6 @@
 import { NAME_PATTERN } from '../../base/name.ts';
 import { visible } from '../../base/visible.ts';
-import type { StateDifference } from '../../machine/types.ts';
+import type { StateDifference } from '../../clusters/machine/types.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

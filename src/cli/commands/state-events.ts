@@ -1,4 +1,4 @@
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import { checkTopic } from '../../proof/events.ts';
 import { checkFrom, type EventPage } from '../../proof/trie/topic.ts';
 import type { Cli } from '../shell/cli.ts';

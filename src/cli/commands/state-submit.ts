@@ -3,7 +3,7 @@ import { reasonOf } from '../../base/reason.ts';
 import { TEMPORARY_KEY_PREFIX } from '../../base/temporary-key.ts';
 import { decodeText } from '../../base/text.ts';
 import { visible } from '../../base/visible.ts';
-import type { DryRun } from '../../machine/executor/rules/rules.ts';
+import type { DryRun } from '../../clusters/machine/executor/rules/rules.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../shell/exit.ts';

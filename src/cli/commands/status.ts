@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { isLoopback } from '../../base/loopback.ts';
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../client/requests/pause.ts';
-import type { NodeStatus, PeerView } from '../../host/options/api.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import type { NodeStatus, PeerView } from '../../clusters/host/options/api.ts';
 import { limitTrouble } from '../../host/platform/host-limits.ts';
 import { slowLeaders } from '../../node/calls/attention.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
@@ -69,7 +69,7 @@ async function withLastFailure({ cwd, env }: Cli, { http }: ReachOptions, error:
   const isOwn = http === undefined && !env['QUORUMCAST_HTTP'];
   if (!isOwn || !(error instanceof CommandError) || error.code !== 'ERR_UNREACHABLE') throw error;
   const [{ loadConfig }, { ServiceFolder }] = await Promise.all([
-    import('../../server/config/load.ts'),
+    import('../../clusters/server/config/load.ts'),
     import('../service/folder.ts'),
   ]);
   const { supervised, dataDir } =

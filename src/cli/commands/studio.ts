@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { loadNodeService } from '../../server/service.ts';
+import { loadNodeService } from '../../clusters/server/service.ts';
 import { pathFrom } from '../input/files.ts';
 import { openBrowser } from '../shell/browser.ts';
 import type { Cli } from '../shell/cli.ts';

@@ -1,7 +1,7 @@
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../client/requests/pause.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
-import { isHousekeeping } from '../../machine/executor/describe.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
+import { isHousekeeping } from '../../clusters/machine/executor/describe.ts';
 import { numberInOwn } from '../../node/calls/cursors.ts';
 import { BATCH, DeliveryClient, type DeliveryLine, type GapLine, preview } from '../http/delivery-log.ts';
 import { NodeClient } from '../http/http-client.ts';

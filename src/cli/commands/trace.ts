@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { InstanceView } from '../../host/options/api.ts';
+import type { InstanceView } from '../../clusters/host/options/api.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { parseMessageName } from '../input/values.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';

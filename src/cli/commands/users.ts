@@ -8,10 +8,10 @@ import {
   USERS,
   type UsersCommand,
   type UsersStatus,
-} from '../../machine/users/terms.ts';
-import { loadConfig } from '../../server/config/load.ts';
-import { loadUserIds, OTHER_SECRET_HINT } from '../../server/sign-in/ids.ts';
-import { checkSignIn } from '../../server/sign-in/settings.ts';
+} from '../../clusters/machine/users/terms.ts';
+import { loadConfig } from '../../clusters/server/config/load.ts';
+import { loadUserIds, OTHER_SECRET_HINT } from '../../clusters/server/sign-in/ids.ts';
+import { checkSignIn } from '../../clusters/server/sign-in/settings.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
@@ -30,7 +30,7 @@ interface Target {
   readonly machines: ReadonlyMap<string, MachineClient>;
 }
 
-/** A grant in the state: docs/reference/formats/users.md#keys. */
+/** A grant in the state: docs/clusters/formats/users.md#keys. */
 interface GrantEntry {
   readonly key: readonly string[];
   readonly value: { readonly state: string; readonly issuedAt: number };
@@ -156,7 +156,7 @@ async function targetOf(cli: Cli, options: UsersOptions): Promise<Target> {
   if (machines.size > 0) return { member, machines };
   const which = options.machine === undefined ? '' : ` "${visible(options.machine)}"`;
   throw new CommandError('ERR_NOT_FOUND', `no state machine${which} with users runs at ${node.url}`, {
-    hint: 'rules get users through `withUsers`: docs/guides/users.md',
+    hint: 'rules get users through `withUsers`: docs/clusters/guides/users.md',
   });
 }
 

@@ -1,4 +1,4 @@
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import type { BlockingChange } from '../../node/calls/epochs.ts';
 import { describeBlockingChange } from '../../node/calls/health.ts';
 import { interrupted, NodeClient } from '../http/http-client.ts';

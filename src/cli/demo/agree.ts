@@ -1,6 +1,6 @@
 import { toHex } from '../../base/bytes.ts';
 import { faultyMax } from '../../base/committee/quorum.ts';
-import type { Agreement } from '../../host/options/api.ts';
+import type { Agreement } from '../../clusters/host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { inTemporaryFolder } from '../../host/platform/temporary-folder.ts';
 import { FileStore } from '../../host/storage/file-store.ts';

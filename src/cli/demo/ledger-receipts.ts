@@ -1,5 +1,5 @@
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import { decodeEntry, encodeEntry } from '../../proof/entry.ts';
 import { ProofError } from '../../proof/error.ts';
 import { formatReceipt, parseReceipt } from '../../proof/receipt.ts';

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
-import { Refusal } from '../../machine/executor/model/refusal.ts';
-import { defineRules, type StateView } from '../../machine/executor/rules/rules.ts';
+import { Refusal } from '../../clusters/machine/executor/model/refusal.ts';
+import { defineRules, type StateView } from '../../clusters/machine/executor/rules/rules.ts';
 
 /** A payment requested by a member. A faulty one may request anything. */
 export interface Payment {

@@ -1,4 +1,4 @@
-import { serializeClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { serializeClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import { inTemporaryFolder } from '../../host/platform/temporary-folder.ts';
 import { type ClusterFolder, makeClusterFolder } from '../local/cluster-folder.ts';
 import type { Cli } from '../shell/cli.ts';

@@ -2,22 +2,22 @@
 
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { startNode } from '../../cluster/create-node/create-node.ts';
-import type { ClusterNode } from '../../cluster/epochs/internals.ts';
-import { replicate } from '../../cluster/replicate.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import type { Agreement } from '../../host/options/api.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import type { Agreement } from '../../clusters/host/options/api.ts';
+import { coinToss } from '../../clusters/host/ports/platform.ts';
+import { Refusal } from '../../clusters/machine/executor/model/refusal.ts';
+import type { StateView } from '../../clusters/machine/executor/rules/rules.ts';
+import type { ReplicatedKeys } from '../../clusters/machine/types.ts';
+import { startNode } from '../../clusters/member/create-node/create-node.ts';
+import type { ClusterNode } from '../../clusters/member/epochs/internals.ts';
+import { replicate } from '../../clusters/member/replicate.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { coinToss } from '../../host/ports/platform.ts';
 import { ADVERSARIES, type AdversaryName } from '../../lab/simulator/adversary/adversaries.ts';
 import { AGREEMENT_LIARS } from '../../lab/simulator/adversary/agreement-liars.ts';
-import { Refusal } from '../../machine/executor/model/refusal.ts';
-import type { StateView } from '../../machine/executor/rules/rules.ts';
-import type { ReplicatedKeys } from '../../machine/types.ts';
 import type { Member, Participant } from '../../protocol/member/member.ts';
 import { AgreementStory, type PhaseStory } from './agreement-story.ts';
 import { asDelivered, type Books, firstReceipt, ledgerAt, type PaymentReceipt } from './ledger-books.ts';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { JsonFormat } from '../../host/storage/json-checksum.ts';
+import { JsonFormat } from '../../clusters/host/storage/json-checksum.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { exists, replaceFile } from '../input/files.ts';
 import { CommandError } from '../shell/command-error.ts';

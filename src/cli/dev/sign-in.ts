@@ -1,6 +1,6 @@
-import { loadConfig } from '../../server/config/load.ts';
-import { loadUserIds } from '../../server/sign-in/ids.ts';
-import { checkSignIn } from '../../server/sign-in/settings.ts';
+import { loadConfig } from '../../clusters/server/config/load.ts';
+import { loadUserIds } from '../../clusters/server/sign-in/ids.ts';
+import { checkSignIn } from '../../clusters/server/sign-in/settings.ts';
 import { usage } from '../shell/command-error.ts';
 
 /** Returns the settings `signIn` of the file that `dev --sign-in` names, as variables. @throws QuorumcastError ERR_CONFIG */

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 
 const POLL_MS = 150;
 

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codeOf } from '../../base/realm.ts';
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../client/requests/pause.ts';
-import type { ProposalsView, ProposalView } from '../../cluster/epochs/changing-node.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import type { ProposalsView, ProposalView } from '../../clusters/member/epochs/changing-node.ts';
 import { interrupted, NodeClient } from '../http/http-client.ts';
 import type { MemberProcess } from '../local/cluster-processes.ts';
 import { CommandError } from '../shell/command-error.ts';

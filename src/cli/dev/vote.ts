@@ -1,8 +1,8 @@
 import { toHex } from '../../base/bytes.ts';
-import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
-import { noteVote } from '../../host/membership/definition/approved.ts';
-import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { nextCluster } from '../../host/membership/definition/next.ts';
+import { noteVote } from '../../clusters/host/membership/definition/approved.ts';
+import { newRulesIn } from '../../clusters/host/membership/definition/machines.ts';
+import { nextCluster } from '../../clusters/host/membership/definition/next.ts';
+import type { ProposalsView } from '../../clusters/member/epochs/changing-node.ts';
 import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
 import type { NodeClient } from '../http/http-client.ts';
 import { presentAt } from '../http/present.ts';

@@ -1,19 +1,19 @@
-import { JOIN_HINT } from '../../cluster/change/joining-node.ts';
-import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
-import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
+import { JOIN_HINT } from '../../clusters/member/change/joining-node.ts';
+import type { EpochsView } from '../../clusters/member/epochs/changing-node.ts';
+import type { EpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { describeBlockingChange } from '../../node/calls/health.ts';
 import { quirksOf } from '../../protocol/order/versions.ts';
-import type { Config } from '../../server/config/load.ts';
 import { formatBytes } from '../shell/terminal.ts';
 import { reasonsWith } from '../text/reasons.ts';
 import { stalledProposals } from '../text/stalled-proposals.ts';
 import { type DoctorFinding, fail, note, ok, warn } from './finding.ts';
 
 const WAITS_HINT =
-  'restore the members that the change waits for; if that is impossible, replace this definition with one that gives them up: docs/guides/operations.md, "A member lost its disk"';
+  'restore the members that the change waits for; if that is impossible, replace this definition with one that gives them up: docs/clusters/guides/operations.md, "A member lost its disk"';
 const FILE_HINT = 'replace the file with the definition in force; the node also starts with the older file';
 
 const PAST_HINT =

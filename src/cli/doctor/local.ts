@@ -3,21 +3,21 @@ import { access, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises
 import { dirname, join } from 'node:path';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { checkLogs } from '../../cluster/epochs/epochs-on-disk.ts';
-import { UsedNames } from '../../cluster/epochs/used-names.ts';
-import { checkState, storedMachines } from '../../host/lmdb/check.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { NODE_LIMITS_DEFAULT } from '../../host/options/defaults.ts';
-import { indexBoundBytes, keepsAll, retentionOf } from '../../host/options/store-notices.ts';
+import { checkState, storedMachines } from '../../clusters/host/lmdb/check.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { verifySignatures } from '../../clusters/host/membership/definition/signatures.ts';
+import { NODE_LIMITS_DEFAULT } from '../../clusters/host/options/defaults.ts';
+import { indexBoundBytes, keepsAll, retentionOf } from '../../clusters/host/options/store-notices.ts';
+import { diskBoundOf } from '../../clusters/host/ports/storage.ts';
+import { outcomesOf } from '../../clusters/machine/outcomes/saved.ts';
+import { checkLogs } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { UsedNames } from '../../clusters/member/epochs/used-names.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import { syncData } from '../../host/platform/durable-file.ts';
-import { diskBoundOf } from '../../host/ports/storage.ts';
 import { DISK } from '../../host/storage/disk.ts';
-import { outcomesOf } from '../../machine/outcomes/saved.ts';
 import { keptBytesMax } from '../../node/engine/backlog/renewing-quota.ts';
 import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
 import { storedEntryBytes } from '../../node/record/recorder.ts';
-import type { Config } from '../../server/config/load.ts';
 import { exists } from '../input/files.ts';
 import { count, formatBytes, formatDuration, type Terminal } from '../shell/terminal.ts';
 import { signatureLine } from '../text/cluster-text.ts';
@@ -77,7 +77,7 @@ export function missingDataDir(dataDir: string): DoctorFinding {
   return warn(
     'data',
     `${dataDir} does not exist, although the node runs`,
-    'unless the node was started with another one, it was removed, and nothing that this member accepts is durable: broadcast through other members, and have it given up (docs/guides/operations.md, "A member lost its disk")',
+    'unless the node was started with another one, it was removed, and nothing that this member accepts is durable: broadcast through other members, and have it given up (docs/clusters/guides/operations.md, "A member lost its disk")',
   );
 }
 

@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
-import type { MachineStatus } from '../../host/options/api.ts';
-import { THIRD_REVISION } from '../../machine/executor/model/revision.ts';
+import type { MachineStatus } from '../../clusters/host/options/api.ts';
+import { THIRD_REVISION } from '../../clusters/machine/executor/model/revision.ts';
 import { CLOCK_HINT } from '../../node/calls/machines.ts';
 import { isRulesFailure } from '../rules/await-rules.ts';
 import { machineText } from '../text/machine-text.ts';
@@ -51,7 +51,7 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
     return warn(
       'machine',
       `${message}\nit lacks the protections of revision ${THIRD_REVISION.number} against faulty members and repeated migrations`,
-      'the members adopt that revision with a new version of the rules: docs/upgrading-clusters.md, "Revisions"',
+      'the members adopt that revision with a new version of the rules: docs/clusters/upgrading.md, "Revisions"',
       name,
     );
   return ok('machine', message, name);

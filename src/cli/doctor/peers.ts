@@ -1,11 +1,11 @@
 import { lookup } from 'node:dns/promises';
 import { isLoopback } from '../../base/loopback.ts';
-import type { StartingMember } from '../../cluster/epochs/epochs-on-disk.ts';
-import type { ClusterMember } from '../../host/membership/definition/definition.ts';
-import { requireMember } from '../../host/membership/definition/signatures.ts';
-import type { PeerView } from '../../host/options/api.ts';
+import type { ClusterMember } from '../../clusters/host/membership/definition/definition.ts';
+import { requireMember } from '../../clusters/host/membership/definition/signatures.ts';
+import type { PeerView } from '../../clusters/host/options/api.ts';
+import { type PeerProbe, probePeer } from '../../clusters/host/transport/probe.ts';
+import type { StartingMember } from '../../clusters/member/epochs/epochs-on-disk.ts';
 import { parseAddress } from '../../host/platform/address.ts';
-import { type PeerProbe, probePeer } from '../../host/transport/probe.ts';
 import { describeSlowLink } from '../../node/calls/health.ts';
 import { violationsOf } from '../../node/calls/limit-violations.ts';
 import { awayAdvice, failureAdvice } from '../../node/calls/link-advice.ts';
@@ -22,7 +22,7 @@ const CARRIES_LESS =
   'the link is saturated, or that machine is overloaded: check bandwidth, packet loss and load; the other members do not wait for this peer';
 
 const OVER_LIMIT =
-  'other peers are not affected: see the limits in docs/reference/limits.md, and ask its operators for the cause';
+  'other peers are not affected: see the limits in docs/clusters/reference/limits.md, and ask its operators for the cause';
 
 /** The failure reason which means that no process listens at the peer's address. */
 const DOWN = 'connection-refused';

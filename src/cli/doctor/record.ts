@@ -1,10 +1,10 @@
 // Checks a stopped member's files: its total order, its record, and its logs of command
 // results.
 import { join } from 'node:path';
-import { storedMachines } from '../../host/lmdb/check.ts';
+import { storedMachines } from '../../clusters/host/lmdb/check.ts';
+import { DiskFolder } from '../../clusters/host/storage/disk-folder.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { DISK } from '../../host/storage/disk.ts';
-import { DiskFolder } from '../../host/storage/disk-folder.ts';
 import { checkOrderFile } from '../../host/storage/order-file.ts';
 import { checkMerkleLog } from '../../node/record/check.ts';
 import { exists } from '../input/files.ts';

@@ -1,8 +1,8 @@
 import * as v from 'valibot';
-import { EpochKeys } from '../../cluster/epochs/epoch-keys.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
-import { type Config, requireIdentity } from '../../server/config/load.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
+import { EpochKeys } from '../../clusters/member/epochs/epoch-keys.ts';
+import { type Config, requireIdentity } from '../../clusters/server/config/load.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { presentAt } from '../http/present.ts';
 import { ServiceFolder } from '../service/folder.ts';

@@ -1,10 +1,10 @@
 // The checks of the settings `signIn`, of the provider that they name, and of the running member's machines.
-import { STATUS_QUERY, TOKEN_AGE_S, type UsersStatus } from '../../machine/users/terms.ts';
-import type { Config } from '../../server/config/load.ts';
-import { loadUserIds, OTHER_SECRET_HINT } from '../../server/sign-in/ids.ts';
-import { downloadPublished } from '../../server/sign-in/provider.ts';
-import { type CheckedSignIn, checkSignIn } from '../../server/sign-in/settings.ts';
-import { ALGORITHMS } from '../../server/sign-in/token.ts';
+import { STATUS_QUERY, TOKEN_AGE_S, type UsersStatus } from '../../clusters/machine/users/terms.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
+import { loadUserIds, OTHER_SECRET_HINT } from '../../clusters/server/sign-in/ids.ts';
+import { downloadPublished } from '../../clusters/server/sign-in/provider.ts';
+import { type CheckedSignIn, checkSignIn } from '../../clusters/server/sign-in/settings.ts';
+import { ALGORITHMS } from '../../clusters/server/sign-in/token.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { formatDuration } from '../shell/terminal.ts';
 import { listMachines } from '../state/client.ts';
@@ -83,7 +83,13 @@ async function examineMachines(
 ): Promise<DoctorFinding[]> {
   const machines = (await listMachines(client)).filter(({ queries }) => queries.includes(STATUS_QUERY));
   if (machines.length === 0)
-    return [warn(CHECK, 'no state machine has users', 'wrap its rules in `withUsers`: docs/guides/users.md')];
+    return [
+      warn(
+        CHECK,
+        'no state machine has users',
+        'wrap its rules in `withUsers`: docs/clusters/guides/users.md',
+      ),
+    ];
   const search = new URLSearchParams({ args: JSON.stringify([member]) });
   return Promise.all(
     machines.map(async ({ name }) => {

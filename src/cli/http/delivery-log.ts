@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
-import { describeMessage } from '../../machine/executor/describe.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
+import { describeMessage } from '../../clusters/machine/executor/describe.ts';
 import { cursorOf, numberInOwn } from '../../node/calls/cursors.ts';
 import { formatBytes } from '../shell/terminal.ts';
 import type { NodeClient } from './http-client.ts';

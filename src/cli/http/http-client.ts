@@ -6,9 +6,9 @@ import {
   HttpError,
   type HttpRequest,
   StreamingEndpoint,
-} from '../../client/requests/endpoint.ts';
+} from '../../clusters/client/requests/endpoint.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
-import type { Config } from '../../server/config/load.ts';
 import { exists, pathFrom, readText } from '../input/files.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
@@ -191,7 +191,7 @@ async function hasConfigFile({ env, cwd }: Cli): Promise<boolean> {
 }
 
 async function settingsOf({ cwd, env }: Cli): Promise<Config> {
-  const { loadConfig } = await import('../../server/config/load.ts');
+  const { loadConfig } = await import('../../clusters/server/config/load.ts');
   return (await loadConfig({ cwd, env, flags: {} })).config;
 }
 

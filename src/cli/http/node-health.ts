@@ -1,7 +1,7 @@
 // How `status` and `doctor` ask a node, and how the commands in their hints reach the same node.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../base/shell-word.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
 import type { HostLimit } from '../../host/platform/host-limits.ts';
 import type { ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';

@@ -1,9 +1,9 @@
-import type { FormerMember } from '../../cluster/votes/former-members.ts';
-import type { KnownMachines } from '../../cluster/votes/machine-list.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import type { FormerMember } from '../../clusters/member/votes/former-members.ts';
+import type { KnownMachines } from '../../clusters/member/votes/machine-list.ts';
 import type { SignedRecordKey } from '../../node/calls/epochs.ts';
 import type { NodeClient } from './http-client.ts';
 

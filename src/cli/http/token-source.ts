@@ -2,8 +2,8 @@
 
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Fetch } from '../../client/requests/endpoint.ts';
-import { findOwnToken, listenerOf } from '../../server/own-token.ts';
+import type { Fetch } from '../../clusters/client/requests/endpoint.ts';
+import { findOwnToken, listenerOf } from '../../clusters/server/own-token.ts';
 import { nodeFetch } from './node-fetch.ts';
 
 /** Reads the present token, which changes when its member restarts. With `url`, it looks further for one that may go there. */

@@ -1,5 +1,5 @@
-import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
-import { loadCard } from '../../host/membership/identity/card.ts';
+import type { NextClusterOptions } from '../../clusters/host/membership/definition/next.ts';
+import { loadCard } from '../../clusters/host/membership/identity/card.ts';
 import { usage } from '../shell/command-error.ts';
 import { requireAddress } from './addresses.ts';
 import { pathFrom } from './files.ts';

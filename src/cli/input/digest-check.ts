@@ -1,5 +1,5 @@
-import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { namesDigest, plainDigest } from '../../clusters/host/membership/definition/ballot.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import { CommandError } from '../shell/command-error.ts';
 
 /** Whether a digest has fewer than the 64 digits of a whole one. @throws QuorumcastError ERR_USAGE for an invalid digest */

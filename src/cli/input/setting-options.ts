@@ -1,6 +1,6 @@
 import { Option } from 'commander';
-import type { ConfigSources } from '../../server/config/load.ts';
-import { SETTINGS } from '../../server/config/settings.ts';
+import type { ConfigSources } from '../../clusters/server/config/load.ts';
+import { SETTINGS } from '../../clusters/server/config/settings.ts';
 
 /** The options that `run` and `doctor` share: the config file, and the flags of `SETTINGS`, which only `flagsOf` reads. */
 export interface SettingOptions {

@@ -1,19 +1,23 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import { type CoinKeyShare, dealCoin, writeCoinKeyShare } from '../../host/membership/coin-share.ts';
+import { type CoinKeyShare, dealCoin, writeCoinKeyShare } from '../../clusters/host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { initCluster } from '../../host/membership/definition/init.ts';
-import { signCluster } from '../../host/membership/definition/signatures.ts';
-import { makeCard } from '../../host/membership/identity/card.ts';
-import { generateIdentity, type Identity, writeIdentity } from '../../host/membership/identity/identity.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../clusters/host/membership/identity/card.ts';
+import {
+  generateIdentity,
+  type Identity,
+  writeIdentity,
+} from '../../clusters/host/membership/identity/identity.ts';
+import type { RulesFiles } from '../../clusters/machine/deployment/rules-option.ts';
+import { loadConfig } from '../../clusters/server/config/load.ts';
 import { makeFolder } from '../../host/platform/durable-file.ts';
-import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
-import { loadConfig } from '../../server/config/load.ts';
 import { exists, replaceFile } from '../input/files.ts';
 import { freePorts } from '../member/ports.ts';
 import { CommandError } from '../shell/command-error.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import { numberInOwn } from '../../node/calls/cursors.ts';
 import { RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { DeliveryClient, type DeliveryLine, type GapLine, preview } from '../http/delivery-log.ts';

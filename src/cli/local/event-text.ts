@@ -1,5 +1,5 @@
-import type { AgreementJson } from '../../host/options/agreement-json.ts';
-import type { Evidence, InstanceView, NodeEvents } from '../../host/options/api.ts';
+import type { AgreementJson } from '../../clusters/host/options/agreement-json.ts';
+import type { Evidence, InstanceView, NodeEvents } from '../../clusters/host/options/api.ts';
 import { count, type Style } from '../shell/terminal.ts';
 import { decidedText } from '../text/decision-text.ts';
 

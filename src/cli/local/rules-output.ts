@@ -1,8 +1,8 @@
 // Forwards what the rules log, and the commands that they refuse, from the member processes to the terminal of `dev`,
 // whatever the members' log level is.
 import { visible } from '../../base/visible.ts';
-import type { ClosableLogger } from '../../host/logging/logger.ts';
-import type { RefusedCommand } from '../../machine/executor/model/steps.ts';
+import type { ClosableLogger } from '../../clusters/host/logging/logger.ts';
+import type { RefusedCommand } from '../../clusters/machine/executor/model/steps.ts';
 import { count, cut, type Terminal } from '../shell/terminal.ts';
 
 /**

@@ -2,30 +2,30 @@ import { access, constants, rename } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { checkBackupToJoin } from '../../cluster/backup/from-backup.ts';
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import { admit } from '../../cluster/votes/admission.ts';
-import { openCoinAtStart } from '../../host/membership/coin-share.ts';
-import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
-import { describeChanges } from '../../host/membership/definition/changes.ts';
+import { openCoinAtStart } from '../../clusters/host/membership/coin-share.ts';
+import { namesDigest, plainDigest } from '../../clusters/host/membership/definition/ballot.ts';
+import { describeChanges } from '../../clusters/host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
 import {
   generateIdentity,
   type Identity,
   loadIdentity,
   writeIdentity,
-} from '../../host/membership/identity/identity.ts';
+} from '../../clusters/host/membership/identity/identity.ts';
+import { visit } from '../../clusters/host/transport/visit.ts';
+import { checkBackupToJoin } from '../../clusters/member/backup/from-backup.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import { readEpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import { admit } from '../../clusters/member/votes/admission.ts';
+import { type LoadedConfig, requireIdentity } from '../../clusters/server/config/load.ts';
 import { CLOCK } from '../../host/platform/clock.ts';
 import { makeFolder, syncFolder } from '../../host/platform/durable-file.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { visit } from '../../host/transport/visit.ts';
-import { type LoadedConfig, requireIdentity } from '../../server/config/load.ts';
 import { requireAddress } from '../input/addresses.ts';
 import { isShort } from '../input/digest-check.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';
@@ -210,8 +210,8 @@ async function prepareStart(
   await openCoinAtStart({ cluster: next, identity }, coin);
   if (signIn !== undefined && loaded.config.public.listen !== false) {
     // Only members that sign in users load the libraries for that.
-    const { loadUserIds } = await import('../../server/sign-in/ids.ts');
-    const { checkSignIn } = await import('../../server/sign-in/settings.ts');
+    const { loadUserIds } = await import('../../clusters/server/sign-in/ids.ts');
+    const { checkSignIn } = await import('../../clusters/server/sign-in/settings.ts');
     await loadUserIds(checkSignIn(signIn));
   }
   if (fromBackup !== undefined) await checkBackupToJoin(fromBackup, next, identity.name);

@@ -1,9 +1,9 @@
-import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { storedMachines } from '../../host/lmdb/check.ts';
+import { storedMachines } from '../../clusters/host/lmdb/check.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { readEpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
 import { memberSettings } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
 import { usage } from '../shell/command-error.ts';

@@ -3,8 +3,8 @@
 
 import { bytesEqual } from '../../base/bytes.ts';
 import { visible } from '../../base/visible.ts';
-import { reachOfLog } from '../../cluster/backup/stopped-member.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { reachOfLog } from '../../clusters/member/backup/stopped-member.ts';
 import { logBeforeRecovery, logsIn, type MemberLog } from '../service/logs.ts';
 
 /** A data directory whose newest log is not read. */

@@ -1,5 +1,5 @@
 // Keeps the process of a removed member alive while its consumers finish reading.
-import type { ClusterNode } from '../../cluster/epochs/internals.ts';
+import type { ClusterNode } from '../../clusters/member/epochs/internals.ts';
 import { pause } from '../../node/clock.ts';
 import { MACHINE_CONSUMER_PREFIX } from '../../node/machines.ts';
 

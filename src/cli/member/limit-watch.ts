@@ -1,4 +1,4 @@
-import type { Logger } from '../../host/options/api.ts';
+import type { Logger } from '../../clusters/host/options/api.ts';
 import { type HostLimit, hostLimits, limitTrouble } from '../../host/platform/host-limits.ts';
 
 const EVERY_MS = 5_000;

@@ -4,18 +4,18 @@ import Module from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { codeOf, isError } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { runnableRules } from '../../cluster/replicate.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { Refusal } from '../../clusters/machine/executor/model/refusal.ts';
+import type { CheckedRules } from '../../clusters/machine/executor/rules/check-rules.ts';
+import { defineRules } from '../../clusters/machine/executor/rules/rules.ts';
+import { runnableRules } from '../../clusters/member/replicate.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { Refusal } from '../../machine/executor/model/refusal.ts';
-import type { CheckedRules } from '../../machine/executor/rules/check-rules.ts';
-import { defineRules } from '../../machine/executor/rules/rules.ts';
 import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { noteForeignCode } from '../shell/foreign-code.ts';
 
 const EXAMPLE =
-  'write `export default { transact(tx, command) { … } }`: docs/guides/state.md shows complete rules';
+  'write `export default { transact(tx, command) { … } }`: docs/clusters/guides/state.md shows complete rules';
 
 /** Runs each module, and checks its default export. @throws CommandError ERR_CONFIG */
 export async function loadMachines(paths: readonly string[]): Promise<readonly CheckedRules[]> {

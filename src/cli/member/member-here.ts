@@ -1,10 +1,10 @@
 // A vote changes the epoch and leaves `cluster.json` as it is. The data directory shows whether that file is still in force.
 
-import { type EpochsOnDisk, readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { type EpochsOnDisk, readEpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
 import { memberSettings } from '../service/settings.ts';
 import type { Cli } from '../shell/cli.ts';
 

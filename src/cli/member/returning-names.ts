@@ -1,9 +1,9 @@
 // A file can come from a folder or a program that knows no former members, so each signer checks the names that return.
 
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import { formerMembersOnDisk } from '../../cluster/votes/former-members.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import { formerMembersOnDisk } from '../../clusters/member/votes/former-members.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { memberHere } from './member-here.ts';

@@ -1,4 +1,4 @@
-import type { Config } from '../../server/config/load.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import { CommandError } from '../shell/command-error.ts';
 
 /** Refuses settings under which nobody could learn the member's token. @throws CommandError ERR_CONFIG */

@@ -1,7 +1,7 @@
-import type { ClosableLogger } from '../../host/logging/logger.ts';
+import type { ClosableLogger } from '../../clusters/host/logging/logger.ts';
+import type { HttpServer } from '../../clusters/server/http/server.ts';
+import { readMemberToken } from '../../host/access/token.ts';
 import type { QuorumcastError } from '../../host/platform/errors.ts';
-import type { HttpServer } from '../../server/http/server.ts';
-import { readMemberToken } from '../../server/token.ts';
 
 /** Interval for reading the file. It is opened by name each time, so that a replaced link is noticed. */
 const INTERVAL_MS = 2_000;

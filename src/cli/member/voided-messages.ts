@@ -4,8 +4,8 @@
 import { bytesEqual } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { reachOfLog } from '../../cluster/backup/stopped-member.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { reachOfLog } from '../../clusters/member/backup/stopped-member.ts';
 import { definitionFileOf, logsIn, type MemberLog } from '../service/logs.ts';
 import { settingsIfUsable } from '../service/own-keys.ts';
 import type { Cli } from '../shell/cli.ts';

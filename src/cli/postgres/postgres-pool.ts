@@ -1,4 +1,4 @@
-import type { PostgresPool } from '../../client/bridges/database.ts';
+import type { PostgresPool } from '../../clusters/client/bridges/database.ts';
 import type { PostgresTarget, Server } from './postgres-url.ts';
 
 type Pool = PostgresPool & { end(): Promise<void> };

@@ -4,8 +4,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { codeOf } from '../../base/realm.ts';
-import type { BridgeEvent, BridgeOptions } from '../../client/bridges/bridge.ts';
-import type { PostgresPool } from '../../client/bridges/database.ts';
+import type { BridgeEvent, BridgeOptions } from '../../clusters/client/bridges/bridge.ts';
+import type { PostgresPool } from '../../clusters/client/bridges/database.ts';
 import { NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
@@ -46,7 +46,7 @@ export async function withPostgres<Report>(
   if (target.ignored.length > 0)
     warn(
       `the URL has parameters without effect: ${target.ignored.join(', ')}`,
-      'see docs/guides/postgres.md#connecting',
+      'see docs/clusters/guides/postgres.md#connecting',
     );
   // pg reads the path of the password file only from the environment. It also prints a deprecation warning at each use
   // of that file, which is silenced here.

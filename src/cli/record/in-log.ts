@@ -1,8 +1,8 @@
 // Checks that a receipt's entry is in the same outcome log (Merkle log of command results) that an audit replays. A
 // colluding quorum could otherwise sign one log for auditors, and another for a victim.
 import { bytesEqual } from '../../base/bytes.ts';
-import type { LogName } from '../../cluster/backup/layout.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import type { LogName } from '../../clusters/member/backup/layout.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import { openRecord, ownDefinition } from '../../proof/audit.ts';
 import type { VerifiedEpochs } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';

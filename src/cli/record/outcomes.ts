@@ -1,7 +1,8 @@
 // Fetches the signed outcome log of a machine from an export, a backup or a member. None of these sources is trusted.
 
-import { pause } from '../../client/requests/pause.ts';
-import { checkState } from '../../cluster/backup/backup.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import { BLOCK_ENTRIES } from '../../clusters/machine/outcomes/outcome-block.ts';
+import { checkState } from '../../clusters/member/backup/backup.ts';
 import {
   blockPath,
   type LogName,
@@ -9,11 +10,10 @@ import {
   MANIFEST_PATH,
   parseManifest,
   receiptPath,
-} from '../../cluster/backup/layout.ts';
-import type { Pass } from '../../cluster/export/export.ts';
-import { copyOutcomes } from '../../cluster/export/states.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
-import { BLOCK_ENTRIES } from '../../machine/outcomes/outcome-block.ts';
+} from '../../clusters/member/backup/layout.ts';
+import type { Pass } from '../../clusters/member/export/export.ts';
+import { copyOutcomes } from '../../clusters/member/export/states.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import type { OpenRecord } from '../../proof/audit.ts';
 import { newestEpoch, parseDefinition, type VerifiedEpochs } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';

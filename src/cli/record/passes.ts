@@ -1,6 +1,6 @@
 import { toHex } from '../../base/bytes.ts';
-import { pause } from '../../client/requests/pause.ts';
-import type { ShowProgress } from '../../cluster/export/export.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import type { ShowProgress } from '../../clusters/member/export/export.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { Signer } from '../../proof/checkpoint.ts';
 import { ProofError } from '../../proof/error.ts';

@@ -1,8 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import { folderSource } from '../../cluster/backup/folder-source.ts';
-import { UNANSWERED_HEADER, type Unanswered } from '../../cluster/export/unanswered.ts';
+import { folderSource } from '../../clusters/member/backup/folder-source.ts';
+import { UNANSWERED_HEADER, type Unanswered } from '../../clusters/member/export/unanswered.ts';
 import { ProofError } from '../../proof/error.ts';
 import { fileBytesMax } from '../../proof/layout.ts';
 import type { FetchPath } from '../../proof/reader.ts';

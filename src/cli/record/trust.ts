@@ -3,7 +3,7 @@ import { toHex } from '../../base/bytes.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
 import { ProofError } from '../../proof/error.ts';
 import { breakText, type ChainBreak } from '../../proof/recovery.ts';
 import { exists, pathFrom } from '../input/files.ts';

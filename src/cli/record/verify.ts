@@ -1,11 +1,11 @@
 // What `verify`, `record verify` and `state verify` do.
 import { stat } from 'node:fs/promises';
 import { bytesEqual } from '../../base/bytes.ts';
-import { openBackup } from '../../cluster/backup/backup.ts';
-import { certifiedOutcome } from '../../cluster/backup/contents.ts';
-import { MANIFEST_PATH } from '../../cluster/backup/layout.ts';
-import { parseClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { parseClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { openBackup } from '../../clusters/member/backup/backup.ts';
+import { certifiedOutcome } from '../../clusters/member/backup/contents.ts';
+import { MANIFEST_PATH } from '../../clusters/member/backup/layout.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import { allEpochs, requireInRecord } from '../../proof/audit-receipt.ts';
 import { EpochChain, newestEpoch, type VerifiedEpochs } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';

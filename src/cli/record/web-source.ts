@@ -2,8 +2,8 @@
 import { bytesEqual } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { visible } from '../../base/visible.ts';
-import { Endpoint, HttpError } from '../../client/requests/endpoint.ts';
-import { pause } from '../../client/requests/pause.ts';
+import { Endpoint, HttpError } from '../../clusters/client/requests/endpoint.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import { ProofError } from '../../proof/error.ts';
 import { CONTENTS_PATH, fileBytesMax, parseLongPayloadPath } from '../../proof/layout.ts';
 import type { FetchPath } from '../../proof/reader.ts';

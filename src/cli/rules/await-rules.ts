@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
 import type { MachineStatus } from '../../node/calls/machines.ts';
 import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import { interrupted, type NodeClient } from '../http/http-client.ts';

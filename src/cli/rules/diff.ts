@@ -1,6 +1,6 @@
 // Shows how rules differ from other rules, for `rules show` and for the page of a node. It must also run in browsers.
 import { diffArrays } from 'diff';
-import type { RulesFile } from '../../machine/sandbox/rules-file.ts';
+import type { RulesFile } from '../../clusters/machine/sandbox/rules-file.ts';
 
 const CONTEXT_LINES = 3;
 /** After this time the search for a short diff ends, and all lines count as changed. */

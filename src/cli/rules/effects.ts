@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { RulesEffect } from '../../cluster/votes/rules-effect.ts';
+import type { RulesEffect } from '../../clusters/member/votes/rules-effect.ts';
 import type { NodeClient } from '../http/http-client.ts';
 import { interruptSignal } from '../shell/interrupt.ts';
 import type { Terminal } from '../shell/terminal.ts';

@@ -1,13 +1,13 @@
 // Reads the rules that a command line names: a built file, or a source that is built first.
 import { readFile } from 'node:fs/promises';
 import { reasonOf } from '../../base/reason.ts';
-import { loaderOf } from '../../host/bundler/modules.ts';
+import { loaderOf } from '../../clusters/host/bundler/modules.ts';
+import type { RulesFiles } from '../../clusters/machine/deployment/rules-option.ts';
+import { factsOf } from '../../clusters/machine/executor/agreed/migration-plan.ts';
+import { isRulesFile } from '../../clusters/machine/sandbox/rules-file.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
-import { factsOf } from '../../machine/executor/agreed/migration-plan.ts';
-import { isRulesFile } from '../../machine/sandbox/rules-file.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
 import { pathFrom } from '../input/files.ts';
 import type { Cli } from '../shell/cli.ts';
@@ -102,14 +102,14 @@ interface Loaded {
 
 // Bundler and engine are large, so only commands that were given rules import them.
 async function build({ cwd, terminal }: Cli, path: string, onPath?: OnPath): Promise<Loaded> {
-  const { buildRulesFile } = await import('../../host/bundler/build.ts');
+  const { buildRulesFile } = await import('../../clusters/host/bundler/build.ts');
   const built = await buildRulesFile(path, { cwd, onPath });
   for (const { message, hint } of built.warnings) terminal.warn(message, hint);
   return built;
 }
 
 async function load(path: string, file: Uint8Array): Promise<Loaded> {
-  const { loadRulesNow } = await import('../../machine/sandbox/load.ts');
+  const { loadRulesNow } = await import('../../clusters/machine/sandbox/load.ts');
   try {
     const { rules, failure } = loadRulesNow(file, nativeSha256);
     if (failure !== undefined) throw failure;

@@ -1,12 +1,13 @@
 // Finds the rules file that the argument of `rules show` means.
-import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
-import type { RulesEffect } from '../../cluster/votes/rules-effect.ts';
-import { proposalNamed } from '../../cluster/votes/short-digests.ts';
-import { namesDigest } from '../../host/membership/definition/ballot.ts';
-import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { newRulesIn } from '../../host/membership/definition/machines.ts';
+
+import { namesDigest } from '../../clusters/host/membership/definition/ballot.ts';
+import { loadClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { newRulesIn } from '../../clusters/host/membership/definition/machines.ts';
+import { decodeRulesFile, rulesDigest } from '../../clusters/machine/sandbox/rules-file.ts';
+import type { ProposalsView } from '../../clusters/member/epochs/changing-node.ts';
+import type { RulesEffect } from '../../clusters/member/votes/rules-effect.ts';
+import { proposalNamed } from '../../clusters/member/votes/short-digests.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { decodeRulesFile, rulesDigest } from '../../machine/sandbox/rules-file.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { presentAt } from '../http/present.ts';
 import { pathFrom } from '../input/files.ts';

@@ -1,8 +1,8 @@
 // A change with files has no vote, at which members could refuse a `migrate` without a `stateVersion`.
 import { visible } from '../../base/visible.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { UNNUMBERED } from '../../machine/deployment/objections.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { newRulesIn } from '../../clusters/host/membership/definition/machines.ts';
+import { UNNUMBERED } from '../../clusters/machine/deployment/objections.ts';
 import { usage } from '../shell/command-error.ts';
 import { loadRulesFile } from './input.ts';
 

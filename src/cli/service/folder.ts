@@ -8,10 +8,10 @@ import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { codeOf } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { keyFileIn } from '../../cluster/epochs/epoch-keys.ts';
-import { type Identity, writeIdentity } from '../../host/membership/identity/identity.ts';
+import { type Identity, writeIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import { JsonFormat } from '../../clusters/host/storage/json-checksum.ts';
+import { keyFileIn } from '../../clusters/member/epochs/epoch-keys.ts';
 import { cannotWrite, makeFolder, syncFolder } from '../../host/platform/durable-file.ts';
-import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import { replaceFile } from '../input/files.ts';
 import { CommandError } from '../shell/command-error.ts';
 
@@ -178,7 +178,7 @@ function notePrefix(data: string): string {
 
 function unusable(path: string, cause: unknown): CommandError {
   return new CommandError('ERR_DATA_DIR', `${path} cannot be used: ${reasonOf(cause)}`, {
-    hint: 'the data directory must belong to the user of the service, and commands run as that user: docs/guides/operations.md, "The member\'s shell"',
+    hint: 'the data directory must belong to the user of the service, and commands run as that user: docs/clusters/guides/operations.md, "The member\'s shell"',
     cause,
   });
 }

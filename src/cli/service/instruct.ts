@@ -1,6 +1,6 @@
-import { pause } from '../../client/requests/pause.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import { type Config, loadConfig } from '../../clusters/server/config/load.ts';
 import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
-import { type Config, loadConfig } from '../../server/config/load.ts';
 import { interrupted } from '../http/http-client.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';

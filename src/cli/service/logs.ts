@@ -1,14 +1,14 @@
 // The logs in a data directory. A supervised member gets another one when it joins again or is recovered, and keeps the old ones.
 
 import { join } from 'node:path';
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import { isSameDefinition } from '../../cluster/epochs/start-point.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import type { Config } from '../../server/config/load.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import { isSameDefinition } from '../../clusters/member/epochs/start-point.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import { ServiceFolder } from './folder.ts';
 
 /** A directory in which a member has run. */

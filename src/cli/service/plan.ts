@@ -7,20 +7,24 @@ import { readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import { checkDataDir, readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import { decodeAnswer, encodeVisit } from '../../cluster/votes/visit.ts';
-import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
+import { namesDigest, plainDigest } from '../../clusters/host/membership/definition/ballot.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { notAMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
-import { generateIdentity, type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
-import { visit } from '../../host/transport/visit.ts';
-import type { Config } from '../../server/config/load.ts';
+} from '../../clusters/host/membership/definition/definition.ts';
+import { notAMember, requireSignatures } from '../../clusters/host/membership/definition/signatures.ts';
+import {
+  generateIdentity,
+  type Identity,
+  loadIdentity,
+} from '../../clusters/host/membership/identity/identity.ts';
+import { visit } from '../../clusters/host/transport/visit.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import { checkDataDir, readEpochsOnDisk } from '../../clusters/member/epochs/epochs-on-disk.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import { decodeAnswer, encodeVisit } from '../../clusters/member/votes/visit.ts';
+import type { Config } from '../../clusters/server/config/load.ts';
 import { replaceFile } from '../input/files.ts';
 import { CommandError, usage } from '../shell/command-error.ts';
 import type { Instruction, ServiceFolder } from './folder.ts';
@@ -46,7 +50,7 @@ interface Member {
 /** What a member without a log can do. It may have lost its disk, so this names no command that begins a cluster. */
 export const WITHOUT_LOG =
   'a member that has lost its disk returns with `quorumcast service start --lost NAME --join MEMBER:PORT --digest PRESENT`; if more than f have, ' +
-  'recover the cluster: docs/guides/backup.md. For a new member or a new cluster see docs/guides/operations.md';
+  'recover the cluster: docs/clusters/guides/backup.md. For a new member or a new cluster see docs/clusters/guides/operations.md';
 
 /** Plans a start with a signed definition. @throws CommandError, QuorumcastError */
 export async function planWithFile(member: Member, path: string, found: boolean): Promise<Plan> {

@@ -6,12 +6,17 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fromHex, toHex } from '../../base/bytes.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { EpochDirectory } from '../../cluster/epochs/epoch-directory.ts';
-import { keyFileIn } from '../../cluster/epochs/epoch-keys.ts';
-import { HOST } from '../../cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
-import { type Config, type ConfigSources, type LoadedConfig, loadConfig } from '../../server/config/load.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import { type Identity, loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import { EpochDirectory } from '../../clusters/member/epochs/epoch-directory.ts';
+import { keyFileIn } from '../../clusters/member/epochs/epoch-keys.ts';
+import { HOST } from '../../clusters/member/epochs/internals.ts';
+import {
+  type Config,
+  type ConfigSources,
+  type LoadedConfig,
+  loadConfig,
+} from '../../clusters/server/config/load.ts';
 import type { Cli } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { type Instruction, ServiceFolder } from './folder.ts';

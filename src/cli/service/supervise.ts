@@ -6,12 +6,12 @@
 import { join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { codeOf, isError } from '../../base/realm.ts';
-import { pause } from '../../client/requests/pause.ts';
-import type { ClosableLogger } from '../../host/logging/logger.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { pause } from '../../clusters/client/requests/pause.ts';
+import type { ClosableLogger } from '../../clusters/host/logging/logger.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import type { LoadedConfig } from '../../clusters/server/config/load.ts';
+import { readMemberToken } from '../../host/access/token.ts';
 import { DirectoryLock } from '../../host/storage/lock.ts';
-import type { LoadedConfig } from '../../server/config/load.ts';
-import { readMemberToken } from '../../server/token.ts';
 import { exists } from '../input/files.ts';
 import { describeError } from '../shell/command-error.ts';
 import { EXIT, exitCodeOf } from '../shell/exit.ts';
@@ -61,7 +61,7 @@ const STOPPED: News = {
   hint: 'unless its cluster is being recovered, `quorumcast service start` lets it continue',
 };
 const LEFT_HINT =
-  'take its service away (docs/guides/operations.md, "Remove a member"), or have it proposed again';
+  'take its service away (docs/clusters/guides/operations.md, "Remove a member"), or have it proposed again';
 
 /** Runs until the signal. @throws the errors after which a restart may help */
 export async function supervise(parts: ServiceParts, signal: AbortSignal): Promise<void> {

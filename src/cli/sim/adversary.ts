@@ -1,7 +1,7 @@
 import { PayloadHasher } from '../../base/crypto/digest.ts';
-import type { NodeInternals } from '../../cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { Logger } from '../../host/options/api.ts';
+import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
+import type { Logger } from '../../clusters/host/options/api.ts';
+import type { NodeInternals } from '../../clusters/member/epochs/internals.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { ADVERSARIES, type AdversaryName } from '../../lab/simulator/adversary/adversaries.ts';
 import { usage } from '../shell/command-error.ts';

@@ -1,3 +1,4 @@
+import { nodesScenario } from '../../clusters/lab/virtual/scenario.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { PropertyName } from '../../lab/simulator/checker/checker.ts';
 import type { CampaignName } from '../../lab/simulator/scenarios/campaign.ts';
@@ -5,7 +6,6 @@ import type { Shrunk } from '../../lab/simulator/shrink/shrink.ts';
 import type { RunResult } from '../../lab/simulator/world/run.ts';
 import type { RunOptions } from '../../lab/simulator/world/run-members.ts';
 import type { Scenario } from '../../lab/simulator/world/scenario.ts';
-import { nodesScenario } from '../../lab/virtual/scenario.ts';
 import type { SimulatorModule } from './mutant.ts';
 
 /** Selects the scenario and the kind of run. It is plain data, because it is sent to worker threads. */
@@ -39,9 +39,11 @@ export async function importEngine(url: string, nodes: boolean | undefined): Pro
     };
   }
   const beside = (path: string): string => new URL(path, url).href;
-  const { runNodes }: typeof import('../../lab/virtual/run.ts') = await import(beside('lab/virtual/run.js'));
-  const { shrinkNodes }: typeof import('../../lab/virtual/shrink.ts') = await import(
-    beside('lab/virtual/shrink.js')
+  const { runNodes }: typeof import('../../clusters/lab/virtual/run.ts') = await import(
+    beside('clusters/lab/virtual/run.js')
+  );
+  const { shrinkNodes }: typeof import('../../clusters/lab/virtual/shrink.ts') = await import(
+    beside('clusters/lab/virtual/shrink.js')
   );
   return {
     simulator,

@@ -1,6 +1,6 @@
 import { NAME_PATTERN } from '../../base/name.ts';
 import { visible } from '../../base/visible.ts';
-import type { MachineStatus } from '../../host/options/api.ts';
+import type { MachineStatus } from '../../clusters/host/options/api.ts';
 import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
 import { type Ask, NodeClient } from '../http/http-client.ts';
 import type { Cli, ReachOptions } from '../shell/cli.ts';

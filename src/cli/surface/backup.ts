@@ -13,7 +13,7 @@ export function backupCommands(program: Command, lazily: LoadCommand): void {
     .summary('copy record and states into a folder; check such a backup')
     .description(
       'Copies what is new into a folder: record, payloads, definitions and the state of each machine, but no keys and no ' +
-        'votes. Exit code 1: refused, or a state is missing. See docs/guides/backup.md.',
+        'votes. Exit code 1: refused, or a state is missing. See docs/clusters/guides/backup.md.',
     )
     .argument('<dir>', 'a new or empty folder, or that of an earlier backup or export')
     .option('--data-dir <dir>', 'read the data directory of a member that is stopped')

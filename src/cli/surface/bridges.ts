@@ -15,7 +15,7 @@ export function bridgeCommands(program: Command, lazily: LoadCommand): void {
     .command('postgres')
     .summary('copy the order and states into PostgreSQL')
     .description(
-      'Copies the order into the table quorumcast.messages, exactly once. Needs the package pg. See docs/guides/postgres.md.',
+      'Copies the order into the table quorumcast.messages, exactly once. Needs the package pg. See docs/clusters/guides/postgres.md.',
     )
     .usage('[options] <url>')
     .argument('[url]', URL_HELP)
@@ -46,7 +46,7 @@ export function bridgeCommands(program: Command, lazily: LoadCommand): void {
     .command('postgres')
     .summary('broadcast the rows of a table in PostgreSQL')
     .description(
-      'Broadcasts each row of the table quorumcast.outbox once. Needs the package pg. With --no-follow, exit code 1: a row was refused; 2: rows are in doubt. See docs/guides/postgres.md.',
+      'Broadcasts each row of the table quorumcast.outbox once. Needs the package pg. With --no-follow, exit code 1: a row was refused; 2: rows are in doubt. See docs/clusters/guides/postgres.md.',
     )
     .argument('<url>', URL_HELP)
     .option('--no-follow', 'exit when the existing rows have been broadcast')

@@ -192,7 +192,9 @@ function knowledge(program: Command, lazily: LoadCommand): void {
   const evidence = program
     .command('evidence')
     .summary('list, export or check protocol violations')
-    .description('Lists protocol violations that this node saw. See docs/guides/receipts.md#evidence.')
+    .description(
+      'Lists protocol violations that this node saw. See docs/clusters/guides/receipts.md#evidence.',
+    )
     .addHelpText('after', jsonHelp('one entry of GET /v1/evidence per line'));
   reach(evidence).action(lazily(() => import('../commands/evidence.ts')));
   const exported = evidence

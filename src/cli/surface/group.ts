@@ -1,6 +1,6 @@
 // The commands that the package for groups has too.
 import type { Command } from 'commander';
-import { RELAY_LIMITS } from '../../server/relay/limits.ts';
+import { RELAY_LIMITS } from '../../relay/limits.ts';
 import { integer } from '../input/values.ts';
 import type { LoadCommand } from './load-command.ts';
 import { collect, jsonHelp } from './options.ts';

@@ -10,7 +10,7 @@ export function verifyCommand(program: Command, lazily: LoadCommand): void {
     .summary('check any receipt, outcome or proof')
     .description(
       'Checks the receipt of a message, the outcome of a command, or the proof of a value, and says what it proves. ' +
-        'Exit code 0: verified; 1: refused. See docs/guides/receipts.md.',
+        'Exit code 0: verified; 1: refused. See docs/clusters/guides/receipts.md.',
     )
     .argument('<file>', 'the receipt or proof; - is standard input');
   trusting(verify)
@@ -32,7 +32,7 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
   const group = program
     .command('record')
     .summary('get and check receipts; export and audit the record')
-    .description('Proves to others what the cluster has ordered. See docs/guides/receipts.md.');
+    .description('Proves to others what the cluster has ordered. See docs/clusters/guides/receipts.md.');
 
   const receipt = group
     .command('receipt')

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { SETTINGS } from '../../server/config/settings.ts';
+import { SETTINGS } from '../../clusters/server/config/settings.ts';
 import { collect } from './options.ts';
 
 /** Adds `--config` and the flag of each setting that has one. */

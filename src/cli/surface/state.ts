@@ -12,7 +12,7 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     .command('state')
     .summary('show state machines; submit, query and prove')
     .description(
-      'Shows the state machines of a node. Exit code 2: one is not ready. See docs/guides/state.md.',
+      'Shows the state machines of a node. Exit code 2: one is not ready. See docs/clusters/guides/state.md.',
     )
     .option('-m, --machine <name>', 'only this one')
     .addHelpText(

@@ -11,7 +11,7 @@ export function usersCommands(program: Command, lazily: LoadCommand): void {
     .command('users')
     .summary("list and revoke this member's users")
     .description(
-      'Lists the users of this member who are revoked, or have signed in during the last day. See docs/guides/users.md.',
+      'Lists the users of this member who are revoked, or have signed in during the last day. See docs/clusters/guides/users.md.',
     )
     .addHelpText('after', jsonHelp('{"machine","id","revoked","sessions":[{"roles":[],"endsAt"}]}'));
   ofMachines(group).action(running('list'));

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { toBase64 } from '../../base/base64.ts';
 import { Committee } from '../../base/committee/committee.ts';
-import { verifyApprovals } from '../../host/membership/definition/approvals.ts';
-import { type ClusterDefinition, shortDigest } from '../../host/membership/definition/definition.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { type Card, loadCard } from '../../host/membership/identity/card.ts';
-import type { ClusterInfo } from '../../host/options/api.ts';
+import { verifyApprovals } from '../../clusters/host/membership/definition/approvals.ts';
+import { type ClusterDefinition, shortDigest } from '../../clusters/host/membership/definition/definition.ts';
+import { verifySignatures } from '../../clusters/host/membership/definition/signatures.ts';
+import { type Card, loadCard } from '../../clusters/host/membership/identity/card.ts';
+import type { ClusterInfo } from '../../clusters/host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { count, formatBytes, type Terminal, table } from '../shell/terminal.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { AgreementJson } from '../../host/options/agreement-json.ts';
+import type { AgreementJson } from '../../clusters/host/options/agreement-json.ts';
 
 /** A decision in one line: a bit, text, or base64 for other bytes. */
 export function decidedText(decision: AgreementJson): string {

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { MachineStatus } from '../../host/options/api.ts';
+import type { MachineStatus } from '../../clusters/host/options/api.ts';
 import { count } from '../shell/terminal.ts';
 
 /** Says in one line how a state machine is doing, without its name and its reasons. */

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { ProposalView } from '../../cluster/epochs/changing-node.ts';
+import type { ProposalView } from '../../clusters/member/epochs/changing-node.ts';
 
 const STATES = { open: '', won: ', has won', switching: ', the change has begun' } as const;
 

@@ -1,7 +1,7 @@
 // What `status` and `doctor` both report about a running node, each with its remedy.
 
 import { visible } from '../../base/visible.ts';
-import type { NodeStatus } from '../../host/options/api.ts';
+import type { NodeStatus } from '../../clusters/host/options/api.ts';
 import { awaitingVote } from '../../node/calls/attention.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { USED_TWICE_HINT } from '../../node/calls/health.ts';

@@ -1,12 +1,12 @@
-import { toHex } from '../base/bytes.ts';
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import { decodeText } from '../base/text.ts';
-import { trustedDefinition } from '../proof/audit.ts';
-import { isPrevious, type SignedDefinition } from '../proof/definition.ts';
-import { EpochChain, parseDefinition } from '../proof/epochs.ts';
-import { ProofError } from '../proof/error.ts';
-import { parseHandover } from '../proof/handover.ts';
-import { epochPath } from '../proof/layout.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import { decodeText } from '../../base/text.ts';
+import { trustedDefinition } from '../../proof/audit.ts';
+import { isPrevious, type SignedDefinition } from '../../proof/definition.ts';
+import { EpochChain, parseDefinition } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { parseHandover } from '../../proof/handover.ts';
+import { epochPath } from '../../proof/layout.ts';
 import type { Source } from './source.ts';
 import type { EpochFiles } from './types.ts';
 

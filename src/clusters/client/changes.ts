@@ -1,6 +1,6 @@
-import { type Aborter, aborter } from '../base/abort.ts';
-import { onAbort, type Signal } from '../base/signal.ts';
-import { TOPICS_MAX, WATCHES_MAX } from '../proof/query.ts';
+import { type Aborter, aborter } from '../../base/abort.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
+import { TOPICS_MAX, WATCHES_MAX } from '../../proof/query.ts';
 import { ClientError } from './errors.ts';
 import { onFreeze, takeSlot } from './hold-slots.ts';
 import type { Member } from './inquiry.ts';

@@ -1,16 +1,15 @@
-import { toHex } from '../base/bytes.ts';
-import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import type { ErrorDetails } from '../base/quorumcast-error.ts';
-import type { Signal } from '../base/signal.ts';
-import { visible } from '../base/visible.ts';
-import { type ClientKey, randomBytes } from '../keys/key.ts';
-import { signWith } from '../keys/sign.ts';
-import type { DryRun } from '../machine/executor/rules/rules.ts';
-import { stoppable } from '../node/calls/stoppable.ts';
-import { type EpochChain, newestEpoch } from '../proof/epochs.ts';
-import { checkTopic, type OutcomeEvents } from '../proof/events.ts';
-import { parseOutcomeOrigin } from '../proof/outcome.ts';
+import { toHex } from '../../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import type { ErrorDetails } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import { visible } from '../../base/visible.ts';
+import { type ClientKey, randomBytes } from '../../keys/key.ts';
+import { signWith } from '../../keys/sign.ts';
+import { stoppable } from '../../node/calls/stoppable.ts';
+import { type EpochChain, newestEpoch } from '../../proof/epochs.ts';
+import { checkTopic, type OutcomeEvents } from '../../proof/events.ts';
+import { parseOutcomeOrigin } from '../../proof/outcome.ts';
 import {
   COMMAND_GRACE_MS,
   COMMAND_LIFE_MS_MAX,
@@ -18,10 +17,11 @@ import {
   hexField,
   outcomeRequestBytes,
   type SignedCommand,
-} from '../proof/signed-command.ts';
-import { encodeKey, type Key } from '../proof/trie/key.ts';
-import { checkFrom, type EventsOptions, type TopicEvent } from '../proof/trie/topic.ts';
-import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
+} from '../../proof/signed-command.ts';
+import { encodeKey, type Key } from '../../proof/trie/key.ts';
+import { checkFrom, type EventsOptions, type TopicEvent } from '../../proof/trie/topic.ts';
+import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../../proof/verify-outcome.ts';
+import type { DryRun } from '../machine/executor/rules/rules.ts';
 import { ChangeListener } from './changes.ts';
 import { CommandLimit } from './command-limit.ts';
 import { CommandLists } from './command-lists.ts';

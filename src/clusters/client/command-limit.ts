@@ -1,5 +1,5 @@
-import type { Signal } from '../base/signal.ts';
-import { COMMAND_LIMIT } from '../proof/signed-command.ts';
+import type { Signal } from '../../base/signal.ts';
+import { COMMAND_LIMIT } from '../../proof/signed-command.ts';
 import { ClientError, commandTooLong, lengthOf } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';

@@ -1,4 +1,4 @@
-import { onAbort, Trigger } from '../base/signal.ts';
+import { onAbort, Trigger } from '../../base/signal.ts';
 import { type Endpoint, HttpError } from './requests/endpoint.ts';
 import { Miss, posting, type Source } from './source.ts';
 

@@ -2,8 +2,8 @@
 //
 // A faulty member chooses its own URL. So a URL may lead into the user's network, or to a member that the client already asks
 // under another URL.
-import { isLoopback } from '../base/loopback.ts';
-import type { SignedDefinition } from '../proof/definition.ts';
+import { isLoopback } from '../../base/loopback.ts';
+import type { SignedDefinition } from '../../proof/definition.ts';
 
 export type NamedUrl = readonly [name: string, url: string];
 

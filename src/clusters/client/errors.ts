@@ -1,8 +1,8 @@
-import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../base/quorumcast-error.ts';
-import { onAbort, type Signal } from '../base/signal.ts';
-import { encodeUtf8 } from '../base/utf8.ts';
-import { visible } from '../base/visible.ts';
-import type { SignedCommand } from '../proof/signed-command.ts';
+import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { visible } from '../../base/visible.ts';
+import type { SignedCommand } from '../../proof/signed-command.ts';
 import type { EpochFiles, Fault, Outcome } from './types.ts';
 
 /** No member gave an answer that verifies, or the caller aborted the call. */

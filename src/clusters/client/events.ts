@@ -1,9 +1,9 @@
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import type { QuorumcastError } from '../base/quorumcast-error.ts';
-import { onAbort, type Signal, Trigger } from '../base/signal.ts';
-import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from '../proof/trie/proven-events.ts';
-import { lostCursor, numberIn, type TopicEvent } from '../proof/trie/topic.ts';
-import type { VerifiedSeal } from '../proof/verify-outcome.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { onAbort, type Signal, Trigger } from '../../base/signal.ts';
+import { type ProvenEvents, type VerifiedEvents, verifyEventsWith } from '../../proof/trie/proven-events.ts';
+import { lostCursor, numberIn, type TopicEvent } from '../../proof/trie/topic.ts';
+import type { VerifiedSeal } from '../../proof/verify-outcome.ts';
 import type { ChangeListener } from './changes.ts';
 import { ClientError } from './errors.ts';
 import type { Member } from './inquiry.ts';

@@ -1,7 +1,7 @@
 // A browser opens at most six HTTP/1.1 connections to a host, for all its tabs together. So the tabs share a few slots
 // for requests that wait, and the other connections stay free for commands.
 
-import type { Signal } from '../base/signal.ts';
+import type { Signal } from '../../base/signal.ts';
 
 /** The most long polls that all tabs together keep open to one host. Hidden tabs compete for one slot only. */
 const SLOTS = 3;

@@ -1,5 +1,5 @@
-import { onAbort, type Signal, Trigger } from '../base/signal.ts';
-import type { SignedCommand } from '../proof/signed-command.ts';
+import { onAbort, type Signal, Trigger } from '../../base/signal.ts';
+import type { SignedCommand } from '../../proof/signed-command.ts';
 import type { Endpoint } from './requests/endpoint.ts';
 import { pause } from './requests/pause.ts';
 import { Miss, missOf, Source } from './source.ts';

@@ -1,6 +1,6 @@
-import type { QuorumcastErrorCode } from '../base/quorumcast-error.ts';
-import type { Signal } from '../base/signal.ts';
-import type { SignedDefinition } from '../proof/definition.ts';
+import type { QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { SignedDefinition } from '../../proof/definition.ts';
 import { Directory, type NamedUrl } from './directory.ts';
 import { aborted, afterSending, ClientError, undecided } from './errors.ts';
 import { Inquiry, type Member, type Question } from './inquiry.ts';

@@ -1,9 +1,9 @@
-import { toHex } from '../base/bytes.ts';
-import { portableSha256 } from '../base/crypto/digest.ts';
-import { QuorumcastError } from '../base/quorumcast-error.ts';
-import { encodeUtf8 } from '../base/utf8.ts';
-import { parseObject } from '../proof/lines.ts';
-import { sortedJson } from '../proof/outcome.ts';
+import { toHex } from '../../base/bytes.ts';
+import { portableSha256 } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { parseObject } from '../../proof/lines.ts';
+import { sortedJson } from '../../proof/outcome.ts';
 import type { NamedUrl } from './directory.ts';
 
 /** An epoch that the client has verified, by following the signed epoch changes from the digest that it trusts. */

@@ -1,8 +1,8 @@
-import { checkCall } from '../base/call-options.ts';
-import { QuorumcastError } from '../base/quorumcast-error.ts';
-import type { ClientKey } from '../keys/key.ts';
-import { COMMAND_LIFE_MS_MAX } from '../proof/signed-command.ts';
-import { encodeValue } from '../proof/trie/value.ts';
+import { checkCall } from '../../base/call-options.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import { COMMAND_LIFE_MS_MAX } from '../../proof/signed-command.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
 import type { NamedUrl } from './directory.ts';
 import type { Fetch } from './requests/endpoint.ts';
 import type { ClientOptions, Fault } from './types.ts';

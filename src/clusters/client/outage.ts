@@ -1,4 +1,4 @@
-import { onAbort, Trigger } from '../base/signal.ts';
+import { onAbort, Trigger } from '../../base/signal.ts';
 import type { Inquiry } from './inquiry.ts';
 import { pause } from './requests/pause.ts';
 

@@ -1,8 +1,8 @@
 import { HASHING } from '#runtime-crypto';
-import { toByteString } from '../base/bytes.ts';
-import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
-import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
-import { verifySignature } from '../keys/platform-crypto.ts';
+import { toByteString } from '../../base/bytes.ts';
+import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
+import { type KeyPair, type ProofCrypto, portableCrypto } from '../../base/crypto/ed25519.ts';
+import { verifySignature } from '../../keys/platform-crypto.ts';
 import {
   formatCheckpoint,
   type Policy,
@@ -10,9 +10,9 @@ import {
   type Signer,
   verifyCheckpoint,
   withVerifiedLines,
-} from '../proof/checkpoint.ts';
-import { formatReceipt, parseReceipt, type ReceiptParts } from '../proof/receipt.ts';
-import type { CachingCrypto } from '../proof/verify-outcome.ts';
+} from '../../proof/checkpoint.ts';
+import { formatReceipt, parseReceipt, type ReceiptParts } from '../../proof/receipt.ts';
+import type { CachingCrypto } from '../../proof/verify-outcome.ts';
 
 const REMEMBERED_MAX = 64;
 

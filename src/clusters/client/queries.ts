@@ -1,10 +1,10 @@
-import { fromHex, toHex } from '../base/bytes.ts';
-import type { Signal } from '../base/signal.ts';
-import { type ClientKey, randomBytes } from '../keys/key.ts';
-import { verifySignature } from '../keys/platform-crypto.ts';
-import { signWith } from '../keys/sign.ts';
-import { newestEpoch } from '../proof/epochs.ts';
-import { hexDigestWith } from '../proof/events.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import type { Signal } from '../../base/signal.ts';
+import { type ClientKey, randomBytes } from '../../keys/key.ts';
+import { verifySignature } from '../../keys/platform-crypto.ts';
+import { signWith } from '../../keys/sign.ts';
+import { newestEpoch } from '../../proof/epochs.ts';
+import { hexDigestWith } from '../../proof/events.ts';
 import {
   type QueryCall,
   type QueryRequest,
@@ -12,8 +12,8 @@ import {
   type QueryTarget,
   queryBytes,
   statementBytes,
-} from '../proof/query.ts';
-import { isCount } from '../proof/tree.ts';
+} from '../../proof/query.ts';
+import { isCount } from '../../proof/tree.ts';
 import type { ChangeListener } from './changes.ts';
 import { ClientError, otherVersion } from './errors.ts';
 import type { Members } from './members.ts';

@@ -1,13 +1,13 @@
 // The arguments and results of `query` and `watch`, for real clients and those of test clusters.
-import { QuorumcastError } from '../base/quorumcast-error.ts';
-import { utf8Bytes } from '../base/utf8.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
 import {
   QUERY_ARGS_BYTES_MAX,
   QUERY_NAME_PATTERN,
   type QueryCall,
   type QueryStatement,
-} from '../proof/query.ts';
-import { encodeValue } from '../proof/trie/value.ts';
+} from '../../proof/query.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
 import { QueryRefusedError } from './errors.ts';
 import { argument, usage } from './options.ts';
 import type { QueryAnswer } from './types.ts';

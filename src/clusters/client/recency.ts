@@ -1,7 +1,7 @@
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import type { Signal } from '../base/signal.ts';
-import { COMMAND_GRACE_MS } from '../proof/signed-command.ts';
-import { type VerifiedSeal, verifySealWith } from '../proof/verify-outcome.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import type { Signal } from '../../base/signal.ts';
+import { COMMAND_GRACE_MS } from '../../proof/signed-command.ts';
+import { type VerifiedSeal, verifySealWith } from '../../proof/verify-outcome.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Memory } from './memory.ts';

@@ -1,4 +1,4 @@
-import type { Signal } from '../base/signal.ts';
+import type { Signal } from '../../base/signal.ts';
 import { aborted, unlessAborted } from './errors.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { onAbort, type Signal } from '../base/signal.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
 
 /** One call of `submit` that has not left the queue. */
 interface Call {

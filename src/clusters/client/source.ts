@@ -1,9 +1,9 @@
-import { QuorumcastError } from '../base/quorumcast-error.ts';
-import type { Signal } from '../base/signal.ts';
-import { visible } from '../base/visible.ts';
-import { ProofError } from '../proof/error.ts';
-import { fileBytesMax } from '../proof/layout.ts';
-import type { FetchPath } from '../proof/reader.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import { visible } from '../../base/visible.ts';
+import { ProofError } from '../../proof/error.ts';
+import { fileBytesMax } from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
 import { isBrowser } from './hold-slots.ts';
 import { copyOf } from './options.ts';
 import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from './requests/endpoint.ts';

@@ -1,10 +1,10 @@
-import { toHex } from '../base/bytes.ts';
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import type { Signal } from '../base/signal.ts';
-import type { SignedDefinition } from '../proof/definition.ts';
-import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../proof/epochs.ts';
-import { ProofError } from '../proof/error.ts';
-import { epochPath } from '../proof/layout.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { SignedDefinition } from '../../proof/definition.ts';
+import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { epochPath } from '../../proof/layout.ts';
 import { Branch } from './branch.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';

@@ -1,5 +1,10 @@
-import type { Signal } from '../base/signal.ts';
-import type { ClientKey } from '../keys/key.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { ClientKey } from '../../keys/key.ts';
+import type { Signer } from '../../proof/checkpoint.ts';
+import type { OutcomeEvents } from '../../proof/events.ts';
+import type { SignedCommand } from '../../proof/signed-command.ts';
+import type { Key } from '../../proof/trie/key.ts';
+import type { EventsOptions, TopicEvent } from '../../proof/trie/topic.ts';
 import type {
   ClientQueriesOf,
   CommandOf,
@@ -10,11 +15,6 @@ import type {
   TypedCommand,
   TypedResult,
 } from '../machine/executor/rules/rules.ts';
-import type { Signer } from '../proof/checkpoint.ts';
-import type { OutcomeEvents } from '../proof/events.ts';
-import type { SignedCommand } from '../proof/signed-command.ts';
-import type { Key } from '../proof/trie/key.ts';
-import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
 import type { Fetch } from './requests/endpoint.ts';
 
 /** Options of `createClient`. */
@@ -79,7 +79,7 @@ export interface ClientOptions {
   readonly fetch?: Fetch;
 }
 
-/** The reason why a member was skipped. `docs/guides/clients.md#members-that-misbehave` explains each kind. */
+/** The reason why a member was skipped. `docs/clusters/guides/clients.md#members-that-misbehave` explains each kind. */
 export type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
 
 /**

@@ -1,9 +1,9 @@
 // Reads one key: from one member with a proof, or from more than f members if its absence cannot be proven.
-import type { ProofCrypto } from '../base/crypto/ed25519.ts';
-import type { Signal } from '../base/signal.ts';
-import type { Key } from '../proof/trie/key.ts';
-import { verifyValueWith } from '../proof/trie/proven-value.ts';
-import { type VerifiedSeal, verifySealWith } from '../proof/verify-outcome.ts';
+import type { ProofCrypto } from '../../base/crypto/ed25519.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { Key } from '../../proof/trie/key.ts';
+import { verifyValueWith } from '../../proof/trie/proven-value.ts';
+import { type VerifiedSeal, verifySealWith } from '../../proof/verify-outcome.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Settings } from './options.ts';

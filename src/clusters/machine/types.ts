@@ -1,14 +1,14 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { QuorumcastError } from '../base/quorumcast-error.ts';
-import type { Signal } from '../base/signal.ts';
-import type { FetchProgress, MachineStatus } from '../node/calls/machines.ts';
-import type { OutcomeEvents } from '../proof/events.ts';
-import type { SignedCommand, UnsignedCommand } from '../proof/signed-command.ts';
-import type { Key } from '../proof/trie/key.ts';
-import type { ProvenEvents } from '../proof/trie/proven-events.ts';
-import type { ProvenValue } from '../proof/trie/proven-value.ts';
-import type { EventsOptions, TopicEvent } from '../proof/trie/topic.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import type { FetchProgress, MachineStatus } from '../../node/calls/machines.ts';
+import type { OutcomeEvents } from '../../proof/events.ts';
+import type { SignedCommand, UnsignedCommand } from '../../proof/signed-command.ts';
+import type { Key } from '../../proof/trie/key.ts';
+import type { ProvenEvents } from '../../proof/trie/proven-events.ts';
+import type { ProvenValue } from '../../proof/trie/proven-value.ts';
+import type { EventsOptions, TopicEvent } from '../../proof/trie/topic.ts';
 import type {
   DryRun,
   Queries,

@@ -1,8 +1,8 @@
+import type { Node } from '../../node/node.ts';
+import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { type CheckedRules, noRules } from '../machine/executor/rules/check-rules.ts';
 import type { Replica } from '../machine/replica/replica.ts';
-import type { Node } from '../node/node.ts';
-import { agreedRulesOf } from '../proof/agreed-rules.ts';
 
 /**
  * Runs the state machines for which the definition in force names rules (agreed rules), for the lifetime of one node.

@@ -7,8 +7,8 @@ import { hash, randomBytes } from 'node:crypto';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { makeFolder } from '../host/platform/durable-file.ts';
-import { DirectoryLock } from '../host/storage/lock.ts';
+import { makeFolder } from '../../host/platform/durable-file.ts';
+import { DirectoryLock } from '../../host/storage/lock.ts';
 
 /** The version, the address in base64url, the secret, and a checksum of those. */
 const OWN_TOKEN = /^(qc1\.([\w-]+)\.[0-9a-f]{64})\.([0-9a-f]{8})$/;

@@ -1,7 +1,7 @@
-import { checkCall } from '../base/call-options.ts';
-import { DATA_DIRS } from '../cluster/create-node/data-dirs.ts';
+import { checkCall } from '../../base/call-options.ts';
+import { onSettled } from '../../node/calls/wait.ts';
 import type { Logger, QuorumcastNode } from '../host/options/api.ts';
-import { onSettled } from '../node/calls/wait.ts';
+import { DATA_DIRS } from '../member/create-node/data-dirs.ts';
 import type { PublicServer } from './http/public/server.ts';
 import { PUBLIC_DEFAULT, type PublicSettings } from './http/public/settings.ts';
 import type { HttpServer } from './http/server.ts';

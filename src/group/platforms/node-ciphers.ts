@@ -7,7 +7,7 @@ import {
   diffieHellman,
   getCiphers,
 } from 'node:crypto';
-import { findSodium, type Sodium } from '../../host/membership/identity/sodium.ts';
+import { findSodium, type Sodium } from '../../host/signatures/sodium.ts';
 import { type Cipher, nonceOf, portableCipher, TAG_BYTES } from '../links/cipher.ts';
 import { type NativeExchange, pkcs8Of } from './x25519.ts';
 

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { networkOf } from '../../network-of.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { networkOf } from './network-of.ts';
 
 /** Determines the client address of a request, also behind proxies. */
 export class ClientAddresses {

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
-import { shellWord } from '../base/shell-word.ts';
-import { QuorumcastError } from '../host/platform/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { QuorumcastError } from '../platform/errors.ts';
 
 /**
  * Refuses a secret that all users can read. One that is shared with a group passes, as containers need it. Windows has no such

@@ -1,7 +1,7 @@
-import { reasonOf, remedyOf } from '../base/reason.ts';
-import { shellWord } from '../base/shell-word.ts';
-import { QuorumcastError } from '../host/platform/errors.ts';
-import { readTextFile } from '../host/platform/file-kind.ts';
+import { reasonOf, remedyOf } from '../../base/reason.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { readTextFile } from '../platform/file-kind.ts';
 import { refuseReadableByAll } from './secret-file.ts';
 
 /** Whether a text is a valid token: long enough not to be guessed, and allowed in a header. */

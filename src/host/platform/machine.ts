@@ -1,5 +1,5 @@
 import { hash, randomBytes } from 'node:crypto';
-import type { MachinePlatform } from '../../machine/executor/model/platform.ts';
+import type { MachinePlatform } from '../../clusters/machine/executor/model/platform.ts';
 import { countFrames } from './frames.ts';
 import { GUARD } from './guard.ts';
 import { nativeTextDigest } from './sha256.ts';

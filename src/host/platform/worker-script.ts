@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-const SELF = 'platform/worker-script.js';
+const SELF = 'host/platform/worker-script.js';
 
-/** Finds the script of a thread by its path below `dist/host/`; undefined if quorumcast is bundled into this program. */
+/** Finds the script of a thread by its path below `dist/`; undefined if quorumcast is bundled into this program. */
 export function workerScript(path: string): string | undefined {
   const here: string | undefined = import.meta.url;
   // Build the path by hand, because a bundler would try to follow `new URL(path, import.meta.url)`.

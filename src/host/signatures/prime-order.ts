@@ -1,7 +1,7 @@
 // A public key check that is equivalent to `isWeakKey` and about 20 times faster. Speed matters because client keys
 // cost nothing to generate, so every command can bring a new one.
 import { createPrivateKey, createPublicKey, diffieHellman } from 'node:crypto';
-import { isWeakKey, montgomeryOf } from '../../../base/crypto/ed25519.ts';
+import { isWeakKey, montgomeryOf } from '../../base/crypto/ed25519.ts';
 
 // RFC 8410: the bytes before an X25519 scalar in PKCS#8.
 const PKCS8_PREFIX = '302e020100300506032b656e04220420';

@@ -2,12 +2,12 @@
 // and the same verdicts.
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { isSharedArrayBuffer } from 'node:util/types';
-import { assert } from '../../../base/assert.ts';
-import { toByteString } from '../../../base/bytes.ts';
-import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
-import { isWeakSignature, KEY_BYTES, type KeyPair, type ProofCrypto } from '../../../base/crypto/ed25519.ts';
-import { isBytes } from '../../../base/realm.ts';
-import { nativeSha256 } from '../../platform/sha256.ts';
+import { assert } from '../../base/assert.ts';
+import { toByteString } from '../../base/bytes.ts';
+import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
+import { isWeakSignature, KEY_BYTES, type KeyPair, type ProofCrypto } from '../../base/crypto/ed25519.ts';
+import { isBytes } from '../../base/realm.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
 import { hasPrimeOrder } from './prime-order.ts';
 import { findSodium } from './sodium.ts';
 

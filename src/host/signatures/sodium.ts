@@ -1,7 +1,7 @@
 // Loads `sodium-native`, an optional dependency whose Ed25519 is two to four times as fast as Node's.
 import { createRequire } from 'node:module';
-import { reasonOf } from '../../../base/reason.ts';
-import { workerScript } from '../../platform/worker-script.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { workerScript } from '../platform/worker-script.ts';
 
 /** The functions of libsodium that quorumcast uses. They throw for arguments of the wrong length. */
 export interface Sodium {
@@ -54,7 +54,7 @@ export function findSodium(): FoundSodium {
 }
 
 function load(): FoundSodium {
-  const worker = workerScript('membership/identity/verifier-worker.js');
+  const worker = workerScript('clusters/host/membership/identity/verifier-worker.js');
   if (worker === undefined) return { missing: 'quorumcast is bundled into this program' };
   try {
     const library = createRequire(worker)('sodium-native') as Sodium;

@@ -179,6 +179,6 @@ function damaged(path: string, what: string): QuorumcastError {
   return new QuorumcastError('ERR_STORAGE_CORRUPT', message, {
     hint:
       'Such a file never changes, so put back any intact copy of it from this member. Otherwise bring the member back in the ' +
-      'next epoch with a new key and an empty data directory (docs/guides/operations.md, "A member lost its disk").',
+      'next epoch with a new key and an empty data directory (docs/clusters/guides/operations.md, "A member lost its disk").',
   });
 }

@@ -11,7 +11,7 @@ import { logStorage } from '../../group/platforms/log-storage.ts';
 import { PLATFORM } from '../../group/platforms/node.ts';
 import type { GroupPlatform } from '../../group/platforms/platform.ts';
 import { type GroupInternals, startGroup } from '../../group/start.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../host/signatures/signature.ts';
 import type { ClientKey } from '../../keys/key.ts';
 import { CRASH_WAYS, type DiskCalls, VirtualDisk } from './disk.ts';
 

@@ -1,4 +1,4 @@
-// The response types for programs that replicate a member's order or state: docs/reference/http.md, "Feeds".
+// The response types for programs that replicate a member's order or state: docs/clusters/reference/http.md, "Feeds".
 import type { RecoveryMark } from './cursors.ts';
 
 /** The format version of these responses. */

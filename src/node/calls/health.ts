@@ -10,7 +10,7 @@ import { abortError, Condition } from './wait.ts';
 /** The hint for a log that does not match what the member sent. */
 export const STALE_LOG_HINT =
   'this member must not vote again in this epoch: find the right data directory, or have the member given up and rejoin with a new key ' +
-  '(docs/guides/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
+  '(docs/clusters/guides/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
 
 /**
  * Every change of epoch pauses commands and breaks links for a moment, at all members at once. Only a longer pause is

@@ -67,6 +67,6 @@ export function violationWarning(peer: string, limit: PeerLimit): NodeEvents['wa
   return {
     code: limit === 'questions' ? 'peer-asks-too-much' : 'peer-floods',
     message: `${peer} ${VIOLATION_TEXTS[limit]}: its messages are throttled`,
-    hint: 'other peers are not affected; docs/reference/limits.md lists the limits; ask the operators of that member for the cause',
+    hint: 'other peers are not affected; docs/clusters/reference/limits.md lists the limits; ask the operators of that member for the cause',
   };
 }

@@ -25,7 +25,7 @@ const REMEDIES: Readonly<Record<string, (name: string) => string>> = {
   'wrong-epoch': (name) =>
     `one of you has the definition of another epoch: compare with ${name}. If the one that is behind does not follow by itself, start it with the file that \`quorumcast cluster fetch\` writes at the other`,
   'wrong-version': () =>
-    'the releases of quorumcast are too far apart: upgrade the older one. See "A rolling upgrade" in docs/upgrading-clusters.md',
+    'the releases of quorumcast are too far apart: upgrade the older one. See "A rolling upgrade" in docs/clusters/upgrading.md',
   replaced: () =>
     'another process took over the link: if this continues, a second process is running with the key of this member; stop the copy before both send',
   'state-lost': () =>

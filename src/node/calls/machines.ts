@@ -69,7 +69,7 @@ export interface MachineWait {
  * The hint shown to operators when a member's clock is wrong (`clock`) or the agreed time has stopped (`standstill`).
  */
 export const CLOCK_HINT =
-  'see that the members run and that their clocks are set, for example by NTP: docs/guides/state.md, "Time and ids"';
+  'see that the members run and that their clocks are set, for example by NTP: docs/clusters/guides/state.md, "Time and ids"';
 
 /** Whether a machine that is not ready cannot go on before other members act, for example by starting it too. */
 export function needsOtherMembers({ waitsFor }: Pick<MachineStatus, 'waitsFor'>): boolean {

@@ -1,6 +1,6 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 
-/** The proof that a message has its index in the order. Anybody can check `text` offline: `docs/guides/receipts.md`. */
+/** The proof that a message has its index in the order. Anybody can check `text` offline: `docs/clusters/guides/receipts.md`. */
 export interface Receipt {
   /** The message's index in the order. */
   readonly index: number;

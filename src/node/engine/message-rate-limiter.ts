@@ -45,7 +45,7 @@ export interface MessageRateLimiterOptions {
 
 /**
  * Rate limiter for all messages of a peer. Correct members send a few messages about each instance, and repeat them on
- * request, so the limit follows the deliveries. The frames of a peer above it are throttled. See `docs/reference/limits.md`.
+ * request, so the limit follows the deliveries. The frames of a peer above it are throttled. See `docs/clusters/reference/limits.md`.
  */
 export class MessageRateLimiter {
   readonly #options: MessageRateLimiterOptions;

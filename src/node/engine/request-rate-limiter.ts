@@ -101,7 +101,7 @@ export interface RequestRateLimiterOptions {
 /**
  * Rate limiter for catch-up requests. The first eight answers per instance are free, so a member catches up at the pace of
  * its links. Further answers count against `bytesPerSender` and the votes of all windows per second; requests without progress
- * count against the size of all windows per second. Bursts of four seconds are allowed. The frames of a peer above a limit wait. See `docs/reference/limits.md`.
+ * count against the size of all windows per second. Bursts of four seconds are allowed. The frames of a peer above a limit wait. See `docs/clusters/reference/limits.md`.
  */
 export class RequestRateLimiter {
   readonly #options: RequestRateLimiterOptions;

@@ -43,7 +43,7 @@ export interface Head {
 }
 
 /**
- * Stores the head of a Merkle log in two copies, see `docs/reference/formats/record.md`. Call `read` once, and then `prepare` for each
+ * Stores the head of a Merkle log in two copies, see `docs/clusters/formats/record.md`. Call `read` once, and then `prepare` for each
  * write.
  */
 export class HeadFile {

@@ -42,7 +42,7 @@ interface TileFile {
 }
 
 /**
- * Stores the tiles of a Merkle log, see `docs/reference/formats/record.md`. Each file has a table with all nodes of one tile of level 1
+ * Stores the tiles of a Merkle log, see `docs/clusters/formats/record.md`. Each file has a table with all nodes of one tile of level 1
  * or above, so a proof reads one table per level and computes no hashes there. Files of level 1 also hold the entries
  * below them, in one block per tile.
  *

@@ -1,4 +1,4 @@
-// The nodes of the trie and their hashes. src/machine/store.md specifies them.
+// The nodes of the trie and their hashes. src/clusters/machine/store.md specifies them.
 import { type ByteString, type HashBytes, u16, u16At, u32, u32At } from './byte-string.ts';
 
 /** Bytes of a hash. */

@@ -7,7 +7,7 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
  *
  * A member sends CLOSED when its own messages are delivered, and ALL-CLOSED when every member has closed.
  * ALL-CLOSED is amplified like Bracha's READY, so if one correct member ends, all do. See "Bounded logs" in
- * `src/cluster/epochs/README.md`.
+ * `src/clusters/member/epochs/README.md`.
  */
 export class Closing {
   readonly #committee: Committee;

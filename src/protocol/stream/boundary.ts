@@ -29,7 +29,7 @@ export interface BoundaryOptions {
 
 /**
  * Computes where the stream of a given-up member ends: a function of what the remaining members claim about it in their
- * ENDs, hence the same at all of them. [`src/cluster/epochs/README.md`, «Lost members»]
+ * ENDs, hence the same at all of them. [`src/clusters/member/epochs/README.md`, «Lost members»]
  *
  * An instance is included if f+1 members delivered it; or if f+1 members delivered it with the same digest or sent READY for
  * that; or, in the early form, if as many members as a READY needs delivered it or sent ECHO. A member that passed it

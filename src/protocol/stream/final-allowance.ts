@@ -14,7 +14,7 @@ export interface SinceEnd {
 /**
  * Limits the payloads that a member echoes in one stream after its own END, when its log can no longer be
  * trimmed. The allowance covers everything that a correct sender can still have in flight: one window, one
- * byte budget, and its END. See "Bounded logs" in `src/cluster/epochs/README.md`.
+ * byte budget, and its END. See "Bounded logs" in `src/clusters/member/epochs/README.md`.
  */
 export class FinalAllowance {
   readonly #window: number;

@@ -9,7 +9,7 @@
  * - A window that a longer route has shrunk grows again.
  */
 
-import { MARKER, MARKER_BYTES, MARKER_USE_AT, PIECE_BYTES_MIN } from '../../../base/codec/lanes.ts';
+import { MARKER, MARKER_BYTES, MARKER_USE_AT, PIECE_BYTES_MIN } from '../../base/codec/lanes.ts';
 
 /** A marker follows each such part of the window. */
 const PARTS = 3;

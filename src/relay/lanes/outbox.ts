@@ -15,7 +15,7 @@ import {
   PIECE,
   PIECE_HEADER_BYTES,
   PIECED_BYTES_MAX,
-} from '../../../base/codec/lanes.ts';
+} from '../../base/codec/lanes.ts';
 import { LINE_OVERHEAD_BYTES, LineWindow } from './line-window.ts';
 
 /** What a packet takes in memory, besides its length. */

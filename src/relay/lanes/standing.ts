@@ -9,7 +9,7 @@
  * - A card that another relay has seen neither enters the lane of its signer, nor displaces it.
  */
 
-import { type Card, laneStatement, placeIn } from '../../../base/codec/lanes.ts';
+import { type Card, laneStatement, placeIn } from '../../base/codec/lanes.ts';
 import { LINE_OVERHEAD_BYTES } from './line-window.ts';
 import type { Source } from './outbox.ts';
 

@@ -1,10 +1,10 @@
 // Whole nodes in virtual time, whose backups are replayed.
 import { cpSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { openMachine, replicate } from '../../../src/cluster/replicate.ts';
-import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
+import { PendingState } from '../../../src/clusters/machine/executor/state/pending.ts';
+import { openMachine, replicate } from '../../../src/clusters/member/replicate.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
+import { nativeCrypto } from '../../../src/host/signatures/signature.ts';
 import { commandBytes } from '../../../src/proof/signed-command.ts';
 import { AgreedBank, bankRules, digestOf, rulesFile, toCents } from '../../kit/deployment.ts';
 import { take, valuesOf } from '../../kit/events.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { vi } from 'vitest';
-import { SandboxExecutor } from '../../../src/machine/executor/kinds/sandbox-executor.ts';
+import { SandboxExecutor } from '../../../src/clusters/machine/executor/kinds/sandbox-executor.ts';
 import { jsonLines, quorumcast, temporaryFolder } from '../../kit/cli.ts';
 
 /** Makes the engine of every member in this process pay p3 ten times as much, until the result is called. */

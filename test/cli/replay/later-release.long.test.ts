@@ -1,14 +1,14 @@
 // Records that need a later release than the auditor's.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { openMachine } from '../../../src/cluster/replicate.ts';
 import {
   ClusterDefinition,
   parseClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
+} from '../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../src/clusters/host/membership/identity/card.ts';
+import { openMachine } from '../../../src/clusters/member/replicate.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
 import { readDefinition } from '../../../src/proof/definition.ts';
 import { asRead } from '../../../src/proof/machine-list.ts';

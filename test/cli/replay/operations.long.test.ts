@@ -2,9 +2,9 @@
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { openMachine } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { Replica } from '../../../src/machine/replica/replica.ts';
+import { serializeClusterDefinition } from '../../../src/clusters/host/membership/definition/definition.ts';
+import { Replica } from '../../../src/clusters/machine/replica/replica.ts';
+import { openMachine } from '../../../src/clusters/member/replicate.ts';
 import { recovered, served } from '../../kit/bridges.ts';
 import { jsonLines, quorumcast } from '../../kit/cli.ts';
 import { bankRules, digestOf } from '../../kit/deployment.ts';

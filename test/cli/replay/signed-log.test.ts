@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SignedLog } from '../../../src/cli/record/replay/signed-log.ts';
-import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
-import { BLOCK_ENTRIES, encodeBlock } from '../../../src/machine/outcomes/outcome-block.ts';
+import { BLOCK_ENTRIES, encodeBlock } from '../../../src/clusters/machine/outcomes/outcome-block.ts';
+import { nativeCrypto } from '../../../src/host/signatures/signature.ts';
 import { EpochChain } from '../../../src/proof/epochs.ts';
 import { encodeSealEntry } from '../../../src/proof/outcome.ts';
 import { formatReceipt } from '../../../src/proof/receipt.ts';

@@ -1,5 +1,5 @@
-import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
 import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
+import { nativeCrypto } from '../../../src/host/signatures/signature.ts';
 import { cosign, signedCheckpoint } from '../../../src/proof/checkpoint.ts';
 import { formatReceipt } from '../../../src/proof/receipt.ts';
 import { inclusionPlan, leafHash, makeProof, TreeEdge } from '../../../src/proof/tree.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { rejection } from '../kit/client.ts';
+import { rejection } from '../../kit/client.ts';
 import { clientOf, down, except, KEY, member, NOW, type Shown } from './scripted.ts';
 
 const problem = (code: string, status: number) => Response.json({ code, detail: code }, { status });

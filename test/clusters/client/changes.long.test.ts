@@ -1,8 +1,8 @@
 // How a client waits for the news of its subscriptions, in virtual time.
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { ChangeListener, type Hint } from '../../src/client/changes.ts';
-import { Members } from '../../src/client/members.ts';
-import { type Settings, settingsOf } from '../../src/client/options.ts';
+import { ChangeListener, type Hint } from '../../../src/clusters/client/changes.ts';
+import { Members } from '../../../src/clusters/client/members.ts';
+import { type Settings, settingsOf } from '../../../src/clusters/client/options.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] }));
 afterEach(() => {

@@ -1,11 +1,11 @@
 // Dry runs and outcomes by their ids, through the client, both listeners and the command line.
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { generateKey } from '../../src/client.ts';
-import { jsonLines, quorumcast } from '../kit/cli.ts';
-import { liarBefore, startCluster, user } from '../kit/client.ts';
-import { serveOpen } from '../kit/open-http.ts';
-import { listen } from '../kit/public-http.ts';
+import { generateKey } from '../../../src/client.ts';
+import { jsonLines, quorumcast } from '../../kit/cli.ts';
+import { liarBefore, startCluster, user } from '../../kit/client.ts';
+import { serveOpen } from '../../kit/open-http.ts';
+import { listen } from '../../kit/public-http.ts';
 
 let stage: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {

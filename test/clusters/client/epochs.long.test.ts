@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../src/base/bytes.ts';
-import { openToPublic, user } from '../kit/client.ts';
-import { EpochCluster, freePorts, NAMES } from '../kit/epochs.ts';
-import { until } from '../kit/until.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { openToPublic, user } from '../../kit/client.ts';
+import { EpochCluster, freePorts, NAMES } from '../../kit/epochs.ts';
+import { until } from '../../kit/until.ts';
 
 test.each(['all', 'quorum'] as const)(
   'a client goes on through a change of members (%s), and one that begins later gets there from the first digest',

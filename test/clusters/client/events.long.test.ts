@@ -3,10 +3,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { machinesOf } from '../../src/cluster/replicate.ts';
-import { serializeClusterDefinition, servePublic } from '../../src/index.ts';
-import { verifyOutcome } from '../../src/verify.ts';
-import { jsonLines, quorumcast, temporaryFolder, until } from '../kit/cli.ts';
+import { machinesOf } from '../../../src/clusters/member/replicate.ts';
+import { serializeClusterDefinition, servePublic } from '../../../src/index.ts';
+import { verifyOutcome } from '../../../src/verify.ts';
+import { jsonLines, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
 import {
   type Lie,
   liarBefore,
@@ -15,9 +15,9 @@ import {
   rejection,
   startCluster,
   user,
-} from '../kit/client.ts';
-import { take, valuesOf } from '../kit/events.ts';
-import { serveOpen } from '../kit/open-http.ts';
+} from '../../kit/client.ts';
+import { take, valuesOf } from '../../kit/events.ts';
+import { serveOpen } from '../../kit/open-http.ts';
 
 const PATH = '/v1/machines/counter/events';
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { ClientError, RefusedError } from '../../src/client.ts';
-import { serializeClusterDefinition } from '../../src/index.ts';
-import { verifyOutcome, verifyValue } from '../../src/verify.ts';
+import { ClientError, RefusedError } from '../../../src/client.ts';
+import { serializeClusterDefinition } from '../../../src/index.ts';
+import { verifyOutcome, verifyValue } from '../../../src/verify.ts';
 import {
   type Lie,
   liarBefore,
@@ -11,8 +11,8 @@ import {
   rejection,
   startCluster,
   user,
-} from '../kit/client.ts';
-import { firstEpoch, textOf } from '../kit/proof.ts';
+} from '../../kit/client.ts';
+import { firstEpoch, textOf } from '../../kit/proof.ts';
 
 let stage: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {

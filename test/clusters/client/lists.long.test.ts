@@ -1,9 +1,9 @@
 // Concurrent commands share requests, and each still gets the response that it would have got alone.
 import { expect, test } from 'vitest';
-import { InquiryQueue } from '../../src/client/inquiry-queue.ts';
-import { rejection } from '../kit/client.ts';
-import { nextEpoch } from '../kit/proof.ts';
-import { until } from '../kit/until.ts';
+import { InquiryQueue } from '../../../src/clusters/client/inquiry-queue.ts';
+import { rejection } from '../../kit/client.ts';
+import { nextEpoch } from '../../kit/proof.ts';
+import { until } from '../../kit/until.ts';
 import { clientOf, down, except, first, member, type Scripted } from './scripted.ts';
 
 const honest = member();

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
-import { createClient, generateKey, loadKey } from '../../src/client.ts';
-import { rejection } from '../kit/client.ts';
+import { createClient, generateKey, loadKey } from '../../../src/client.ts';
+import { rejection } from '../../kit/client.ts';
 import { clientOf, member } from './scripted.ts';
 
 const OPTIONS = {

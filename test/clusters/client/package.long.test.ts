@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { buildSync } from 'esbuild-wasm';
 import { expect, test } from 'vitest';
-import { ROOT } from '../kit/tree.ts';
-import { folderForTest, tsc, write } from '../kit/workshop.ts';
+import { ROOT } from '../../kit/tree.ts';
+import { folderForTest, tsc, write } from '../../kit/workshop.ts';
 
 test.each([
   { entries: ['client'], bytesMax: 60_000 },

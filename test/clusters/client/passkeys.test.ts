@@ -2,8 +2,8 @@
 // storage is blocked. test/system/browser/passkeys.test.ts covers storage.
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import { portableCrypto } from '../../src/base/crypto/ed25519.ts';
-import { createKey, recoverKey, storedKey, unlockKey } from '../../src/passkeys.ts';
+import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
+import { createKey, recoverKey, storedKey, unlockKey } from '../../../src/passkeys.ts';
 
 // Computed with Python's hashlib and OpenSSL from the page on the format. Never change these.
 const PRF = '000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f';
@@ -58,7 +58,7 @@ test('a passkey and its recovery code give the key of the test vector', async ()
     expect((prompt.authenticatorSelection ?? prompt).userVerification).toBe('required');
   }
   expect(await storedKey()).toBeUndefined();
-  const page = readFileSync(new URL('../../docs/reference/formats/passkeys.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/clusters/formats/passkeys.md', import.meta.url), 'utf8');
   for (const value of [PRF, PUBLIC_KEY, CODE]) expect(page).toContain(value);
 });
 

@@ -1,12 +1,12 @@
 // The client's checks assume at first that new signatures are valid, and remember checkpoints. A liar must gain nothing by either.
 import { expect, test } from 'vitest';
-import { ProofChecks } from '../../src/client/proof-checks.ts';
-import { formatCheckpoint } from '../../src/proof/checkpoint.ts';
-import { EpochChain, newestEpoch } from '../../src/proof/epochs.ts';
-import { encodeSealEntry } from '../../src/proof/outcome.ts';
-import { formatReceipt, parseReceipt } from '../../src/proof/receipt.ts';
-import { verifySealWith } from '../../src/proof/verify-outcome.ts';
-import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord } from '../kit/proof.ts';
+import { ProofChecks } from '../../../src/clusters/client/proof-checks.ts';
+import { formatCheckpoint } from '../../../src/proof/checkpoint.ts';
+import { EpochChain, newestEpoch } from '../../../src/proof/epochs.ts';
+import { encodeSealEntry } from '../../../src/proof/outcome.ts';
+import { formatReceipt, parseReceipt } from '../../../src/proof/receipt.ts';
+import { verifySealWith } from '../../../src/proof/verify-outcome.ts';
+import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord } from '../../kit/proof.ts';
 
 const first = firstEpoch();
 const log = new SampleRecord(0);

@@ -1,7 +1,7 @@
 // Queries and watches over real sockets.
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { servePublic } from '../../src/index.ts';
-import { publicCountsOf } from '../../src/server/metrics/public.ts';
+import { publicCountsOf } from '../../../src/clusters/server/metrics/public.ts';
+import { servePublic } from '../../../src/index.ts';
 import {
   type Lie,
   liarBefore,
@@ -10,8 +10,8 @@ import {
   rejection,
   startCluster,
   user,
-} from '../kit/client.ts';
-import { until } from '../kit/until.ts';
+} from '../../kit/client.ts';
+import { until } from '../../kit/until.ts';
 
 let stage: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {

@@ -1,9 +1,9 @@
 // Members that are only files, so that their records and epochs can be wrong in every way.
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/bytes.ts';
-import { ForkError, type OrderedMessage } from '../../src/client.ts';
-import { notFound, rejection, user } from '../kit/client.ts';
-import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf } from '../kit/proof.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { ForkError, type OrderedMessage } from '../../../src/client.ts';
+import { notFound, rejection, user } from '../../kit/client.ts';
+import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf } from '../../kit/proof.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const first = firstEpoch();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { rejection } from '../kit/client.ts';
+import { rejection } from '../../kit/client.ts';
 import { clientOf, KEY, member, NOW, type Shown } from './scripted.ts';
 
 /** The error for a command that is signed while members show `before`, and refused while they show `after`. */

@@ -1,13 +1,13 @@
 // Members that are functions behind the client's `fetch`. They sign whatever a test tells them, with the keys of any epoch.
-import { toBase64 } from '../../src/base/base64.ts';
-import { toHex } from '../../src/base/bytes.ts';
-import { encodeSealEntry, sortedJson } from '../../src/proof/outcome.ts';
-import { statementBytes } from '../../src/proof/query.ts';
-import { hashBytesWith } from '../../src/proof/trie/byte-string.ts';
-import { encodeKey } from '../../src/proof/trie/key.ts';
-import { MemoryStates } from '../../src/proof/trie/memory.ts';
-import { notFound, user } from '../kit/client.ts';
-import { firstEpoch, identity, namesOf, SampleRecord, sha256 } from '../kit/proof.ts';
+import { toBase64 } from '../../../src/base/base64.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { encodeSealEntry, sortedJson } from '../../../src/proof/outcome.ts';
+import { statementBytes } from '../../../src/proof/query.ts';
+import { hashBytesWith } from '../../../src/proof/trie/byte-string.ts';
+import { encodeKey } from '../../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../../src/proof/trie/memory.ts';
+import { notFound, user } from '../../kit/client.ts';
+import { firstEpoch, identity, namesOf, SampleRecord, sha256 } from '../../kit/proof.ts';
 
 export const first = firstEpoch();
 export const KEY = ['price'];

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { keyOf, newDevice } from '../../src/client/sign-in/device.ts';
+import { keyOf, newDevice } from '../../../src/clusters/client/sign-in/device.ts';
 
 test("the signatures of a session's key end in the order of their calls, although those of WebCrypto need not", async () => {
   const key = keyOf(await newDevice(), Date.now);

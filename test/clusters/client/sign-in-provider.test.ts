@@ -1,6 +1,6 @@
 // What a page accepts as its member's provider. The page then sends the user there.
 import { expect, test } from 'vitest';
-import { OwnMember } from '../../src/client/sign-in/own-member.ts';
+import { OwnMember } from '../../../src/clusters/client/sign-in/own-member.ts';
 
 const VALID = {
   member: 'globex',

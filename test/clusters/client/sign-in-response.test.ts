@@ -1,8 +1,8 @@
 // Where a provider's response may arrive. The page is a stand-in; test/system/browser/sign-in.test.ts has a real one.
 
 import { afterEach, expect, test, vi } from 'vitest';
-import { leaveForProvider, takeReturned } from '../../src/client/sign-in/login.ts';
-import { currentSession, signIn } from '../../src/client/sign-in/session.ts';
+import { leaveForProvider, takeReturned } from '../../../src/clusters/client/sign-in/login.ts';
+import { currentSession, signIn } from '../../../src/clusters/client/sign-in/session.ts';
 
 const SITE = 'https://notes.example';
 const ISSUER = 'https://login.globex.example';

@@ -1,6 +1,6 @@
 // What a page sends to the provider's token endpoint.
 import { afterEach, expect, test, vi } from 'vitest';
-import { redeem } from '../../src/client/sign-in/login.ts';
+import { redeem } from '../../../src/clusters/client/sign-in/login.ts';
 
 const ISSUER = 'https://login.globex.example';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { notFound, rejection } from '../kit/client.ts';
+import { notFound, rejection } from '../../kit/client.ts';
 import { atFirst, clientOf, down, except, KEY, member, NOW } from './scripted.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { toHex } from '../../src/base/bytes.ts';
-import { formatMemory, type Memory } from '../../src/client/memory.ts';
-import { followEpochs } from '../../src/verify.ts';
-import { notFound, rejection } from '../kit/client.ts';
-import { firstEpoch, namesOf, nextEpoch, SampleRecord, textOf } from '../kit/proof.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { formatMemory, type Memory } from '../../../src/clusters/client/memory.ts';
+import { followEpochs } from '../../../src/verify.ts';
+import { notFound, rejection } from '../../kit/client.ts';
+import { firstEpoch, namesOf, nextEpoch, SampleRecord, textOf } from '../../kit/proof.ts';
 import { clientOf, down, except, first, KEY, member, NOW } from './scripted.ts';
 
 const second = nextEpoch(first, { add: ['vandelay', 'wayne'], without: ['acme', 'globex'] });

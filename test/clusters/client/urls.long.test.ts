@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../src/base/bytes.ts';
-import { openStoppedMember } from '../../src/cluster/backup/stopped-member.ts';
-import { makeBackup } from '../../src/cluster/export/make-backup.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { openStoppedMember } from '../../../src/clusters/member/backup/stopped-member.ts';
+import { makeBackup } from '../../../src/clusters/member/export/make-backup.ts';
 import {
   generateIdentity,
   makeCard,
@@ -10,10 +10,10 @@ import {
   replicate,
   servePublic,
   signCluster,
-} from '../../src/index.ts';
-import { COUNTER, patientFetch, rejection, user } from '../kit/client.ts';
-import { EpochCluster, freePorts, NAMES } from '../kit/epochs.ts';
-import { until } from '../kit/until.ts';
+} from '../../../src/index.ts';
+import { COUNTER, patientFetch, rejection, user } from '../../kit/client.ts';
+import { EpochCluster, freePorts, NAMES } from '../../kit/epochs.ts';
+import { until } from '../../kit/until.ts';
 
 /** Four real members, whose definition names their public listeners from epoch 2 on. */
 async function startWithUrls() {

@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/bytes.ts';
-import { Directory } from '../../src/client/directory.ts';
-import { createClient } from '../../src/client.ts';
-import { rejection, user } from '../kit/client.ts';
-import { namesOf, nextEpoch, recovery, SampleRecord, textOf } from '../kit/proof.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { createClient } from '../../../src/client.ts';
+import { Directory } from '../../../src/clusters/client/directory.ts';
+import { rejection, user } from '../../kit/client.ts';
+import { namesOf, nextEpoch, recovery, SampleRecord, textOf } from '../../kit/proof.ts';
 import { atFirst, down, except, first, KEY, member, NOW } from './scripted.ts';
 
 const urlOf = (name: string): string => `https://${name}.example`;

@@ -1,7 +1,7 @@
 // How a client finds f+1 equal answers among members that lie, hang or lag, while the state changes all the time.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { Members } from '../../src/client/members.ts';
-import { Miss } from '../../src/client/source.ts';
+import { Members } from '../../../src/clusters/client/members.ts';
+import { Miss } from '../../../src/clusters/client/source.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,8 +1,8 @@
 // What ends the waits of a client, and what one wait may do to the others. In virtual time.
 import { Readable } from 'node:stream';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { generateKey } from '../../src/client.ts';
-import { notFound, rejection } from '../kit/client.ts';
+import { generateKey } from '../../../src/client.ts';
+import { notFound, rejection } from '../../kit/client.ts';
 import { clientOf, down, except, KEY, member, NOW, type Scripted } from './scripted.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));

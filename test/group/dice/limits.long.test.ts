@@ -1,7 +1,7 @@
 // Questions with `random` at the end of the quota, and at the limits on open rounds.
 import { describe, expect, test } from 'vitest';
-import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
-import { spendQuota } from '../../../src/lab/campaigns/groups/hardships.ts';
+import { DRAW_LIES, lieInDraws } from '../../../src/campaigns/groups/dice-liar.ts';
+import { spendQuota } from '../../../src/campaigns/groups/hardships.ts';
 import { isolate, sentBy } from '../asking.ts';
 import {
   AT_ONCE,

@@ -1,8 +1,8 @@
 // Every correct member gets the die of a question, and keeps it.
 import { expect, test } from 'vitest';
+import { DRAW_LIES, lieInDraws } from '../../../src/campaigns/groups/dice-liar.ts';
+import { fillLogs, withHardship } from '../../../src/campaigns/groups/hardships.ts';
 import { ask } from '../../../src/group.ts';
-import { DRAW_LIES, lieInDraws } from '../../../src/lab/campaigns/groups/dice-liar.ts';
-import { fillLogs, withHardship } from '../../../src/lab/campaigns/groups/hardships.ts';
 import { isolate, openEntry, replaying, say } from '../asking.ts';
 import { AT_ONCE, cheat, isSettled, roll, sameResult, sayInDraw, seated, topics, watch } from './table.ts';
 

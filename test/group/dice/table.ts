@@ -1,9 +1,9 @@
 // Helpers for the tests of `ask` with `random`, in whole members and virtual time.
 import { expect } from 'vitest';
 import { concatBytes } from '../../../src/base/bytes.ts';
+import { peekAtDraw } from '../../../src/campaigns/groups/dice-liar.ts';
 import { ROUND_MARKER } from '../../../src/group/rounds/round-runner.ts';
 import { ask } from '../../../src/group.ts';
-import { peekAtDraw } from '../../../src/lab/campaigns/groups/dice-liar.ts';
 import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { encodeRound } from '../../../src/protocol/rounds/codec.ts';

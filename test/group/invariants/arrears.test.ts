@@ -1,4 +1,4 @@
-// The rules for floods in docs/design/ask.md. ../../lab/virtual/group-floods.long.test.ts has them in whole members.
+// The rules for floods in docs/design/ask.md. ../../campaigns/group-floods.long.test.ts has them in whole members.
 import { describe, expect, test } from 'vitest';
 import { Committee } from '../../../src/base/committee/committee.ts';
 import { Arrears } from '../../../src/group/ask/arrears.ts';

@@ -1,7 +1,7 @@
 // `leave` of a lobby whose group has started.
 import { expect, test } from 'vitest';
+import { Evening } from '../../../src/campaigns/tables/evening.ts';
 import { openLobby } from '../../../src/group/lobby/open.ts';
-import { Evening } from '../../../src/lab/campaigns/tables/evening.ts';
 
 async function started() {
   const evening = new Evening();

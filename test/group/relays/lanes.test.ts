@@ -12,8 +12,8 @@ import { createInvitation, joinLobby } from '../../../src/lobby.ts';
 import { startRelay } from '../../../src/relay.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { until } from '../../kit/until.ts';
-import { clientsOf } from '../../server/relay/clients.ts';
-import { CARD_VECTOR, cardOf, hex } from '../../server/relay/lanes.ts';
+import { clientsOf } from '../../relay/clients.ts';
+import { CARD_VECTOR, cardOf, hex } from '../../relay/lanes.ts';
 
 /** A relay whose rooms have one seat. */
 async function tinyRelay() {

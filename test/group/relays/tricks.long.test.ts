@@ -1,9 +1,9 @@
 // Whole members between an honest relay and a faster, dishonest one. In virtual time.
 import { describe, expect, test } from 'vitest';
+import { relayTable } from '../../../src/campaigns/groups/relay-table.ts';
+import { forged, TRICKS } from '../../../src/campaigns/groups/second-relay.ts';
 import { PACKET_KIND } from '../../../src/group/links/packet.ts';
 import { ask } from '../../../src/group.ts';
-import { relayTable } from '../../../src/lab/campaigns/groups/relay-table.ts';
-import { forged, TRICKS } from '../../../src/lab/campaigns/groups/second-relay.ts';
 import { NODE_CODE } from '../../../src/lab/virtual/group-world.ts';
 
 const group = { disk: 'memory' };

@@ -5,13 +5,13 @@ import { beginFrame, FramePacker } from '../../../src/base/codec/message-codec.t
 import { Committee } from '../../../src/base/committee/committee.ts';
 import { LIMITS_DEFAULT } from '../../../src/base/committee/limits.ts';
 import { PayloadHasher } from '../../../src/base/crypto/digest.ts';
+import { framesIn } from '../../../src/clusters/lab/virtual-ports/links.ts';
 import { Marks } from '../../../src/group/links/shorthand/marks.ts';
 import { Ration } from '../../../src/group/links/shorthand/ration.ts';
 import { ShorthandReader } from '../../../src/group/links/shorthand/reader.ts';
 import { Splitter } from '../../../src/group/links/shorthand/splitter.ts';
 import { ShorthandWriter } from '../../../src/group/links/shorthand/writer.ts';
 import { PLATFORM } from '../../../src/group/platforms/node.ts';
-import { framesIn } from '../../../src/lab/virtual-ports/links.ts';
 
 const GROUP_DIGEST = new Uint8Array(32).fill(7);
 const HASHER = new PayloadHasher(PLATFORM.sha256, GROUP_DIGEST);

@@ -1,6 +1,6 @@
 // How much of its storage the liars of a unanimous group can make a member use.
 import { expect, test } from 'vitest';
-import { markingBy } from '../../../src/lab/virtual/false-marks.ts';
+import { markingBy } from '../../../src/clusters/lab/virtual/false-marks.ts';
 import { GroupWorld } from '../../../src/lab/virtual/group-world.ts';
 import { roundBytes } from '../../../src/node/engine/backlog/vote-bytes.ts';
 import { collect } from '../../kit/groups.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { AssertionError } from '../../../src/base/assert.ts';
 import { Prng } from '../../../src/base/prng.ts';
+import { openMemoryStore } from '../../../src/clusters/host/storage/memory-store.ts';
 import type { FileStore } from '../../../src/host/storage/file-store.ts';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
 import { KEEP_ALL } from '../../../src/host/storage/retention.ts';
 import type { Store, StoreRecord } from '../../../src/node/log/store.ts';
 import type { TopicDecision } from '../../../src/protocol/member/agreements/effect.ts';

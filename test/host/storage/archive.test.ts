@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { copyFileSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { checkLog } from '../../../src/host/storage/check-log.ts';
+import { checkLog } from '../../../src/clusters/host/storage/check-log.ts';
 import { KEEP_ALL } from '../../../src/host/storage/retention.ts';
 import { CLUSTER, COMMITTEE, openStore, SELF, temporaryDirectory } from '../../kit/store.ts';
 import { decisionOf, PAGE, settle } from './decisions.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { AssertionError } from '../../../src/base/assert.ts';
 import { UsageError } from '../../../src/base/quorumcast-error.ts';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../../src/clusters/host/storage/memory-store.ts';
 import { NAME_BYTES_MAX } from '../../../src/node/calls/log.ts';
 import type { Store, StoreRecord } from '../../../src/node/log/store.ts';
 import {

@@ -1,7 +1,7 @@
 // Every segment's summary repeats the last decisions. They must neither fill the segments nor use up the retention.
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { diskBoundBytes, retentionOf } from '../../../src/host/options/store-notices.ts';
+import { diskBoundBytes, retentionOf } from '../../../src/clusters/host/options/store-notices.ts';
 import { KEEP_ALL, storeRetention } from '../../../src/host/storage/retention.ts';
 import { openStore, Script, temporaryDirectory } from '../../kit/store.ts';
 import { HASTY_DISK } from './images.ts';

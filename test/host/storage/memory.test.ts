@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../../src/clusters/host/storage/memory-store.ts';
 import { MemoryLog } from '../../../src/node/log/memory-log.ts';
 import { COMMITTEE, legible, payloadOf, SELF, sha256, someHistory, told } from '../../kit/store.ts';
 import { DumbStore } from './dumb-store.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../../src/clusters/host/storage/memory-store.ts';
 import { MemoryLog } from '../../../src/node/log/memory-log.ts';
 import type { StoreRecord } from '../../../src/node/log/store.ts';
 import { runs } from '../../kit/runs.ts';

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
+import { openMemoryStore } from '../../../src/clusters/host/storage/memory-store.ts';
 import { KEEP_ALL } from '../../../src/host/storage/retention.ts';
 import type { Store } from '../../../src/node/log/store.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from '../../kit/store.ts';

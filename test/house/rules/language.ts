@@ -25,7 +25,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:proof\/trie|node|machine|lab\/(?:testing|virtual-ports))\//;
+const MAY_WAIT = /^src\/(?:proof\/trie|node|clusters\/(?:machine|lab\/(?:testing|virtual-ports)))\//;
 
 /** An audit waits for the files that it fetches. */
 const FETCHES = /^src\/proof\/(?:audit|audit-receipt|reader|portable)\.ts$/;
@@ -37,7 +37,7 @@ const SYNCHRONY: Ban = {
 
 const ANY: Ban = { pattern: /(?<![.\w$])any\b(?!\s*[:(=])/g, what: 'the type any' };
 /** Programs of three releases need that type there. */
-const NEEDS_ANY = 'src/server/relay/stats.ts';
+const NEEDS_ANY = 'src/relay/stats.ts';
 
 const EVERYWHERE: readonly Ban[] = [
   { pattern: /\benum\s+[A-Za-z_$]/g, what: 'an enum: use a union of literals' },
@@ -49,7 +49,7 @@ const EVERYWHERE: readonly Ban[] = [
 ];
 
 /** Jest and Vitest run programs in realms of their own, and put fake timers in the place of globals. */
-const RUNS_IN_TESTS = /^src\/(?:node|host|cluster|server|lab\/virtual-ports)\//;
+const RUNS_IN_TESTS = /^src\/(?:node|host|relay|clusters\/(?:host|member|server|lab\/virtual-ports))\//;
 
 const EMBEDDING: readonly Ban[] = [
   {
@@ -60,20 +60,20 @@ const EMBEDDING: readonly Ban[] = [
 ];
 
 /** The laboratory runs these folders in virtual time, beside the core. */
-const RUNS_IN_VIRTUAL_TIME = /^src\/(?:host|cluster|lab\/(?:virtual|campaigns))\//;
+const RUNS_IN_VIRTUAL_TIME = /^src\/(?:host|lab\/virtual|clusters\/(?:host|member|lab\/virtual)|campaigns)\//;
 
 /** The real ports and tools, which the laboratory replaces or does not use. */
 const KNOWS_REAL_TIME = [
-  'src/cluster/export/',
-  'src/host/bundler/',
-  'src/host/logging/log-pipe.ts',
-  'src/host/logging/repeats.ts',
+  'src/clusters/member/export/',
+  'src/clusters/host/bundler/',
+  'src/clusters/host/logging/log-pipe.ts',
+  'src/clusters/host/logging/repeats.ts',
   'src/host/platform/clock.ts',
   'src/host/platform/guard.ts',
   'src/host/ports/process.ts',
-  'src/host/rules/',
+  'src/clusters/host/rules/',
   'src/host/storage/lock.ts',
-  'src/host/transport/',
+  'src/clusters/host/transport/',
 ];
 
 const REAL_TIME: Ban = {
@@ -84,11 +84,11 @@ const REAL_TIME: Ban = {
 
 /** These files give the real clock to callers who pass none. No other file may name it. */
 const CHOOSES_REAL_CLOCK = [
-  'src/cluster/create-node/create-node.ts',
-  'src/cluster/epochs/epochs-on-disk.ts',
-  'src/cluster/epochs/internals.ts',
-  'src/cluster/backup/stopped-member.ts',
-  'src/cluster/votes/admission.ts',
+  'src/clusters/member/create-node/create-node.ts',
+  'src/clusters/member/epochs/epochs-on-disk.ts',
+  'src/clusters/member/epochs/internals.ts',
+  'src/clusters/member/backup/stopped-member.ts',
+  'src/clusters/member/votes/admission.ts',
   'src/host/storage/file-store.ts',
 ];
 

@@ -8,11 +8,11 @@ const MAY_MATCH: Readonly<Record<string, string>> = {
   'src/cli/postgres/postgres-pool.ts': 'PostgreSQL',
   'src/cli/command-line.ts': 'commander',
   'src/cli/sim/commands/sweep.ts': 'a command line',
-  'src/client/bridges/database-errors.ts': 'PostgreSQL and its poolers',
-  'src/host/bundler/': 'esbuild, and the frozen engine',
-  'src/lab/campaigns/': 'our own, which they check as tests do',
-  'src/machine/executor/time/agreed-time.ts': 'engines of JavaScript',
-  'src/machine/executor/transactions/transaction.ts': 'engines of JavaScript',
+  'src/clusters/client/bridges/database-errors.ts': 'PostgreSQL and its poolers',
+  'src/clusters/host/bundler/': 'esbuild, and the frozen engine',
+  'src/campaigns/': 'our own, which they check as tests do',
+  'src/clusters/machine/executor/time/agreed-time.ts': 'engines of JavaScript',
+  'src/clusters/machine/executor/transactions/transaction.ts': 'engines of JavaScript',
 };
 
 /** Regular expressions, and the texts that a search in a string is given. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
-import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
+import { nativeCrypto } from '../../../src/host/signatures/signature.ts';
 import { Cosigning } from '../../../src/node/record/cosigning.ts';
 import { decodeCosigningMessage, encodeCosigningMessage } from '../../../src/node/record/statement.ts';
 import { checkCosignatures, cosign, verifyCheckpoint } from '../../../src/proof/checkpoint.ts';

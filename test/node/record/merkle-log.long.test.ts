@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
+import { DiskFolder } from '../../../src/clusters/host/storage/disk-folder.ts';
 import { DISK } from '../../../src/host/storage/disk.ts';
-import { DiskFolder } from '../../../src/host/storage/disk-folder.ts';
 import { CRASH_WAYS, VirtualDisk } from '../../../src/lab/virtual/disk.ts';
 import { withChecksum } from '../../../src/node/record/checksum.ts';
 import { MemoryFolder } from '../../../src/node/record/folder.ts';

@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
-import { falseRoots } from '../../../src/lab/virtual/false-roots.ts';
-import { RecordChecker } from '../../../src/lab/virtual/record-checker.ts';
+import { falseRoots } from '../../../src/clusters/lab/virtual/false-roots.ts';
+import { RecordChecker } from '../../../src/clusters/lab/virtual/record-checker.ts';
 import { Cosignings } from '../../../src/node/cosignings.ts';
 import { Orderer } from '../../../src/node/engine/ordering/orderer.ts';
 import { entriesOf } from '../../../src/node/record/batch-entries.ts';

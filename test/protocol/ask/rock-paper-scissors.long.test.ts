@@ -1,8 +1,8 @@
 // One adversary plays against the real sealing, and against planted bugs that show what it would notice.
 import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
+import { loadPatched } from '../../campaigns/patched.ts';
 import { runs, variants } from '../../kit/runs.ts';
-import { loadPatched } from '../../lab/virtual/patched.ts';
 import { SIZES } from '../rounds/scene.ts';
 import { Adversary, beating, PLAYER, SIGNS, TRICKS } from './adversary.ts';
 import { LEAKS, UNCOMPARED_BOXES } from './mutants.ts';

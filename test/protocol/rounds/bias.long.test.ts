@@ -2,8 +2,8 @@
 // the result to be 0.
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../../src/base/prng.ts';
+import { loadPatched } from '../../campaigns/patched.ts';
 import { runs, variants } from '../../kit/runs.ts';
-import { loadPatched } from '../../lab/virtual/patched.ts';
 import { DrawLiars } from './liar.ts';
 import { DRAW_MUTANTS } from './mutants.ts';
 import { Scene, SIZES } from './scene.ts';

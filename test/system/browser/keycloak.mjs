@@ -1,4 +1,4 @@
-// npm run check -- keycloak: signs in and out at a real Keycloak on loopback, set up as docs/guides/providers.md says.
+// npm run check -- keycloak: signs in and out at a real Keycloak on loopback, set up as docs/clusters/guides/providers.md says.
 // Maven fetches it (160 MB). It needs Java 17, Maven, tar and Chromium.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

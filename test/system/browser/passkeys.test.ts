@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../../src/cli/member/ports.ts';
-import { formatMemory } from '../../../src/client/memory.ts';
+import { formatMemory } from '../../../src/clusters/client/memory.ts';
 import { begin, until } from '../../kit/cli.ts';
 import { ROOT } from '../../kit/tree.ts';
 import { expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';

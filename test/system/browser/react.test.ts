@@ -11,7 +11,7 @@ import { ROOT } from '../../kit/tree.ts';
 import { useBrowser } from './harness.ts';
 
 const open = useBrowser();
-const guide = readFileSync(join(ROOT, 'docs/guides/clients.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/clusters/guides/clients.md'), 'utf8');
 const [, HOOK] = /^### React$.*?^```jsx\n(.*?)^```/ms.exec(guide);
 
 const PAGE = `${HOOK}

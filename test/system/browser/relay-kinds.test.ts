@@ -11,9 +11,9 @@ import { certificateFor } from '../../../template-group/server/certificate.js';
 import { ENGINES, missingEngines, openIn } from '../../kit/engines.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { ROOT } from '../../kit/tree.ts';
+import { hasWorkerd, startWorkerd } from '../../relay/workerd.ts';
 import { buildOf } from '../../released/checkout.mjs';
 import { PREVIOUS } from '../../released/releases.mjs';
-import { hasWorkerd, startWorkerd } from '../../server/relay/workerd.ts';
 
 const PLAYER = new URL('../../../bench/relay/player.mjs', import.meta.url);
 /** Counts the bundles that leave the page, and the connections that end with an error. */

@@ -15,7 +15,7 @@ import { expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harnes
 
 // Does what the tutorial says, in its order. Only the ports, the database and the registry are the test's own.
 
-const sections = readFileSync(join(ROOT, 'docs/guides/tutorial.md'), 'utf8').split(/^## \d\. /m);
+const sections = readFileSync(join(ROOT, 'docs/clusters/guides/tutorial.md'), 'utf8').split(/^## \d\. /m);
 const open = useBrowser();
 const PATIENCE_MS = 180_000;
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { SETTINGS } from '../../../src/server/config/settings.ts';
+import { SETTINGS } from '../../../src/clusters/server/config/settings.ts';
 import { ask, stand } from '../../kit/http.ts';
 
 // What stands in deploy/ is checked here as far as it can be without a cluster of containers: that it has the shape its

@@ -1,6 +1,6 @@
 // Plays a turn at every table for each message from its parent, and ends if one fails. It is a process of its own, because Node reads
 // further certificate authorities only at its start.
-import { openTable } from '../../server/relay/table.mjs';
+import { openTable } from '../../relay/table.mjs';
 
 const { sizes, relays } = JSON.parse(process.argv[2]);
 process.on('disconnect', () => process.exit());

@@ -8,7 +8,7 @@ import { startRelay } from '../../../src/relay.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { isInstalled } from '../../kit/servers.mjs';
 import { until } from '../../kit/until.ts';
-import { openTable } from '../../server/relay/table.mjs';
+import { openTable } from '../../relay/table.mjs';
 import { startPool } from './relay-pool.ts';
 
 type Pool = Awaited<ReturnType<typeof startPool>>;

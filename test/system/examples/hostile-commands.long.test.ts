@@ -6,8 +6,8 @@ import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import bank from '../../../examples/clusters/bank.mjs';
 import { ledgerOf } from '../../../src/cli/demo/ledger-rules.ts';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { defineRules } from '../../../src/machine/executor/rules/rules.ts';
+import { Refusal } from '../../../src/clusters/machine/executor/model/refusal.ts';
+import { defineRules } from '../../../src/clusters/machine/executor/rules/rules.ts';
 import { decodeOutcomeEntry } from '../../../src/proof/outcome.ts';
 import { alone, entryOf } from '../../kit/executor.ts';
 import { runs } from '../../kit/runs.ts';
@@ -79,9 +79,9 @@ const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 
 /** By file: what holds for the state of each of its machines, whatever is sent. */
 const PROMISES = {
-  'docs/guides/rules.md': [hasOnlySeats, hasOnlySeats],
-  'docs/guides/state.md': [hasOnlySeats],
-  'docs/guides/functions.md': [
+  'docs/clusters/guides/rules.md': [hasOnlySeats, hasOnlySeats],
+  'docs/clusters/guides/state.md': [hasOnlySeats],
+  'docs/clusters/guides/functions.md': [
     (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
     ({ left }) => left === 0 || left === 1,
     ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),

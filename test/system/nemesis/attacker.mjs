@@ -6,8 +6,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { FRAME_HEADER_BYTES, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../dist/base/codec/frame.js';
 import { decodeHandshake, encodeHandshake } from '../../../dist/base/codec/handshake.js';
-import { loadClusterDefinition } from '../../../dist/host/membership/definition/definition.js';
-import { loadIdentity } from '../../../dist/host/membership/identity/identity.js';
+import { loadClusterDefinition } from '../../../dist/clusters/host/membership/definition/definition.js';
+import { loadIdentity } from '../../../dist/clusters/host/membership/identity/identity.js';
 import { BRIEF, CALLER_ATTACKS, DEAF, MEMBER_ATTACKS, PAUSE_MS, STRANGER_ATTACKS } from './attacks.mjs';
 
 /** @import { TLSSocket } from 'node:tls' */
@@ -82,7 +82,7 @@ async function flood(port, order, over, report) {
 
 /**
  * A link that is up, or undefined if it was refused. The answers are not read: that is one more thing to bear.
- * @param {number} port @param {import('../../../dist/host/membership/identity/identity.js').Identity} identity
+ * @param {number} port @param {import('../../../dist/clusters/host/membership/identity/identity.js').Identity} identity
  * @param {import('../../../dist/base/codec/handshake.js').Hello} hello @returns {Promise<TLSSocket | undefined>}
  */
 async function enter(port, identity, hello) {

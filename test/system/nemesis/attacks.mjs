@@ -6,7 +6,7 @@ import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../../dist/base
 import { encodeHandshake } from '../../../dist/base/codec/handshake.js';
 import { encodeFrame, FramePacker } from '../../../dist/base/codec/message-codec.js';
 
-/** @import { ClusterDefinition } from '../../../dist/host/membership/definition/definition.js' */
+/** @import { ClusterDefinition } from '../../../dist/clusters/host/membership/definition/definition.js' */
 /** @import { NodeId } from '../../../dist/base/committee/committee.js' */
 /** @import { Digest } from '../../../dist/base/crypto/digest.js' */
 /** @import { InstanceMessage, MemberMessage } from '../../../dist/base/codec/message.js' */

@@ -10,14 +10,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '../../../dist/base/prng.js';
 import { freePorts } from '../../../dist/cli/member/ports.js';
-import { approveCluster } from '../../../dist/host/membership/definition/approvals.js';
+import { approveCluster } from '../../../dist/clusters/host/membership/definition/approvals.js';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../../dist/host/membership/definition/definition.js';
-import { signCluster } from '../../../dist/host/membership/definition/signatures.js';
-import { makeCard, writeCard } from '../../../dist/host/membership/identity/card.js';
-import { generateIdentity, writeIdentity } from '../../../dist/host/membership/identity/identity.js';
+} from '../../../dist/clusters/host/membership/definition/definition.js';
+import { signCluster } from '../../../dist/clusters/host/membership/definition/signatures.js';
+import { makeCard, writeCard } from '../../../dist/clusters/host/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../../dist/clusters/host/membership/identity/identity.js';
 import { command, judge, Member, PROGRAM, until } from './operator.mjs';
 
 const MEMBERS = 4;
@@ -45,7 +45,7 @@ if (!Number.isInteger(changes) || changes < 1 || changes > 1_000 || !Number.isIn
 
 const startedMs = performance.now();
 const prng = new Prng(seed);
-/** @type {Map<string, import('../../../dist/host/membership/identity/identity.js').Identity>} */
+/** @type {Map<string, import('../../../dist/clusters/host/membership/identity/identity.js').Identity>} */
 const keys = new Map();
 const dir = mkdtempSync(join(tmpdir(), 'quorumcast-epochs-'));
 

@@ -140,7 +140,7 @@ async function upgrade(member, signal) {
   await compareAfter(`${member.name} is upgraded after ${signal}`);
 }
 
-/** Adds a member that runs `program`, with its commands, as docs/guides/every-member.md says. @param {string} program @param {number} epoch @param {number} port */
+/** Adds a member that runs `program`, with its commands, as docs/clusters/guides/every-member.md says. @param {string} program @param {number} epoch @param {number} port */
 async function add(program, epoch, port) {
   const [before, file] = [`cluster-${epoch - 1}.json`, `cluster-${epoch}.json`];
   const joiner = new Member(dir, `m${members.length}`, port + 2 * members.length, file);

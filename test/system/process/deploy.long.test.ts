@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { serializeClusterDefinition } from '../../../src/clusters/host/membership/definition/definition.ts';
+import { writeIdentity } from '../../../src/clusters/host/membership/identity/identity.ts';
 import { generateIdentity, initCluster, makeCard, signCluster, VERSION } from '../../../src/index.ts';
 import { temporaryFolder } from '../../kit/cli.ts';
 import { ROOT } from '../../kit/tree.ts';

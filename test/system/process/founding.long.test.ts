@@ -18,7 +18,7 @@ interface Step {
   readonly shown: readonly string[];
 }
 
-const page = readFileSync(new URL('../../../docs/guides/founding.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/clusters/guides/founding.md', import.meta.url), 'utf8');
 const root = temporaryFolder();
 const running: Running[] = [];
 

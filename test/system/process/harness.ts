@@ -6,15 +6,15 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished } from 'vitest';
 import type { Limits } from '../../../src/base/committee/limits.ts';
 import { freePorts } from '../../../src/cli/member/ports.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
+import { serializeClusterDefinition } from '../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../src/clusters/host/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
   writeIdentity,
-} from '../../../src/host/membership/identity/identity.ts';
+} from '../../../src/clusters/host/membership/identity/identity.ts';
 import { Member } from './member.ts';
 import type { Setup } from './orders.ts';
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { serializeClusterDefinition } from '../../../src/clusters/host/membership/definition/definition.ts';
+import { writeIdentity } from '../../../src/clusters/host/membership/identity/identity.ts';
 import { EpochCluster, freePorts } from '../../kit/epochs.ts';
 import { Operators } from './operators.ts';
 

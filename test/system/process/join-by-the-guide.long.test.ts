@@ -2,7 +2,7 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Operators } from './operators.ts';
 
-const GUIDE = readFileSync(new URL('../../../docs/guides/every-member.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../../docs/clusters/guides/every-member.md', import.meta.url), 'utf8');
 const OLD = ['p1', 'p2', 'p3', 'p4'];
 const ALL = [...OLD, 'p5'];
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createNode } from '../../../src/cluster/create-node/create-node.ts';
-import { serveHttp } from '../../../src/server/serve.ts';
+import { createNode } from '../../../src/clusters/member/create-node/create-node.ts';
+import { serveHttp } from '../../../src/clusters/server/serve.ts';
 import { begin, jsonLines, quorumcast, until } from '../../kit/cli.ts';
 import { freePorts } from '../../kit/epochs.ts';
 import { TestCluster } from '../../kit/node.ts';
@@ -12,7 +12,7 @@ const NAMES = ['p0', 'p1'];
 
 /** The command lines under this heading, without the name of the program. */
 function recipe(heading: string, page = 'operations'): string[] {
-  const guide = readFileSync(new URL(`../../../docs/guides/${page}.md`, import.meta.url), 'utf8');
+  const guide = readFileSync(new URL(`../../../docs/clusters/guides/${page}.md`, import.meta.url), 'utf8');
   const block = /```sh\n([^`]*)```/.exec(guide.slice(guide.indexOf(`## ${heading}\n`)))?.[1] ?? '';
   return block
     .trim()

@@ -46,7 +46,7 @@ describe('the nemesis', () => {
     expect(verdict?.['messages']).toBeGreaterThan(100);
   });
 
-  // test/lab/virtual/nodes.long.test.ts has such disks in virtual time.
+  // test/clusters/lab/virtual/nodes.long.test.ts has such disks in virtual time.
   test('notices disks that lie about syncing', { skip: !FULL_SIZE }, async () => {
     const { code, lines, stderr } = await nemesis([
       '--sabotage',
@@ -87,7 +87,7 @@ describe('the nemesis', () => {
   );
 });
 
-// test/machine/executor/kept-keys.test.ts and test/cluster/epochs/used-names.long.test.ts run in its place.
+// test/clusters/machine/executor/kept-keys.test.ts and test/clusters/member/epochs/used-names.long.test.ts run in its place.
 test('no retry pays twice across the vote for order 8, kills, a fetch and a recovery', {
   skip: !FULL_SIZE,
 }, async () => {

@@ -9,7 +9,7 @@ import { variants } from '../../kit/runs.ts';
 import { Services } from './services.ts';
 
 const GUIDES = ['operations', 'backup']
-  .map((page) => readFileSync(new URL(`../../../docs/guides/${page}.md`, import.meta.url), 'utf8'))
+  .map((page) => readFileSync(new URL(`../../../docs/clusters/guides/${page}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const FOUNDERS = ['p1', 'p2', 'p3', 'p4'];
 const ALL = [...FOUNDERS, 'p5'];

@@ -30,7 +30,7 @@ test('the single-file program creates a key, runs a member, serves both pages an
   expect(run('keygen', 'anna', '--address', '127.0.0.1:7400').status).toBe(0);
   expect(run('demo')).toMatchObject({
     status: 64,
-    stderr: expect.stringContaining('docs/reference/deployment.md#install'),
+    stderr: expect.stringContaining('docs/clusters/reference/deployment.md#install'),
   });
 
   const { clusterFile, members } = await makeClusterFolder(dir, { members: 1 });
@@ -66,7 +66,7 @@ test('the build fails if the program would look for its pages in files', () => {
   for (const name of ['dist', 'scripts', 'package.json', 'LICENSE'])
     cpSync(join(ROOT, name), join(copy, name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
-  const http = join(copy, 'dist/server/http');
+  const http = join(copy, 'dist/clusters/server/http');
   renameSync(join(http, 'page-text.js'), join(http, 'moved.js'));
   const pages = join(http, 'pages.js');
   writeFileSync(pages, readFileSync(pages, 'utf8').replace('./page-text.js', './moved.js'));

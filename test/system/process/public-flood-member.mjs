@@ -1,4 +1,8 @@
 // A member with a public listener and its default shares, for public-flood.long.test.ts. It answers each message with its figures.
+
+import { startPublic } from '../../../dist/clusters/server/http/public/server.js';
+import { createMetrics } from '../../../dist/clusters/server/metrics/metrics.js';
+import { publicCountsOf } from '../../../dist/clusters/server/metrics/public.js';
 import {
   createNode,
   generateIdentity,
@@ -7,9 +11,6 @@ import {
   replicate,
   signCluster,
 } from '../../../dist/index.js';
-import { startPublic } from '../../../dist/server/http/public/server.js';
-import { createMetrics } from '../../../dist/server/metrics/metrics.js';
-import { publicCountsOf } from '../../../dist/server/metrics/public.js';
 
 const identity = generateIdentity('p0');
 const cluster = signCluster(

@@ -9,9 +9,11 @@ import { until } from '../../kit/http.ts';
 import { newClient } from '../../kit/signing.ts';
 import { ROOT } from '../../kit/tree.ts';
 
-test('`run --public` serves the rules of docs/guides/clients.md, also after kill -9, and `state verify` checks its answers', async () => {
+test('`run --public` serves the rules of docs/clusters/guides/clients.md, also after kill -9, and `state verify` checks its answers', async () => {
   const cwd = temporaryFolder();
-  const [, rules] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(ROOT, 'docs/guides/clients.md'), 'utf8'));
+  const [, rules] = /```js\n([\s\S]*?)```/.exec(
+    readFileSync(join(ROOT, 'docs/clusters/guides/clients.md'), 'utf8'),
+  );
   writeFileSync(join(cwd, 'seats.mjs'), rules);
   const { file } = await buildRules(join(cwd, 'seats.mjs'));
   const folder = await makeClusterFolder(join(cwd, 'cluster'), {

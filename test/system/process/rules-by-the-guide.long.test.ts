@@ -12,7 +12,7 @@ import { ROOT } from '../../kit/tree.ts';
 import { Operators } from './operators.ts';
 
 const NAMES = ['acme', 'globex', 'initech', 'umbrella'];
-const guide = readFileSync(join(ROOT, 'docs/guides/rules.md'), 'utf8');
+const guide = readFileSync(join(ROOT, 'docs/clusters/guides/rules.md'), 'utf8');
 
 /** Saves the files that the guide says to save, in a folder where their imports are installed. */
 function saveFiles(cwd: string): void {

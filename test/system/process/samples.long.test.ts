@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { makeClusterFolder } from '../../../src/cli/local/cluster-folder.ts';
-import { createNode } from '../../../src/cluster/create-node/create-node.ts';
+import { createNode } from '../../../src/clusters/member/create-node/create-node.ts';
 import { buildRules } from '../../../src/index.ts';
 import { ROOT, tree } from '../../kit/tree.ts';
 
@@ -38,7 +38,7 @@ const folder = mkdtempSync(join(ROOT, '.quorumcast', 'samples-'));
 const tickets = join(folder, 'tickets.ts');
 
 beforeAll(async () => {
-  writeFileSync(tickets, samples.find(({ name }) => name === 'docs/guides/state.md 1').code);
+  writeFileSync(tickets, samples.find(({ name }) => name === 'docs/clusters/guides/state.md 1').code);
   for (const { file, code } of samples) writeFileSync(join(folder, file), code);
   const typescript = dirname(createRequire(import.meta.url).resolve('typescript/package.json'));
   const { status, stdout } = spawnSync(

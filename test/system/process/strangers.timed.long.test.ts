@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { expect, test } from 'vitest';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { generateIdentity } from '../../../src/clusters/host/membership/identity/identity.ts';
 import { ProcessCluster } from './harness.ts';
 import type { Member } from './member.ts';
 

@@ -1,9 +1,9 @@
 // A list that all members share and take tickets from, with a record of when who asked and was answered.
 import { hrtime } from 'node:process';
-import { replicate } from '../../../dist/cluster/replicate.js';
+import { replicate } from '../../../dist/clusters/member/replicate.js';
 
-/** @import { ClusterNode } from '../../../dist/cluster/epochs/internals.js' */
-/** @import { StateMachine } from '../../../dist/machine/executor/rules/rules.js' */
+/** @import { ClusterNode } from '../../../dist/clusters/member/epochs/internals.js' */
+/** @import { StateMachine } from '../../../dist/clusters/machine/executor/rules/rules.js' */
 /** @import { Operation } from './history.ts' */
 
 /** @type {StateMachine<string[], string, number>} */

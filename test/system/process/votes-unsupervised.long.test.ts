@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { shortDigest } from '../../../src/host/membership/definition/definition.ts';
+import { shortDigest } from '../../../src/clusters/host/membership/definition/definition.ts';
 import { jsonLines } from '../../kit/cli.ts';
 import { FULL_SIZE } from '../../kit/runs.ts';
 import { digestIn, Operators } from './operators.ts';
@@ -9,7 +9,7 @@ const RULES =
   "export default { name: 'sum', transact: (tx, add) => tx.put(['sum'], (tx.get(['sum']) ?? 0) + add) };";
 const FOUNDERS = ['p1', 'p2', 'p3', 'p4'];
 
-const REFERENCE = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
+const REFERENCE = readFileSync(new URL('../../../docs/clusters/reference/cli.md', import.meta.url), 'utf8');
 const NEW_KEY = [.../^\| a new key .*/m.exec(REFERENCE)[0].matchAll(/`([^`]+)`/g)].map(
   ([, command]) => command,
 );

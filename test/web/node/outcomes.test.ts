@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { commandsIn } from '../../../src/clusters/machine/executor/describe.ts';
+import { BinaryMessages, lineOf } from '../../../src/clusters/machine/executor/model/messages.ts';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { Refusal, replicate } from '../../../src/index.ts';
-import { commandsIn } from '../../../src/machine/executor/describe.ts';
-import { BinaryMessages, lineOf } from '../../../src/machine/executor/model/messages.ts';
 import { readOutcomes } from '../../../web/node/outcomes.ts';
 import { EpochCluster } from '../../kit/epochs.ts';
 import { ask, serve, until } from '../../kit/http.ts';

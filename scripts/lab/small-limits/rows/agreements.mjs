@@ -41,7 +41,7 @@ const BOTH = [
 
 /** @param {'cluster' | 'group'} kind @returns {import('../table.mjs').Campaign['run']} */
 const longLife = (kind) => async (load, seed) =>
-  (await load('lab/campaigns/long-life/run.js')).runLongLife({ kind, seed });
+  (await load('campaigns/long-life/run.js')).runLongLife({ kind, seed });
 
 /** @type {Record<string, import('../table.mjs').Campaign>} */
 export const CAMPAIGNS = {

@@ -1,8 +1,8 @@
-import type { NodeInternals } from '../../../../cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../../../host/membership/definition/definition.ts';
-import { Identity } from '../../../../host/membership/identity/identity.ts';
-import { VirtualDisk } from '../../../virtual/disk.ts';
-import { markingBy } from '../../../virtual/false-marks.ts';
+import type { ClusterDefinition } from '../../../clusters/host/membership/definition/definition.ts';
+import { Identity } from '../../../clusters/host/membership/identity/identity.ts';
+import { markingBy } from '../../../clusters/lab/virtual/false-marks.ts';
+import type { NodeInternals } from '../../../clusters/member/epochs/internals.ts';
+import { VirtualDisk } from '../../../lab/virtual/disk.ts';
 import type { Fault } from '../../server.ts';
 import { EpochMember, SIZES, type World } from '../member.ts';
 import { ABSENCES, type Absence, type Step } from './plan.ts';

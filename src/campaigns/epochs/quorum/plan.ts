@@ -1,4 +1,4 @@
-import { Prng } from '../../../../base/prng.ts';
+import { Prng } from '../../../base/prng.ts';
 import { FAULTS, type Fault } from '../../server.ts';
 
 /** The points of a change at which a member can fail, in the order in which it passes them. */

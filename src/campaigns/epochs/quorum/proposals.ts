@@ -1,9 +1,9 @@
 // Builds the cluster changes that simulated operators propose, and submits them to the members.
-import { toHex } from '../../../../base/bytes.ts';
-import { approveCluster } from '../../../../host/membership/definition/approvals.ts';
-import type { ClusterDefinition } from '../../../../host/membership/definition/definition.ts';
-import { nextCluster } from '../../../../host/membership/definition/next.ts';
-import { signCluster } from '../../../../host/membership/definition/signatures.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { approveCluster } from '../../../clusters/host/membership/definition/approvals.ts';
+import type { ClusterDefinition } from '../../../clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../../clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../clusters/host/membership/definition/signatures.ts';
 import { cardOf } from '../../cluster.ts';
 import type { MotionOptions } from '../motion.ts';
 import type { QuorumMember } from './member.ts';

@@ -1,18 +1,18 @@
-import { toHex } from '../../../../base/bytes.ts';
-import { channelFrame, channelMessageIn } from '../../../../base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../base/codec/frame.ts';
-import { reasonOf } from '../../../../base/reason.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../base/utf8.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../../../host/membership/definition/definition.ts';
-import { initCluster } from '../../../../host/membership/definition/init.ts';
-import { signCluster } from '../../../../host/membership/definition/signatures.ts';
-import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { type EpochEnd, parseHandover, sameEnd } from '../../../../proof/handover.ts';
-import { followEpochs, verifyReceipt } from '../../../../proof/portable.ts';
-import type { VirtualDisk } from '../../../virtual/disk.ts';
+} from '../../../clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../../clusters/host/membership/definition/signatures.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { VirtualDisk } from '../../../lab/virtual/disk.ts';
+import { type EpochEnd, parseHandover, sameEnd } from '../../../proof/handover.ts';
+import { followEpochs, verifyReceipt } from '../../../proof/portable.ts';
 import { cardOf, VirtualCluster } from '../../cluster.ts';
 import { Auditor } from '../../ledger/auditor.ts';
 import type { World } from '../member.ts';

@@ -1,9 +1,9 @@
-import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../../base/reason.ts';
-import { decodeUtf8 } from '../../../../base/utf8.ts';
-import type { ClusterNode } from '../../../../cluster/epochs/internals.ts';
-import type { Delivery } from '../../../../node/calls/node.ts';
-import type { EpochEnd } from '../../../../proof/handover.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { decodeUtf8 } from '../../../base/utf8.ts';
+import type { ClusterNode } from '../../../clusters/member/epochs/internals.ts';
+import type { Delivery } from '../../../node/calls/node.ts';
+import type { EpochEnd } from '../../../proof/handover.ts';
 import type { World } from '../member.ts';
 import type { QuorumMember } from './member.ts';
 

@@ -1,8 +1,8 @@
-import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../../base/reason.ts';
-import type { ClusterDefinition } from '../../../../host/membership/definition/definition.ts';
-import type { Node } from '../../../../node/node.ts';
-import { agreedRulesOf } from '../../../../proof/agreed-rules.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { ClusterDefinition } from '../../../clusters/host/membership/definition/definition.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { MemberView, Stage } from '../stage.ts';
 import { type Edition, editionOf } from './editions.ts';
 import { History } from './history.ts';

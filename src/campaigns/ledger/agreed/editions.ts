@@ -1,8 +1,8 @@
 // Builds the test ledger's rules as files that members can vote on and run in the sandbox. The files
 // behave like the functions in ../rules.ts.
 
-import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { encodeRulesFile, rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
+import { encodeRulesFile, rulesDigest } from '../../../clusters/machine/sandbox/rules-file.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { BALANCE, BALLAST, TICK_MS, TICKS_WRITE_MS, UNITS } from '../rules.ts';
 import type { AgreedPlan, Flaw } from './plan.ts';
 

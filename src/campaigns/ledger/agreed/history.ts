@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { ownKey } from '../../../../machine/executor/state/own-keys.ts';
-import type { SealOffer } from '../../../../machine/messaging/peer-messages.ts';
-import type { Replica } from '../../../../machine/replica/replica.ts';
-import { rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
-import type { MachineStatus } from '../../../../node/calls/machines.ts';
+import { ownKey } from '../../../clusters/machine/executor/state/own-keys.ts';
+import type { SealOffer } from '../../../clusters/machine/messaging/peer-messages.ts';
+import type { Replica } from '../../../clusters/machine/replica/replica.ts';
+import { rulesDigest } from '../../../clusters/machine/sandbox/rules-file.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { MachineStatus } from '../../../node/calls/machines.ts';
 import type { Auditor } from '../auditor.ts';
 
 /**

@@ -1,22 +1,22 @@
-import { concatBytes, toHex } from '../../../../base/bytes.ts';
-import { ByteReader } from '../../../../base/codec/byte-reader.ts';
-import type { Prng } from '../../../../base/prng.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../../base/utf8.ts';
-import { proposalText } from '../../../../cluster/votes/stance.ts';
+import { concatBytes, toHex } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import type { Prng } from '../../../base/prng.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
-} from '../../../../host/membership/definition/definition.ts';
-import { nextCluster } from '../../../../host/membership/definition/next.ts';
-import { MACHINE_PLATFORM } from '../../../../host/platform/machine.ts';
-import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { PIECE_BYTES } from '../../../../machine/deployment/rules-exchange.ts';
-import { RULES_BYTES_MAX } from '../../../../machine/executor/model/engine-version.ts';
-import { MachineMessages } from '../../../../machine/executor/outgoing.ts';
-import { noRules } from '../../../../machine/executor/rules/check-rules.ts';
-import { rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
-import type { Node } from '../../../../node/node.ts';
-import { agreedRulesOf } from '../../../../proof/agreed-rules.ts';
+} from '../../../clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../../clusters/host/membership/definition/next.ts';
+import { PIECE_BYTES } from '../../../clusters/machine/deployment/rules-exchange.ts';
+import { RULES_BYTES_MAX } from '../../../clusters/machine/executor/model/engine-version.ts';
+import { MachineMessages } from '../../../clusters/machine/executor/outgoing.ts';
+import { noRules } from '../../../clusters/machine/executor/rules/check-rules.ts';
+import { rulesDigest } from '../../../clusters/machine/sandbox/rules-file.ts';
+import { proposalText } from '../../../clusters/member/votes/stance.ts';
+import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { Agenda, Item } from './agenda.ts';
 import { BURNS, fileOf } from './editions.ts';
 import type { RulesLie } from './plan.ts';

@@ -1,8 +1,8 @@
-import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { SEAL_WORK } from '../../../../machine/executor/machine.ts';
-import { loadRulesNow } from '../../../../machine/sandbox/load.ts';
-import { rulesDigest } from '../../../../machine/sandbox/rules-file.ts';
-import type { LoadedRules, Loading } from '../../../../node/loaded-rules.ts';
+import { SEAL_WORK } from '../../../clusters/machine/executor/machine.ts';
+import { loadRulesNow } from '../../../clusters/machine/sandbox/load.ts';
+import { rulesDigest } from '../../../clusters/machine/sandbox/rules-file.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { LoadedRules, Loading } from '../../../node/loaded-rules.ts';
 
 /**
  * Returns the `loadRules` that all members of a run share. Loaded rules are stateless, so each file is loaded once.

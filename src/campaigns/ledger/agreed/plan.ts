@@ -1,4 +1,4 @@
-import { Prng } from '../../../../base/prng.ts';
+import { Prng } from '../../../base/prng.ts';
 
 /** The attacks of a faulty member on a deployment of rules. Correct members must refuse to vote for the first three. */
 export const RULES_LIES = [

@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import { bytesEqual, toHex } from '../../../base/bytes.ts';
-import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
-import type { EpochMembers, OrderedMessage } from '../../../machine/executor/model/steps.ts';
+import type { EpochMembers, OrderedMessage } from '../../../clusters/machine/executor/model/steps.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
 import { checkedBundles, fetchEpochs, type OpenRecord } from '../../../proof/audit.ts';
 import type { SignedDefinition } from '../../../proof/definition.ts';
 import { decodeEntry } from '../../../proof/entry.ts';

@@ -1,6 +1,6 @@
 // What a replay does with a record that needs a later release: it would compute other outcomes, and accuse correct members.
 import { decodeUtf8 } from '../../../base/utf8.ts';
-import { markedRevisions, revisionNumbered } from '../../../machine/executor/model/revision.ts';
+import { markedRevisions, revisionNumbered } from '../../../clusters/machine/executor/model/revision.ts';
 import type { Gap } from './plan.ts';
 
 /** Ends the replay of a machine. The message says what the machine needs. */

@@ -1,4 +1,4 @@
-import { machineNamedIn } from '../../../machine/executor/describe.ts';
+import { machineNamedIn } from '../../../clusters/machine/executor/describe.ts';
 
 /** Bounds the names that are tracked, because a faulty member could invent any number of them. */
 const NAMES_PER_SENDER_MAX = 64;

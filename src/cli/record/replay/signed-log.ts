@@ -1,7 +1,11 @@
 import { bytesEqual } from '../../../base/bytes.ts';
-import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
+import {
+  BLOCK_ENTRIES,
+  decodeBlock,
+  type OutcomeBlock,
+} from '../../../clusters/machine/outcomes/outcome-block.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { BLOCK_ENTRIES, decodeBlock, type OutcomeBlock } from '../../../machine/outcomes/outcome-block.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
 import type { VerifiedEpochs } from '../../../proof/epochs.ts';
 import { ProofError } from '../../../proof/error.ts';
 import { parseReceipt, type ReceiptParts, requireIncluded } from '../../../proof/receipt.ts';

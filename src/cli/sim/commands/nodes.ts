@@ -1,5 +1,5 @@
+import { runNodes } from '../../../clusters/lab/virtual/run.ts';
 import type { Verdict } from '../../../lab/simulator/checker/checker.ts';
-import { runNodes } from '../../../lab/virtual/run.ts';
 import type { Cli } from '../../shell/cli.ts';
 import { usage } from '../../shell/command-error.ts';
 import { EXIT, type ExitCode } from '../../shell/exit.ts';

@@ -1,9 +1,9 @@
 // What the PostgreSQL sink and the outbox relay share: options, progress events, cancellation, and the retry loop. Transient
 // errors are retried; any other error stops all parts of the bridge.
 
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { onAbort } from '../../base/signal.ts';
-import { abortError } from '../../node/calls/wait.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { onAbort } from '../../../base/signal.ts';
+import { abortError } from '../../../node/calls/wait.ts';
 import { pause } from '../requests/pause.ts';
 import { Database, type PostgresClient, type PostgresPool } from './database.ts';
 import { Member } from './member.ts';

@@ -1,7 +1,7 @@
 // Classifies the errors of PostgreSQL, PgBouncer and the package pg as transient, or as permanent until an operator
 // intervenes.
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { visible } from '../../base/visible.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { visible } from '../../../base/visible.ts';
 
 /** The SQLSTATEs of a lost connection or a server that stops or starts. */
 const LOST = /^(08|57P0[1-35]|25P03)/;

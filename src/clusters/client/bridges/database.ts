@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { codeOf } from '../../base/realm.ts';
-import { onAbort } from '../../base/signal.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { onAbort } from '../../../base/signal.ts';
 import { databaseError, passwordsOf } from './database-errors.ts';
 import { refusePlainText } from './plain-text.ts';
 

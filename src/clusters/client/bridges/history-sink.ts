@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { FeedHead, HistoryCall, HistoryPage } from '../../node/calls/feed.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { FeedHead, HistoryCall, HistoryPage } from '../../../node/calls/feed.ts';
 import { type Bridge, START } from './bridge.ts';
 import type { Sql } from './database.ts';
 import { requireUtf8, storable } from './jsonb.ts';

@@ -1,5 +1,5 @@
 // Helpers for storing arbitrary user JSON in `jsonb` columns.
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { Sql } from './database.ts';
 
 /**

@@ -1,13 +1,13 @@
-import { parseJson } from '../../base/parse-json.ts';
-import { ERROR_CODES, QuorumcastError } from '../../base/quorumcast-error.ts';
-import { visible } from '../../base/visible.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { ERROR_CODES, QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { visible } from '../../../base/visible.ts';
 import {
   FEED_FORMAT,
   type FeedHead,
   type HistoryPage,
   type OrderPageHead,
   type StateChanges,
-} from '../../node/calls/feed.ts';
+} from '../../../node/calls/feed.ts';
 import { Endpoint, HttpError, type HttpRequest } from '../requests/endpoint.ts';
 
 /** How long one request waits for something new. */

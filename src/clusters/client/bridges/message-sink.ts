@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { pause } from '../requests/pause.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray, type Sql } from './database.ts';

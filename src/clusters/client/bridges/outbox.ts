@@ -4,10 +4,10 @@
 // Idempotency keys are local to one member and are lost with its disk, so a claim records which member to ask, and from which
 // index to search the order. If neither can tell whether a row was broadcast, the row stays in doubt and is reported.
 
-import { checkCall } from '../../base/call-options.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { visible } from '../../base/visible.ts';
-import type { FeedHead } from '../../node/calls/feed.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { visible } from '../../../base/visible.ts';
+import type { FeedHead } from '../../../node/calls/feed.ts';
 import { pause } from '../requests/pause.ts';
 import { BRIDGE_OPTIONS, Bridge, type BridgeEvent, type BridgeOptions, START } from './bridge.ts';
 import type { PostgresClient, PostgresPool, Sql } from './database.ts';
@@ -365,6 +365,6 @@ function doubtOf({ sender, rows }: List, { member }: FeedHead): BridgeEvent {
     event: 'waiting',
     code: 'ERR_NOT_READY',
     message: `${rows.length} rows from id ${rows[0]?.id} on were given to ${name}, and may or may not have been broadcast`,
-    hint: `${remedy}; see "Rows in doubt" in docs/guides/postgres.md`,
+    hint: `${remedy}; see "Rows in doubt" in docs/clusters/guides/postgres.md`,
   };
 }

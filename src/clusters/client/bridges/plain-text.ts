@@ -1,6 +1,6 @@
 // pg uses no TLS unless it is asked to, and a bridge must not send a password over a network in that way by accident.
-import { isLoopback } from '../../base/loopback.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isLoopback } from '../../../base/loopback.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 
 interface PoolOptions {
   readonly ssl?: unknown;

@@ -1,5 +1,5 @@
-import { checkCall } from '../../base/call-options.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { BRIDGE_OPTIONS, Bridge, type BridgeOptions } from './bridge.ts';
 import type { PostgresClient, PostgresPool } from './database.ts';
 import { sinkHistory } from './history-sink.ts';

@@ -1,5 +1,5 @@
-import type { FeedHead } from '../../node/calls/feed.ts';
-import { encodeKey, type Key } from '../../proof/trie/key.ts';
+import type { FeedHead } from '../../../node/calls/feed.ts';
+import { encodeKey, type Key } from '../../../proof/trie/key.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray, type Sql } from './database.ts';
 import { requireUtf8, storable } from './jsonb.ts';

@@ -1,9 +1,9 @@
-// The tables of the schema quorumcast, and the positions that say what they hold: docs/guides/postgres.md.
+// The tables of the schema quorumcast, and the positions that say what they hold: docs/clusters/guides/postgres.md.
 
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { visible } from '../../base/visible.ts';
-import type { RecoveryMark } from '../../node/calls/cursors.ts';
-import type { FeedCluster, FeedHead } from '../../node/calls/feed.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { visible } from '../../../base/visible.ts';
+import type { RecoveryMark } from '../../../node/calls/cursors.ts';
+import type { FeedCluster, FeedHead } from '../../../node/calls/feed.ts';
 import type { Bridge, BridgeEvent } from './bridge.ts';
 import type { Sql } from './database.ts';
 
@@ -370,7 +370,7 @@ export function requireContinuation(
       'ERR_DIVERGED',
       `the database has "${name}" up to index ${index}, but ${what}`,
       {
-        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/guides/postgres.md',
+        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/clusters/guides/postgres.md',
       },
     );
   }

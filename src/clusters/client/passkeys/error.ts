@@ -1,4 +1,4 @@
-import { type ErrorDetails, QuorumcastError } from '../../base/quorumcast-error.ts';
+import { type ErrorDetails, QuorumcastError } from '../../../base/quorumcast-error.ts';
 
 /**
  * Why there is no key.

@@ -1,9 +1,9 @@
 // A user's secret: how it follows from a passkey, how people write it down, and which key it gives. Accounts depend on
-// every byte here, so nothing may ever change. See docs/reference/formats/passkeys.md.
-import { fromBase32, toBase32 } from '../../base/base32.ts';
-import { bytesEqual, concatBytes } from '../../base/bytes.ts';
-import { portableSha256 } from '../../base/crypto/digest.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
+// every byte here, so nothing may ever change. See docs/clusters/formats/passkeys.md.
+import { fromBase32, toBase32 } from '../../../base/base32.ts';
+import { bytesEqual, concatBytes } from '../../../base/bytes.ts';
+import { portableSha256 } from '../../../base/crypto/digest.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
 import { KeyError } from './error.ts';
 
 export const SECRET_BYTES = 16;

@@ -1,13 +1,13 @@
 // The key of a page's user. Invariants:
 // - Only `createKey` makes a new key, and only `forgetKey` removes a stored one.
 // - Storage holds no readable secret, except the recovery code of a key without a passkey, until the user has saved it.
-import { fromHex, toHex } from '../../base/bytes.ts';
-import { checkCall } from '../../base/call-options.ts';
-import { portableCrypto } from '../../base/crypto/ed25519.ts';
-import type { Signal } from '../../base/signal.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { BlockedStorage, changeRecord } from '../../keys/browser-store.ts';
-import { type ClientKey, randomBytes } from '../../keys/key.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { portableCrypto } from '../../../base/crypto/ed25519.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { BlockedStorage, changeRecord } from '../../../keys/browser-store.ts';
+import { type ClientKey, randomBytes } from '../../../keys/key.ts';
 import {
   importSeed,
   inOrder,
@@ -15,7 +15,7 @@ import {
   signerOf,
   signWithKey,
   verifySignature,
-} from '../../keys/platform-crypto.ts';
+} from '../../../keys/platform-crypto.ts';
 import { usage } from '../options.ts';
 import { KeyError } from './error.ts';
 import { formatCode, parseCode, SECRET_BYTES, seedOf } from './secret.ts';

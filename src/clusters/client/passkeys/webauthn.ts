@@ -1,9 +1,9 @@
 // The two ceremonies of WebAuthn, of which only the output of the PRF extension is used. No server takes part, so nobody
 // checks their challenges and signatures.
-import { toBase64 } from '../../base/base64.ts';
-import type { Signal } from '../../base/signal.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { randomBytes } from '../../keys/key.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { randomBytes } from '../../../keys/key.ts';
 import { usage } from '../options.ts';
 import { KeyError } from './error.ts';
 import { PRF_INPUT, secretOfPrf } from './secret.ts';

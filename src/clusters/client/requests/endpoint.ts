@@ -1,4 +1,4 @@
-import { onAbort, type Signal } from '../../base/signal.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
 
 declare global {
   /** Names the platform's type, so that the client's types compile without it. */

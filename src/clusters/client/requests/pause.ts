@@ -1,5 +1,5 @@
-import { aborter } from '../../base/abort.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
+import { aborter } from '../../../base/abort.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
 
 /** Waits `ms` milliseconds, or until the signal fires. Never rejects. */
 export function pause(ms: number, signal: Signal): Promise<void> {

@@ -1,10 +1,10 @@
 // The key with which this browser signs in. It lies in IndexedDB, so all tabs share it. It serves one session, and owns
 // nothing: if the browser erases it, the user signs in again.
-import { toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { changeRecord } from '../../keys/browser-store.ts';
-import { type ClientKey, generateKey, loadKey } from '../../keys/key.ts';
-import { inOrder, type SigningKey, signWithKey } from '../../keys/platform-crypto.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { changeRecord } from '../../../keys/browser-store.ts';
+import { type ClientKey, generateKey, loadKey } from '../../../keys/key.ts';
+import { inOrder, type SigningKey, signWithKey } from '../../../keys/platform-crypto.ts';
 import { SESSION_MS } from '../../machine/users/terms.ts';
 import { currentPage, noStorage } from './browser.ts';
 import type { Registration } from './login.ts';

@@ -1,9 +1,9 @@
 // The authorization code flow with PKCE. The page leaves for the provider, and returns with a code, which it exchanges for
 // an ID token. Tokens appear in no URL, and are never stored.
 import * as oauth from 'oauth4webapi';
-import { reasonOf } from '../../base/reason.ts';
-import { visible } from '../../base/visible.ts';
-import { AUTH_AGE_SLACK_S, authAgeOf, isProviderUrl } from '../../proof/sign-in.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { visible } from '../../../base/visible.ts';
+import { AUTH_AGE_SLACK_S, authAgeOf, isProviderUrl } from '../../../proof/sign-in.ts';
 import { currentPage } from './browser.ts';
 import { SignInError } from './error.ts';
 

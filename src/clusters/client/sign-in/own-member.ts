@@ -1,9 +1,9 @@
 import { HASHING } from '#runtime-crypto';
-import { visible } from '../../base/visible.ts';
-import type { ClientKey } from '../../keys/key.ts';
-import { signWith } from '../../keys/sign.ts';
+import { visible } from '../../../base/visible.ts';
+import type { ClientKey } from '../../../keys/key.ts';
+import { signWith } from '../../../keys/sign.ts';
+import { isProviderUrl, signInBytes } from '../../../proof/sign-in.ts';
 import { PSEUDONYM_PATTERN } from '../../machine/users/terms.ts';
-import { isProviderUrl, signInBytes } from '../../proof/sign-in.ts';
 import { Endpoint, type Fetch, type HttpError, type HttpRequest } from '../requests/endpoint.ts';
 import { posting } from '../source.ts';
 import { SignInError } from './error.ts';

@@ -1,10 +1,10 @@
 import { HASHING } from '#runtime-crypto';
-import { toHex } from '../../base/bytes.ts';
-import { checkCall } from '../../base/call-options.ts';
-import { NAME_PATTERN } from '../../base/name.ts';
-import { randomBytes } from '../../keys/key.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
+import { randomBytes } from '../../../keys/key.ts';
+import { signInNonce } from '../../../proof/sign-in.ts';
 import { ME_QUERY, type User, type UsersCommand } from '../../machine/users/terms.ts';
-import { signInNonce } from '../../proof/sign-in.ts';
 import { createClient } from '../client.ts';
 import { OPTIONS, settingsOf, usage } from '../options.ts';
 import type { Client, ClientOptions } from '../types.ts';
@@ -41,7 +41,7 @@ export interface SignInOptions extends Omit<ClientOptions, 'key'> {
    * response that has any other and no `iss` is refused. List none that a member's redirect URI has. Default: none.
    */
   readonly responseParameters?: readonly string[] | undefined;
-  /** Asks the provider to prompt for a password, or for an account, although it remembers the user. On a shared computer that is not enough: docs/guides/users.md#shared-computers. */
+  /** Asks the provider to prompt for a password, or for an account, although it remembers the user. On a shared computer that is not enough: docs/clusters/guides/users.md#shared-computers. */
   readonly prompt?: 'login' | 'select_account' | undefined;
 }
 

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import type { RulesLimits } from '../../node/loaded-rules.ts';
+import type { RulesLimits } from '../../../node/loaded-rules.ts';
 
 /** What `buildRules` has made. */
 export interface BuiltRules {

@@ -1,6 +1,6 @@
 import type { BuildFailure, build, stop } from 'esbuild-wasm';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
 
 /** The part of esbuild that is used here. */
 export interface Bundler {

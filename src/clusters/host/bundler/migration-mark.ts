@@ -1,6 +1,6 @@
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { SKIPS_LEFTOVER_MARK } from '../../machine/executor/model/revision.ts';
 import { decodeRulesFile, encodeRulesFile } from '../../machine/sandbox/rules-file.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
 
 /** The lines that builds add from 0.6.0 on, so that a machine may skip a `migrate` that has run. */
 export const MIGRATION_MARK = `  // engine:migration\n${SKIPS_LEFTOVER_MARK}\n`;

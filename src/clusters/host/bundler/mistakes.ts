@@ -1,8 +1,8 @@
 // Formats the errors and warnings of a build of rules, with their locations in the author's source files.
 import { isAbsolute, relative } from 'node:path';
 import type { Message } from 'esbuild-wasm';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { nearName } from '../../node/calls/events.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { nearName } from '../../../node/calls/events.ts';
 import { GUEST, type ModuleGraph } from './module-graph.ts';
 import { type Module, readModule } from './modules.ts';
 

@@ -11,7 +11,7 @@ import type {
   Plugin,
   PluginBuild,
 } from 'esbuild-wasm';
-import { reasonOf } from '../../base/reason.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import { GUEST_MODULE } from '../../machine/sandbox/rules-file.ts';
 import { contains, loaderOf, type Module, moduleAt, readModule } from './modules.ts';
 import { OWN_QUESTION, Resolver } from './resolver.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, sep } from 'node:path';
 import type { Loader } from 'esbuild-wasm';
-import { decodeStrictly, decodeText } from '../../base/text.ts';
+import { decodeStrictly, decodeText } from '../../../base/text.ts';
 
 /** One file that goes into the rules. */
 export interface Module {

@@ -1,20 +1,20 @@
 import { basename, join } from 'node:path';
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { PayloadHasher } from '../../base/crypto/digest.ts';
-import { codeOf } from '../../base/realm.ts';
-import type { ProofDocument } from '../../node/calls/node.ts';
-import { type Fault, FaultLog } from '../../node/engine/fault-log.ts';
-import type { SignedCheckpoint } from '../../proof/checkpoint.ts';
-import { policyOf } from '../../proof/epochs.ts';
-import { ProofError } from '../../proof/error.ts';
-import { type Fork, forkDocument, judgeFork, parseFork } from '../../proof/fork.ts';
-import { parseObject } from '../../proof/lines.ts';
-import { equivocationProof } from '../../protocol/member/proof.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { PayloadHasher } from '../../../base/crypto/digest.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import { filesIn } from '../../../host/storage/files.ts';
+import type { ProofDocument } from '../../../node/calls/node.ts';
+import { type Fault, FaultLog } from '../../../node/engine/fault-log.ts';
+import type { SignedCheckpoint } from '../../../proof/checkpoint.ts';
+import { policyOf } from '../../../proof/epochs.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { type Fork, forkDocument, judgeFork, parseFork } from '../../../proof/fork.ts';
+import { parseObject } from '../../../proof/lines.ts';
+import { equivocationProof } from '../../../protocol/member/proof.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import { checkProof, memberVerify, parseProof, proofDocument } from '../membership/document.ts';
-import { nativeCrypto } from '../membership/identity/signature.ts';
-import type { Disk } from '../storage/disk.ts';
-import { filesIn } from '../storage/files.ts';
 
 /**
  * The maximum number of alleged equivocations whose two signatures are checked, per member. It limits the work that

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { checkTrie } from '../../proof/trie/check.ts';
-import { damagedState } from '../../proof/trie/errors.ts';
-import { type StateStore, TrieStore } from '../../proof/trie/store.ts';
-import { nativeHashBytes } from '../platform/sha256.ts';
-import { DISK, type Disk } from '../storage/disk.ts';
+import { nativeHashBytes } from '../../../host/platform/sha256.ts';
+import { DISK, type Disk } from '../../../host/storage/disk.ts';
+import { checkTrie } from '../../../proof/trie/check.ts';
+import { damagedState } from '../../../proof/trie/errors.ts';
+import { type StateStore, TrieStore } from '../../../proof/trie/store.ts';
 import { openJournalState } from './journal.ts';
 import { checkLabel } from './label.ts';
 import { checkPages } from './lmdb-pages.ts';

@@ -1,8 +1,8 @@
-import { memoryHint } from '../../base/memory-hint.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { codeOf } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { openFilesHint } from '../platform/open-files-hint.ts';
+import { memoryHint } from '../../../base/memory-hint.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { openFilesHint } from '../../../host/platform/open-files-hint.ts';
 
 /** The error for a commit that failed on the disk. The caller may retry. */
 export function cannotCommit(place: string, cause: unknown): QuorumcastError {

@@ -1,15 +1,15 @@
 // A state store that is held in memory and persisted to one journal file. It replaces lmdb on simulated disks, and
-// wherever lmdb's native module cannot be loaded. src/machine/store.md#without-lmdb describes the file.
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { damagedState } from '../../proof/trie/errors.ts';
-import { MemoryBackend, type RecordChanges } from '../../proof/trie/memory.ts';
-import { type StateStore, TrieStore } from '../../proof/trie/store.ts';
-import { crc32 } from '../platform/crc32.ts';
-import { nativeHashBytes } from '../platform/sha256.ts';
-import type { Disk } from '../storage/disk.ts';
-import { readIfThere, replaceFile } from '../storage/files.ts';
+// wherever lmdb's native module cannot be loaded. src/clusters/machine/store.md#without-lmdb describes the file.
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { crc32 } from '../../../host/platform/crc32.ts';
+import { nativeHashBytes } from '../../../host/platform/sha256.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import { readIfThere, replaceFile } from '../../../host/storage/files.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { damagedState } from '../../../proof/trie/errors.ts';
+import { MemoryBackend, type RecordChanges } from '../../../proof/trie/memory.ts';
+import { type StateStore, TrieStore } from '../../../proof/trie/store.ts';
 import { cannotCommit, notPermitted } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
 

@@ -1,7 +1,7 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { type ByteString, textOf, utf8Of } from '../../proof/trie/byte-string.ts';
-import { damagedState, foreignState } from '../../proof/trie/errors.ts';
-import type { Table } from '../../proof/trie/records.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { type ByteString, textOf, utf8Of } from '../../../proof/trie/byte-string.ts';
+import { damagedState, foreignState } from '../../../proof/trie/errors.ts';
+import type { Table } from '../../../proof/trie/records.ts';
 
 /** The version of the records of a stored state. */
 const FORMAT = 1;

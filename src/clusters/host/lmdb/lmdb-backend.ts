@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { internalError, QuorumcastError } from '../../base/quorumcast-error.ts';
+import { internalError, QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { nativeHashBytes } from '../../../host/platform/sha256.ts';
 import {
   type Backend,
   type Snapshot,
   type StateStore,
   TrieStore,
   type Writes,
-} from '../../proof/trie/store.ts';
-import { nativeHashBytes } from '../platform/sha256.ts';
+} from '../../../proof/trie/store.ts';
 import { dropGate, openGate } from './exit-gate.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';
 import { MovableSnapshot } from './lmdb-snapshot.ts';

@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { basename } from 'node:path';
-import { damagedState } from '../../proof/trie/errors.ts';
+import { damagedState } from '../../../proof/trie/errors.ts';
 
 /** Bytes of a page. */
 export const PAGE_BYTES = 4_096;

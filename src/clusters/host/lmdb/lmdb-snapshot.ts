@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { Snapshot } from '../../proof/trie/store.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { Snapshot } from '../../../proof/trie/store.ts';
 import type { LmdbSnapshot, LmdbTable } from './lmdb-table.ts';
 
 /**

@@ -2,12 +2,12 @@ import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type * as Lmdb from 'lmdb';
-import { reasonOf } from '../../base/reason.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { damagedState } from '../../proof/trie/errors.ts';
-import type { WritableTable } from '../../proof/trie/records.ts';
-import type { Snapshot } from '../../proof/trie/store.ts';
-import { crc32 } from '../platform/crc32.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { crc32 } from '../../../host/platform/crc32.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { damagedState } from '../../../proof/trie/errors.ts';
+import type { WritableTable } from '../../../proof/trie/records.ts';
+import type { Snapshot } from '../../../proof/trie/store.ts';
 import { needsRestart } from './failures.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';
 

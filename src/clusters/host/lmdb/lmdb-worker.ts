@@ -1,9 +1,9 @@
 // The writer thread of one state. It opens the state at startup and sends a reply, and then replies to every request
 // except `writes`.
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { Write } from '../../proof/trie/update.ts';
+import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../../base/quorumcast-error.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { Write } from '../../../proof/trie/update.ts';
 import { type ExitGate, throughGate } from './exit-gate.ts';
 import { cannotCommit, notPermitted } from './failures.ts';
 import type { Label } from './label.ts';

@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Prng } from '../../base/prng.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { damagedState } from '../../proof/trie/errors.ts';
-import { TrieWriter, type Write } from '../../proof/trie/update.ts';
-import { syncFolder } from '../platform/durable-file.ts';
-import { nativeHashBytes } from '../platform/sha256.ts';
+import { Prng } from '../../../base/prng.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { syncFolder } from '../../../host/platform/durable-file.ts';
+import { nativeHashBytes } from '../../../host/platform/sha256.ts';
+import { damagedState } from '../../../proof/trie/errors.ts';
+import { TrieWriter, type Write } from '../../../proof/trie/update.ts';
 import { cannotCommit, needsRestart } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
 import { checkPages, PAGE_BYTES } from './lmdb-pages.ts';

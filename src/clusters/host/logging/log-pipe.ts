@@ -2,8 +2,8 @@
 //
 // `process.stderr` would queue without a limit, keep the process from ending, and treat a closed pipe as an error.
 import { fstatSync, writeSync } from 'node:fs';
-import { codeOf } from '../../base/realm.ts';
-import { stopBlocking } from '../platform/stop-blocking.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { stopBlocking } from '../../../host/platform/stop-blocking.ts';
 
 const WAITING_BYTES_MAX = 4 * 2 ** 20;
 const RETRY_MS = 10;

@@ -1,6 +1,6 @@
 import { destination as fileDestination, pino } from 'pino';
-import { isBytes, isError } from '../../base/realm.ts';
-import { visible } from '../../base/visible.ts';
+import { isBytes, isError } from '../../../base/realm.ts';
+import { visible } from '../../../base/visible.ts';
 import type { Logger } from '../options/api.ts';
 import { stderrPipe } from './log-pipe.ts';
 import { Repeats } from './repeats.ts';

@@ -1,5 +1,5 @@
 import { clearTimeout, setTimeout } from 'node:timers';
-import { monotonicMs } from '../platform/clock.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

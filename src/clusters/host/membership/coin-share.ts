@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../base/bytes.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import { UsageError } from '../../base/quorumcast-error.ts';
-import type { Coin } from '../../protocol/coin/coin.ts';
-import { QuorumcastError } from '../platform/errors.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
-import { parseStrictJson } from '../platform/strict-json.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { parseStrictJson } from '../../../host/platform/strict-json.ts';
+import type { Coin } from '../../../protocol/coin/coin.ts';
 import type { ClusterDefinition } from './definition/definition.ts';
 import { requireMember } from './definition/signatures.ts';
 import {
@@ -105,7 +105,7 @@ export async function dealCoin(cluster: ClusterDefinition): Promise<CoinDeal> {
       'ERR_USAGE',
       'cannot add a common coin: this definition follows another while the cluster runs, and has no coin',
       {
-        hint: 'members could not be given their shares in time: to add a coin, the cluster needs a pause, after which every state machine begins anew: docs/guides/every-member.md',
+        hint: 'members could not be given their shares in time: to add a coin, the cluster needs a pause, after which every state machine begins anew: docs/clusters/guides/every-member.md',
       },
     );
   const signers = [...new Set([...cluster.signatures.keys(), ...cluster.approvals.keys()])];
@@ -117,7 +117,7 @@ export async function dealCoin(cluster: ClusterDefinition): Promise<CoinDeal> {
         hint: 'deal first, then let all members sign: start from the file that `quorumcast cluster init` made',
       },
     );
-  const { blsDeal } = await import('../../protocol/bls/curve.ts');
+  const { blsDeal } = await import('../../../protocol/bls/curve.ts');
   const { n, quorums } = cluster.committee;
   const { secrets, keys } = blsDeal(n, quorums.coin, (bytes) => new Uint8Array(randomBytes(bytes)));
   const definition = cluster.withCoin(keys);
@@ -171,7 +171,7 @@ export async function openCoin(
     );
   const share = await loadCoinKeyShare(path);
   requireShareOf(cluster, name, share, path);
-  const { BlsCoin } = await import('../../protocol/bls/bls-coin.ts');
+  const { BlsCoin } = await import('../../../protocol/bls/bls-coin.ts');
   try {
     return new BlsCoin({ committee, self, sha256: nativeSha256, secret: share.secret, keys });
   } catch (cause) {

@@ -1,14 +1,14 @@
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../base/bytes.ts';
-import { GROUP_MAX } from '../../base/codec/batch.ts';
-import { asDigest, PayloadHasher, type Verify } from '../../base/crypto/digest.ts';
-import type { ProofDocument } from '../../node/calls/node.ts';
-import { type EquivocationProof, proves } from '../../protocol/member/proof.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
-import { parseStrictJson } from '../platform/strict-json.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { GROUP_MAX } from '../../../base/codec/batch.ts';
+import { asDigest, PayloadHasher, type Verify } from '../../../base/crypto/digest.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { parseStrictJson } from '../../../host/platform/strict-json.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import type { ProofDocument } from '../../../node/calls/node.ts';
+import { type EquivocationProof, proves } from '../../../protocol/member/proof.ts';
 import type { ClusterDefinition } from './definition/definition.ts';
 import { fileKind, keyField, nameField, signatureField } from './identity/identity.ts';
-import { verifyBytes } from './identity/signature.ts';
 
 const digestField = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, 'must be 64 digits of lower-case hex'));
 const groupField = v.object({
@@ -26,7 +26,7 @@ const statementField = v.object({
 });
 const safeInteger = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 
-/** The contents of `quorumcast evidence` files: `docs/reference/formats/evidence.md` explains each field. */
+/** The contents of `quorumcast evidence` files: `docs/clusters/formats/evidence.md` explains each field. */
 export const proofSchema: v.GenericSchema<unknown, ProofDocument> = v.object({
   ...fileKind('evidence'),
   cluster: v.object({

@@ -1,11 +1,11 @@
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { AgreeOptions as AnyAgreeOptions } from '../../node/calls/agreement.ts';
-import type { Logger } from '../../node/calls/logger.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { AgreeOptions as AnyAgreeOptions } from '../../../node/calls/agreement.ts';
+import type { Logger } from '../../../node/calls/logger.ts';
 import type {
   BroadcastManyOptions as AnyBroadcastManyOptions,
   BroadcastOptions as AnyBroadcastOptions,
   DeliveriesOptions as AnyDeliveriesOptions,
-} from '../../node/calls/node.ts';
+} from '../../../node/calls/node.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import type { Identity } from '../membership/identity/identity.ts';
 
@@ -17,9 +17,9 @@ export type {
   AgreementValue,
   AgreementView,
   AnyAgreement,
-} from '../../node/calls/agreement.ts';
-export type { Logger } from '../../node/calls/logger.ts';
-export type { Divergence, MachineState, MachineStatus, MachineWait } from '../../node/calls/machines.ts';
+} from '../../../node/calls/agreement.ts';
+export type { Logger } from '../../../node/calls/logger.ts';
+export type { Divergence, MachineState, MachineStatus, MachineWait } from '../../../node/calls/machines.ts';
 export type {
   Broadcast,
   BroadcastRange,
@@ -44,8 +44,8 @@ export type {
   PeerView,
   ProofDocument,
   QuorumcastNode,
-} from '../../node/calls/node.ts';
-export type { Receipt, RecordView } from '../../node/calls/record.ts';
+} from '../../../node/calls/node.ts';
+export type { Receipt, RecordView } from '../../../node/calls/record.ts';
 
 export interface BroadcastOptions extends AnyBroadcastOptions {
   readonly signal?: AbortSignal;

@@ -1,11 +1,11 @@
 import { fileURLToPath } from 'node:url';
 import * as v from 'valibot';
-import { parseBytes } from '../../base/text.ts';
-import { suggestName } from '../../node/calls/events.ts';
-import { KEEPING_RANGE, type Keeping } from '../../node/engine/backlog/renewing-quota.ts';
+import { parseBytes } from '../../../base/text.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { suggestName } from '../../../node/calls/events.ts';
+import { KEEPING_RANGE, type Keeping } from '../../../node/engine/backlog/renewing-quota.ts';
 import { ClusterDefinition } from '../membership/definition/definition.ts';
 import { Identity, nameField } from '../membership/identity/identity.ts';
-import { QuorumcastError } from '../platform/errors.ts';
 import type { Logger, NodeLimits, NodeOptions } from './api.ts';
 import { NODE_LIMITS_DEFAULT, RETENTION_DEFAULT } from './defaults.ts';
 

@@ -1,10 +1,10 @@
-import { parseBytes, parseDurationMs } from '../../base/text.ts';
-import { nameOf } from '../../node/calls/deliveries.ts';
-import type { StorageNotices } from '../../node/ports.ts';
-import { QuorumcastError } from '../platform/errors.ts';
-import type { StoreNotice } from '../storage/open-log.ts';
-import { DECISIONS_BYTES, exemptSegments, storeRetention } from '../storage/retention.ts';
-import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
+import { parseBytes, parseDurationMs } from '../../../base/text.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { StoreNotice } from '../../../host/storage/open-log.ts';
+import { DECISIONS_BYTES, exemptSegments, storeRetention } from '../../../host/storage/retention.ts';
+import { KNOWN_SEGMENTS } from '../../../host/storage/trimmer.ts';
+import { nameOf } from '../../../node/calls/deliveries.ts';
+import type { StorageNotices } from '../../../node/ports.ts';
 import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
 import { RETENTION_DEFAULT } from './defaults.ts';
 
@@ -90,7 +90,7 @@ export function passNotice(
         message: `the data directory ${notice.dir} was removed: nothing that this member accepts is durable`,
         hint:
           'it works until it stops, and cannot come back in this epoch: broadcast through other members, and have it given up ' +
-          '(docs/guides/operations.md, "A member lost its disk")',
+          '(docs/clusters/guides/operations.md, "A member lost its disk")',
       });
       return;
     case 'held-back':

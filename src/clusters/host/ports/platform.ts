@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import type { NodePlatform } from '../../node/ports.ts';
-import { nativeCrypto } from '../membership/identity/signature.ts';
-import { nativeTextHash } from '../platform/sha256.ts';
-import { PROCESS_PLATFORM } from './process.ts';
+import { nativeTextHash } from '../../../host/platform/sha256.ts';
+import { PROCESS_PLATFORM } from '../../../host/ports/process.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
+import type { NodePlatform } from '../../../node/ports.ts';
 
 /** What Node.js provides for a node of a cluster. */
 export const NODE_PLATFORM: NodePlatform = {

@@ -1,9 +1,9 @@
 // The messages between `RulesThread` and its worker.
 import type { MessagePort } from 'node:worker_threads';
+import type { RulesState } from '../../../node/loaded-rules.ts';
 import type { ThreadCall } from '../../machine/sandbox/load.ts';
 import type { Source } from '../../machine/sandbox/program.ts';
 import type { CompiledEngine } from '../../machine/sandbox/quickjs.ts';
-import type { RulesState } from '../../node/loaded-rules.ts';
 
 export type Job = { readonly engine: CompiledEngine; readonly source: Source } | ThreadCall;
 

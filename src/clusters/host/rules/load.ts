@@ -1,9 +1,9 @@
 import { setImmediate } from 'node:timers/promises';
+import { CLOCK } from '../../../host/platform/clock.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { Execution, Loading } from '../../../node/loaded-rules.ts';
 import { loadRulesBeside, type RulesThreads } from '../../machine/sandbox/load.ts';
 import type { Program } from '../../machine/sandbox/program.ts';
-import type { Execution, Loading } from '../../node/loaded-rules.ts';
-import { CLOCK } from '../platform/clock.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
 import { RulesThread } from './thread.ts';
 
 // Three workers, shared by all nodes of the process, so that neither queries nor the loading of proposed rules can

@@ -1,11 +1,11 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { WORKER_SOURCE } from '#rules-worker';
-import { memoryHint } from '../../base/memory-hint.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import type { RulesState } from '../../node/loaded-rules.ts';
+import { memoryHint } from '../../../base/memory-hint.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import type { RulesState } from '../../../node/loaded-rules.ts';
 import { type Job, type Line, MAIN, type Report, TURN, WORKER } from './jobs.ts';
 
 /** The main thread serves the worker's reads for at most this long before it yields to the event loop. */

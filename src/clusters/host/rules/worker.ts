@@ -2,12 +2,12 @@
 // bundled.
 import { hash } from 'node:crypto';
 import { receiveMessageOnPort, workerData } from 'node:worker_threads';
+import type { Execution, RulesState } from '../../../node/loaded-rules.ts';
 import { execute } from '../../machine/sandbox/execution.ts';
 import { Instance } from '../../machine/sandbox/instance.ts';
 import type { ThreadCall } from '../../machine/sandbox/load.ts';
 import { prepare } from '../../machine/sandbox/program.ts';
 import { inPages } from '../../machine/sandbox/slice.ts';
-import type { Execution, RulesState } from '../../node/loaded-rules.ts';
 import { type Job, type Line, MAIN, type Read, type Report, TURN } from './jobs.ts';
 
 /** Maximum number of state values that one call caches, to avoid reading them from the main thread again. */

@@ -1,12 +1,12 @@
-import { LogIndex } from '../../node/log/log-index.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
-import { DecisionFiles } from './decision-files.ts';
-import { DISK } from './disk.ts';
-import { unusable } from './open-log.ts';
-import { type Owner, recover } from './recovery.ts';
-import { newSalt } from './salt.ts';
-import { listSegments } from './segment.ts';
-import { refuseStaleLog } from './stale-log.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { DecisionFiles } from '../../../host/storage/decision-files.ts';
+import { DISK } from '../../../host/storage/disk.ts';
+import { unusable } from '../../../host/storage/open-log.ts';
+import { type Owner, recover } from '../../../host/storage/recovery.ts';
+import { newSalt } from '../../../host/storage/salt.ts';
+import { listSegments } from '../../../host/storage/segment.ts';
+import { refuseStaleLog } from '../../../host/storage/stale-log.ts';
+import { LogIndex } from '../../../node/log/log-index.ts';
 
 /** Called after each file that was read. */
 export type LogProgress = (files: number, total: number) => void;

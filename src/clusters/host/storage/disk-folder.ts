@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { codeOf } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
-import type { FilePiece, Folder } from '../../node/record/folder.ts';
-import { cannotWrite } from '../platform/durable-file.ts';
-import type { Disk } from './disk.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { cannotWrite } from '../../../host/platform/durable-file.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import type { FilePiece, Folder } from '../../../node/record/folder.ts';
 
 /**
  * A folder inside the data directory, created by the first write. It keeps no file open, so it does not need to be

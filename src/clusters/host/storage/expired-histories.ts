@@ -3,11 +3,11 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { codeOf } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { quirksOf } from '../../protocol/order/versions.ts';
-import type { Disk } from './disk.ts';
-import { filesIn } from './files.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import { filesIn } from '../../../host/storage/files.ts';
+import { quirksOf } from '../../../protocol/order/versions.ts';
 import { JsonFormat } from './json-checksum.ts';
 
 const FILE_NAME = 'expired-history.json';

@@ -9,19 +9,19 @@ import {
   WIRE_VERSION_MAX,
   WIRE_VERSION_MIN,
   WIRE_VERSION_ORDER_8,
-} from '../../base/codec/frame.ts';
+} from '../../../base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type Hello,
-} from '../../base/codec/handshake.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { Admission } from '../../node/engine/peer-logs.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
+} from '../../../base/codec/handshake.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { endOf } from '../../../host/platform/address.ts';
+import { FrameReader } from '../../../host/transport/frame-reader.ts';
+import type { Admission } from '../../../node/engine/peer-logs.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
-import { endOf } from '../platform/address.ts';
-import { FrameReader } from './frame-reader.ts';
 import { judgeClaim, judgeHello, makeHello } from './hello.ts';
 import type { FrameReceiver, LinkLimits, LinkTimes, LogPosition } from './options.ts';
 import { type DownReason, reasonOfSocketError, rejectReasonOf } from './reasons.ts';
@@ -73,7 +73,7 @@ const PINGS_PER_SECOND = 64;
 /** Slowest rate at which a long frame may arrive. */
 const FRAME_BYTES_PER_MS_MIN = 131;
 
-/** One authenticated TLS connection to `peer`: hello, accept, frames, pings, end. `docs/reference/formats/links.md` describes it. */
+/** One authenticated TLS connection to `peer`: hello, accept, frames, pings, end. `docs/clusters/formats/links.md` describes it. */
 export class Connection {
   readonly peer: NodeId;
   readonly role: Role;

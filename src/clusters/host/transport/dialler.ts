@@ -1,9 +1,9 @@
 import type { LookupFunction } from 'node:net';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type Address, parseAddress } from '../../../host/platform/address.ts';
 import type { Identity } from '../membership/identity/identity.ts';
-import { type Address, parseAddress } from '../platform/address.ts';
 import type { Ending, LinkContext } from './connection.ts';
 import { SYSTEM_NAMES } from './name-resolver.ts';
 import { type DownReason, reasonOfSocketError } from './reasons.ts';

@@ -1,8 +1,8 @@
-import { bytesEqual } from '../../base/bytes.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
-import type { Hello, RejectReason } from '../../base/codec/handshake.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { Admission } from '../../node/engine/peer-logs.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../../base/codec/frame.ts';
+import type { Hello, RejectReason } from '../../../base/codec/handshake.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Admission } from '../../../node/engine/peer-logs.ts';
 import { type ClusterDefinition, shortDigest } from '../membership/definition/definition.ts';
 import type { LogPosition } from './options.ts';
 

@@ -1,11 +1,11 @@
 import { performance } from 'node:perf_hooks';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
-import { assert } from '../../base/assert.ts';
-import { readU32 } from '../../base/codec/byte-reader.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { assert } from '../../../base/assert.ts';
+import { readU32 } from '../../../base/codec/byte-reader.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type Address, formatAddress } from '../../../host/platform/address.ts';
 import { requireMember } from '../membership/definition/signatures.ts';
-import { type Address, formatAddress } from '../platform/address.ts';
 import { Acceptor } from './acceptor.ts';
 import { Connection, type ConnectionOwner, type Ending, type LinkContext, type Role } from './connection.ts';
 import { Dialler } from './dialler.ts';

@@ -1,6 +1,6 @@
 import { type LookupAddress, type LookupOptions, lookup } from 'node:dns';
 import { promisify } from 'node:util';
-import { codeOf } from '../../base/realm.ts';
+import { codeOf } from '../../../base/realm.ts';
 
 /** A look-up that takes longer than this is slow. */
 const SLOW_MS = 1_000;

@@ -1,20 +1,20 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../../base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type Hello,
   LOG_ID_BYTES,
-} from '../../base/codec/handshake.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+} from '../../../base/codec/handshake.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { parseAddress } from '../../../host/platform/address.ts';
+import { FrameReader } from '../../../host/transport/frame-reader.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import type { Identity } from '../membership/identity/identity.ts';
-import { parseAddress } from '../platform/address.ts';
 import { dialOptions } from './dialler.ts';
-import { FrameReader } from './frame-reader.ts';
 import { type DownReason, reasonOfSocketError } from './reasons.ts';
 import { peerKey, tlsOptions } from './tls.ts';
 

@@ -1,6 +1,6 @@
-import type { RejectReason } from '../../base/codec/handshake.ts';
-import { REJECT_REASONS } from '../../base/codec/handshake.ts';
-import { FRAME_FAULTS } from './frame-reader.ts';
+import type { RejectReason } from '../../../base/codec/handshake.ts';
+import { REJECT_REASONS } from '../../../base/codec/handshake.ts';
+import { FRAME_FAULTS } from '../../../host/transport/frame-reader.ts';
 import { SlowLookupError } from './name-resolver.ts';
 
 /** All reasons for a refusal, on either side of a link. A closed set: they are metric labels. */

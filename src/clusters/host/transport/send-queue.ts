@@ -37,7 +37,7 @@ export class SendQueue {
 
   /**
    * `onWritten`: called after every completed write. `frameBytesMax`: most bytes that are joined for one write. Each link
-   * reserves memory for that (`docs/reference/limits.md`).
+   * reserves memory for that (`docs/clusters/reference/limits.md`).
    */
   constructor(sink: ByteSink, frameBytesMax: number, onWritten: () => void) {
     this.#sink = sink;

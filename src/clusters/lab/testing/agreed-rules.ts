@@ -1,9 +1,9 @@
 // Replaces the vote on new rules, which a test cluster cannot hold because it has only one epoch.
 
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { MachineStatus } from '../../../node/calls/machines.ts';
+import { type AgreedRules, agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
-import type { MachineStatus } from '../../node/calls/machines.ts';
-import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { EPOCH } from './options.ts';
 import { runningNodes } from './replicas.ts';
 import type { VirtualWorld } from './world.ts';

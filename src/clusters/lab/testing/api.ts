@@ -1,4 +1,4 @@
-import type { Delivery, QuorumcastNode } from '../../node/calls/node.ts';
+import type { Delivery, QuorumcastNode } from '../../../node/calls/node.ts';
 
 /**
  * A node of a cluster in virtual time: a `QuorumcastNode` whose calls run the cluster while they wait. A call that can no

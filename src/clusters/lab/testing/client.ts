@@ -1,11 +1,20 @@
-import { aborter } from '../../base/abort.ts';
-import { assert } from '../../base/assert.ts';
-import { toHex } from '../../base/bytes.ts';
-import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import { portableCrypto } from '../../base/crypto/ed25519.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Signal } from '../../base/signal.ts';
+import { aborter } from '../../../base/abort.ts';
+import { assert } from '../../../base/assert.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../../../base/call-options.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { portableCrypto } from '../../../base/crypto/ed25519.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { type ClientKey, keyNamed } from '../../../keys/key.ts';
+import { stoppable } from '../../../node/calls/stoppable.ts';
+import { verifyCheckpoint } from '../../../proof/checkpoint.ts';
+import { hexDigestWith, isShown } from '../../../proof/events.ts';
+import type { QueryCall } from '../../../proof/query.ts';
+import { parseReceipt } from '../../../proof/receipt.ts';
+import { COMMAND_LIFE_MS_MAX, commandBytes, type SignedCommand } from '../../../proof/signed-command.ts';
+import { encodeKey, type Key } from '../../../proof/trie/key.ts';
+import type { EventsOptions, TopicEvent } from '../../../proof/trie/topic.ts';
 import {
   ClientError,
   commandTooLong,
@@ -25,21 +34,12 @@ import type {
   QueryAnswer,
   ReadValue,
 } from '../../client/types.ts';
-import { type ClientKey, keyNamed } from '../../keys/key.ts';
 import { ClientService } from '../../machine/api/client-service.ts';
 import { QueryService } from '../../machine/api/query-service.ts';
 import { Subscription } from '../../machine/api/subscription.ts';
 import { type Access, OPEN, shownKeys } from '../../machine/executor/rules/public-access.ts';
 import type { DryRun } from '../../machine/executor/rules/rules.ts';
 import type { Replica } from '../../machine/replica/replica.ts';
-import { stoppable } from '../../node/calls/stoppable.ts';
-import { verifyCheckpoint } from '../../proof/checkpoint.ts';
-import { hexDigestWith, isShown } from '../../proof/events.ts';
-import type { QueryCall } from '../../proof/query.ts';
-import { parseReceipt } from '../../proof/receipt.ts';
-import { COMMAND_LIFE_MS_MAX, commandBytes, type SignedCommand } from '../../proof/signed-command.ts';
-import { encodeKey, type Key } from '../../proof/trie/key.ts';
-import type { EventsOptions, TopicEvent } from '../../proof/trie/topic.ts';
 import { EPOCH } from './options.ts';
 import { runningReplicas } from './replicas.ts';
 import type { VirtualWorld } from './world.ts';

@@ -1,9 +1,9 @@
-import type { Bit } from '../../base/bit.ts';
-import { bytesEqual } from '../../base/bytes.ts';
-import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import { type Digest, portableSha256 } from '../../base/crypto/digest.ts';
-import { Prng } from '../../base/prng.ts';
-import { type Coin, type CoinId, type CoinInstance, coinName } from '../../protocol/coin/coin.ts';
+import type { Bit } from '../../../base/bit.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import { type Digest, portableSha256 } from '../../../base/crypto/digest.ts';
+import { Prng } from '../../../base/prng.ts';
+import { type Coin, type CoinId, type CoinInstance, coinName } from '../../../protocol/coin/coin.ts';
 
 /** Options of `PredictableCoin`. */
 export interface PredictableCoinOptions {

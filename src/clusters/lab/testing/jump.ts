@@ -1,6 +1,6 @@
+import { TICK_MS } from '../../../node/calls/status.ts';
 import type { Machine } from '../../machine/executor/machine.ts';
 import { ON_DEMAND } from '../../machine/executor/rules/check-rules.ts';
-import { TICK_MS } from '../../node/calls/status.ts';
 import { runningReplicas } from './replicas.ts';
 import type { VirtualWorld } from './world.ts';
 

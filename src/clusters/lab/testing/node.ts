@@ -1,6 +1,6 @@
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { QuorumcastNode } from '../../node/calls/node.ts';
-import { type Node, TEST_HANDLES } from '../../node/node.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { QuorumcastNode } from '../../../node/calls/node.ts';
+import { type Node, TEST_HANDLES } from '../../../node/node.ts';
 import type { TestNode } from './api.ts';
 import type { VirtualWorld } from './world.ts';
 

@@ -1,18 +1,18 @@
-import { markBytes } from '../../base/codec/mark.ts';
-import { Committee, type NodeId } from '../../base/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../base/committee/limits.ts';
-import { faultyMax } from '../../base/committee/quorum.ts';
-import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
-import { UsageError } from '../../base/quorumcast-error.ts';
+import { markBytes } from '../../../base/codec/mark.ts';
+import { Committee, type NodeId } from '../../../base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
+import { faultyMax } from '../../../base/committee/quorum.ts';
+import { DIGEST_BYTES } from '../../../base/crypto/digest.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
+import { ADVERSARIES, type AdversaryName } from '../../../lab/simulator/adversary/adversaries.ts';
+import { suggestName } from '../../../node/calls/events.ts';
+import type { MemberInfo } from '../../../node/calls/members.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { AgreedRules } from '../../../proof/agreed-rules.ts';
+import type { BroadcastForm } from '../../../protocol/broadcast/rules.ts';
+import type { Candidate } from '../../../protocol/member/options.ts';
+import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
 import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
-import { suggestName } from '../../node/calls/events.ts';
-import type { MemberInfo } from '../../node/calls/members.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { AgreedRules } from '../../proof/agreed-rules.ts';
-import type { BroadcastForm } from '../../protocol/broadcast/rules.ts';
-import type { Candidate } from '../../protocol/member/options.ts';
-import { ORDER_VERSION } from '../../protocol/order/versions.ts';
-import { ADVERSARIES, type AdversaryName } from '../simulator/adversary/adversaries.ts';
 import { testRecord } from './record-keys.ts';
 
 /** The number of the only epoch that a test cluster has. */

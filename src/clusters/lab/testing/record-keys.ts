@@ -1,10 +1,10 @@
-import { assert } from '../../base/assert.ts';
-import { bytesEqual, concatBytes, toHex } from '../../base/bytes.ts';
-import { portableSha256, type Sign } from '../../base/crypto/digest.ts';
-import { type KeyPair, portableCrypto } from '../../base/crypto/ed25519.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import type { CosigningCrypto } from '../../node/record/cosigning.ts';
-import type { RecordDefinition } from '../../proof/definition.ts';
+import { assert } from '../../../base/assert.ts';
+import { bytesEqual, concatBytes, toHex } from '../../../base/bytes.ts';
+import { portableSha256, type Sign } from '../../../base/crypto/digest.ts';
+import { type KeyPair, portableCrypto } from '../../../base/crypto/ed25519.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import type { CosigningCrypto } from '../../../node/record/cosigning.ts';
+import type { RecordDefinition } from '../../../proof/definition.ts';
 
 /** By member number. All test clusters share these keys, so a process derives each only once. They are not secret. */
 const keyPairs: KeyPair[] = [];

@@ -1,5 +1,5 @@
+import type { Node } from '../../../node/node.ts';
 import { Replica } from '../../machine/replica/replica.ts';
-import type { Node } from '../../node/node.ts';
 import type { VirtualWorld } from './world.ts';
 
 /** The correct members that are up. */

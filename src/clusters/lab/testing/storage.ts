@@ -1,14 +1,14 @@
-import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
-import { portableSha256 } from '../../base/crypto/digest.ts';
-import type { StoredDelivery } from '../../node/calls/log.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import { type OrderJournal, OrderLog, type OrderRecord } from '../../node/engine/ordering/order-log.ts';
-import { MemoryLog } from '../../node/log/memory-log.ts';
-import { type Backlog, MemoryStore } from '../../node/log/memory-store.ts';
-import type { StoragePort } from '../../node/ports.ts';
-import { type Folder, MemoryFolder } from '../../node/record/folder.ts';
-import { hashBytesWith } from '../../proof/trie/byte-string.ts';
-import { MemoryStates } from '../../proof/trie/memory.ts';
+import { LOG_ID_BYTES } from '../../../base/codec/handshake.ts';
+import { portableSha256 } from '../../../base/crypto/digest.ts';
+import type { StoredDelivery } from '../../../node/calls/log.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import { type OrderJournal, OrderLog, type OrderRecord } from '../../../node/engine/ordering/order-log.ts';
+import { MemoryLog } from '../../../node/log/memory-log.ts';
+import { type Backlog, MemoryStore } from '../../../node/log/memory-store.ts';
+import type { StoragePort } from '../../../node/ports.ts';
+import { type Folder, MemoryFolder } from '../../../node/record/folder.ts';
+import { hashBytesWith } from '../../../proof/trie/byte-string.ts';
+import { MemoryStates } from '../../../proof/trie/memory.ts';
 
 /** A fixed salt is safe here, because no attacker chooses payloads to cause hash collisions. */
 const SALT = 1;

@@ -1,5 +1,5 @@
-import { checkCall } from '../../base/call-options.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
 import { usage } from '../../client/options.ts';
 import { MachineHandle } from '../../machine/api/handle.ts';
 import { pseudonymOfName, signInNamed } from '../../machine/users/named-user.ts';

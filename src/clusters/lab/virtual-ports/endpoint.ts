@@ -1,10 +1,10 @@
-import { WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { Members } from '../../node/calls/members.ts';
-import type { LinkState } from '../../node/calls/status.ts';
-import type { Transport } from '../../node/engine/driver.ts';
-import type { Admission } from '../../node/engine/peer-logs.ts';
-import type { LinkEvents, NodeLinks } from '../../node/ports.ts';
+import { WIRE_VERSION_MAX } from '../../../base/codec/frame.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Members } from '../../../node/calls/members.ts';
+import type { LinkState } from '../../../node/calls/status.ts';
+import type { Transport } from '../../../node/engine/driver.ts';
+import type { Admission } from '../../../node/engine/peer-logs.ts';
+import type { LinkEvents, NodeLinks } from '../../../node/ports.ts';
 import type { PacketFrame } from './links.ts';
 
 /** What a virtual network does for one member. */

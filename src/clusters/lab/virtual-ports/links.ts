@@ -1,6 +1,6 @@
-import { FRAME_HEADER_BYTES } from '../../base/codec/frame.ts';
-import type { MemberMessage } from '../../base/codec/message.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { FRAME_HEADER_BYTES } from '../../../base/codec/frame.ts';
+import type { MemberMessage } from '../../../base/codec/message.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
 
 /** Frames that left together, and are handed over together. */
 export interface Packet {

@@ -1,4 +1,4 @@
-import type { Cancel, NodeClock } from '../../node/clock.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
 
 interface Timer {
   dueMs: number;

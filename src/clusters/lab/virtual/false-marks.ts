@@ -1,6 +1,6 @@
-import type { EncodedMark } from '../../base/codec/mark.ts';
-import type { Prng } from '../../base/prng.ts';
-import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
+import type { EncodedMark } from '../../../base/codec/mark.ts';
+import type { Prng } from '../../../base/prng.ts';
+import type { OrdererOptions } from '../../../node/engine/ordering/orderer.ts';
 
 /** A number far above any round or instance in a run. */
 const MUCH = 999;

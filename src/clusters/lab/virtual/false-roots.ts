@@ -1,12 +1,12 @@
-import { DIGEST_BYTES, SIGNATURE_BYTES, type Sign } from '../../base/crypto/digest.ts';
-import type { Prng } from '../../base/prng.ts';
-import type { CosigningHook } from '../../node/cosignings.ts';
+import { DIGEST_BYTES, SIGNATURE_BYTES, type Sign } from '../../../base/crypto/digest.ts';
+import type { Prng } from '../../../base/prng.ts';
+import type { CosigningHook } from '../../../node/cosignings.ts';
 import {
   decodeCosigningMessage,
   encodeCosigningMessage,
   type Statement,
-} from '../../node/record/statement.ts';
-import { cosign } from '../../proof/checkpoint.ts';
+} from '../../../node/record/statement.ts';
+import { cosign } from '../../../proof/checkpoint.ts';
 
 /** A size far above that of any Merkle log in a run. */
 const FAR = 1_000_000;

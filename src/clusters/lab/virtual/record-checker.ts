@@ -1,14 +1,14 @@
-import { toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { CosigningHook } from '../../../node/cosignings.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import { decodeCosigningMessage } from '../../../node/record/statement.ts';
+import { type Policy, verifyCheckpoint } from '../../../proof/checkpoint.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { parseReceipt, requireIncluded } from '../../../proof/receipt.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
-import type { CosigningHook } from '../../node/cosignings.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import { decodeCosigningMessage } from '../../node/record/statement.ts';
-import { type Policy, verifyCheckpoint } from '../../proof/checkpoint.ts';
-import { decodeEntry } from '../../proof/entry.ts';
-import { parseReceipt, requireIncluded } from '../../proof/receipt.ts';
 
 /** The parts of a node that `RecordChecker` inspects. */
 export type CheckedNode = Pick<Node, 'name' | 'record' | 'evidence' | 'receipt'> & {

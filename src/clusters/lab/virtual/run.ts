@@ -1,12 +1,12 @@
-import type { Prng } from '../../base/prng.ts';
-import type { CrashPoint, RunDecision, Strike } from '../simulator/event.ts';
-import { STRATEGIES } from '../simulator/strategies/all.ts';
-import type { AttackerFactory } from '../simulator/world/attacker.ts';
-import type { RunResult } from '../simulator/world/run.ts';
-import { PAUSE_TICKS, Run, SKIPPING_TICKS } from '../simulator/world/run.ts';
-import type { RunOptions } from '../simulator/world/run-members.ts';
-import type { Scenario } from '../simulator/world/scenario.ts';
-import { FaultInjector } from '../simulator/world/schedule.ts';
+import type { Prng } from '../../../base/prng.ts';
+import type { CrashPoint, RunDecision, Strike } from '../../../lab/simulator/event.ts';
+import { STRATEGIES } from '../../../lab/simulator/strategies/all.ts';
+import type { AttackerFactory } from '../../../lab/simulator/world/attacker.ts';
+import type { RunResult } from '../../../lab/simulator/world/run.ts';
+import { PAUSE_TICKS, Run, SKIPPING_TICKS } from '../../../lab/simulator/world/run.ts';
+import type { RunOptions } from '../../../lab/simulator/world/run-members.ts';
+import type { Scenario } from '../../../lab/simulator/world/scenario.ts';
+import { FaultInjector } from '../../../lab/simulator/world/schedule.ts';
 import { type NodesPlan, NodeWorld } from './world.ts';
 
 /** Missing messages have ten minutes to arrive once nothing fails any more. */

@@ -1,5 +1,5 @@
-import { markBytes } from '../../base/codec/mark.ts';
-import type { Scenario } from '../simulator/world/scenario.ts';
+import { markBytes } from '../../../base/codec/mark.ts';
+import type { Scenario } from '../../../lab/simulator/world/scenario.ts';
 
 /** One run in this many has long messages. */
 const LONG_EVERY = 4;

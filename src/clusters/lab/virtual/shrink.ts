@@ -1,5 +1,5 @@
-import { type Shrunk, shrinking } from '../simulator/shrink/shrink.ts';
-import type { Scenario } from '../simulator/world/scenario.ts';
+import { type Shrunk, shrinking } from '../../../lab/simulator/shrink/shrink.ts';
+import type { Scenario } from '../../../lab/simulator/world/scenario.ts';
 import { type NodesOptions, runNodes } from './run.ts';
 
 /** The maximum number of runs per seed. A run of complete nodes takes as long as many runs of bare state machines. */

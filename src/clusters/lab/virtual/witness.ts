@@ -1,10 +1,10 @@
-import { bytesEqual, toHex } from '../../base/bytes.ts';
-import type { FrameCursor } from '../../base/codec/frame-cursor.ts';
-import { markOf } from '../../base/codec/mark.ts';
-import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import type { PayloadHasher } from '../../base/crypto/digest.ts';
-import type { Statement } from '../../protocol/member/effect.ts';
-import type { TraceEvent } from '../simulator/event.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import type { FrameCursor } from '../../../base/codec/frame-cursor.ts';
+import { markOf } from '../../../base/codec/mark.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import type { PayloadHasher } from '../../../base/crypto/digest.ts';
+import type { TraceEvent } from '../../../lab/simulator/event.ts';
+import type { Statement } from '../../../protocol/member/effect.ts';
 
 const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];
 const DIGEST_BYTES = 32;

@@ -1,23 +1,23 @@
-import { assert } from '../../base/assert.ts';
-import { toBase64 } from '../../base/base64.ts';
-import { toByteString } from '../../base/bytes.ts';
-import { checkCall } from '../../base/call-options.ts';
-import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
-import { parseJson } from '../../base/parse-json.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import type { Signal } from '../../base/signal.ts';
-import { noRecord } from '../../node/calls/record.ts';
-import { abortError, ignoreUnhandledClose, withSignal } from '../../node/calls/wait.ts';
-import { discloseEvents } from '../../proof/events.ts';
-import { hexField, type SignedCommand, signedFields } from '../../proof/signed-command.ts';
-import { isCount } from '../../proof/tree.ts';
-import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../../proof/trie/key.ts';
-import { proofStaysWithin } from '../../proof/trie/proof.ts';
-import { type ProvenEvents, proveEvents } from '../../proof/trie/proven-events.ts';
-import type { ProvenValue } from '../../proof/trie/proven-value.ts';
-import type { StateReader } from '../../proof/trie/store.ts';
-import { encodeValue } from '../../proof/trie/value.ts';
+import { assert } from '../../../base/assert.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import { toByteString } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { noRecord } from '../../../node/calls/record.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from '../../../node/calls/wait.ts';
+import { discloseEvents } from '../../../proof/events.ts';
+import { hexField, type SignedCommand, signedFields } from '../../../proof/signed-command.ts';
+import { isCount } from '../../../proof/tree.ts';
+import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../../../proof/trie/key.ts';
+import { proofStaysWithin } from '../../../proof/trie/proof.ts';
+import { type ProvenEvents, proveEvents } from '../../../proof/trie/proven-events.ts';
+import type { ProvenValue } from '../../../proof/trie/proven-value.ts';
+import type { StateReader } from '../../../proof/trie/store.ts';
+import { encodeValue } from '../../../proof/trie/value.ts';
 import type { Applier } from '../apply/applier.ts';
 import { withEffect } from '../apply/calls.ts';
 import type { Caller } from '../apply/fair-shares.ts';
@@ -534,7 +534,7 @@ function hiddenNeighbour(): QuorumcastError {
     'ERR_FORBIDDEN',
     'the key has no value, but the proof of that would disclose a key that this member does not show',
     {
-      hint: 'ask f+1 members with `unproven`, or let the rules store a key on each side of the shown ones: see "Proofs of absence" in docs/reference/http.md',
+      hint: 'ask f+1 members with `unproven`, or let the rules store a key on each side of the shown ones: see "Proofs of absence" in docs/clusters/reference/http.md',
     },
   );
 }

@@ -1,12 +1,12 @@
-// Reads a machine's outcomes with their texts, for programs that keep a copy: docs/reference/http.md, "Feeds".
-import { toHex } from '../../base/bytes.ts';
-import { parseJson } from '../../base/parse-json.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { codeOf } from '../../base/realm.ts';
-import type { Signal } from '../../base/signal.ts';
-import type { HistoryCall, HistoryPage } from '../../node/calls/feed.ts';
-import { discloseEvents } from '../../proof/events.ts';
-import type { CallEntry } from '../../proof/outcome.ts';
+// Reads a machine's outcomes with their texts, for programs that keep a copy: docs/clusters/reference/http.md, "Feeds".
+import { toHex } from '../../../base/bytes.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { codeOf } from '../../../base/realm.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { HistoryCall, HistoryPage } from '../../../node/calls/feed.ts';
+import { discloseEvents } from '../../../proof/events.ts';
+import type { CallEntry } from '../../../proof/outcome.ts';
 import { readText } from '../executor/json/flat-json.ts';
 import type { CheckedTexts, OutcomeLog } from '../outcomes/outcome-log.ts';
 import type { Replica } from '../replica/replica.ts';

@@ -1,12 +1,12 @@
-import { toHex } from '../../base/bytes.ts';
-import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import { visible } from '../../base/visible.ts';
-import { noRecord } from '../../node/calls/record.ts';
-import { abortError, onSettled } from '../../node/calls/wait.ts';
-import { pause } from '../../node/clock.ts';
-import { hexDigestWith } from '../../proof/events.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import { visible } from '../../../base/visible.ts';
+import { noRecord } from '../../../node/calls/record.ts';
+import { abortError, onSettled } from '../../../node/calls/wait.ts';
+import { pause } from '../../../node/clock.ts';
+import { hexDigestWith } from '../../../proof/events.ts';
 import {
   QUERY_LIFE_MS_MAX,
   type QueryCall,
@@ -15,9 +15,9 @@ import {
   type QueryTarget,
   queryBytes,
   statementBytes,
-} from '../../proof/query.ts';
-import { hexField } from '../../proof/signed-command.ts';
-import { numberIn, Topic } from '../../proof/trie/topic.ts';
+} from '../../../proof/query.ts';
+import { hexField } from '../../../proof/signed-command.ts';
+import { numberIn, Topic } from '../../../proof/trie/topic.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { QueryRun } from '../executor/clients/client-queries.ts';
 import { textOf } from '../executor/model/refusal.ts';
@@ -96,7 +96,7 @@ const services = new WeakMap<Replica, QueryService>();
 
 /**
  * Answers the queries of clients at one member, and tells waiting clients when an answer or a topic has changed. It
- * orders nothing and writes nothing. See src/machine/api/queries.md.
+ * orders nothing and writes nothing. See src/clusters/machine/api/queries.md.
  *
  * `run` and `changes` trust the `client` of a call, so a caller with an untrusted request calls `authenticate` first.
  */
@@ -157,7 +157,7 @@ export class QueryService {
       ));
     if (!isValid)
       throw new QuorumcastError('ERR_USAGE', 'the signature does not match this client and this query', {
-        hint: 'sign the bytes that docs/reference/http.md gives under "Queries and watches"',
+        hint: 'sign the bytes that docs/clusters/reference/http.md gives under "Queries and watches"',
       });
     if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
     this.#verified.add(name);

@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { CommittedEvents } from '../../proof/events.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { CommittedEvents } from '../../../proof/events.ts';
 
 /** The memory limit for commands that are waiting to be ordered. */
 const PENDING_BYTES_MAX = 33_554_432;

@@ -1,6 +1,6 @@
-import type { Signal } from '../../base/signal.ts';
-import { onSettled, withSignal } from '../../node/calls/wait.ts';
-import type { Cancel } from '../../node/clock.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { onSettled, withSignal } from '../../../node/calls/wait.ts';
+import type { Cancel } from '../../../node/clock.ts';
 import type { Replica } from '../replica/replica.ts';
 
 /** How often the applied index is compared with those that callers wait for. */

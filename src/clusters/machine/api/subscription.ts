@@ -1,8 +1,8 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import { abortError, onSettled } from '../../node/calls/wait.ts';
-import { hexDigestWith } from '../../proof/events.ts';
-import { checkFrom, type EventPage, numberIn, Topic, type TopicEvent } from '../../proof/trie/topic.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import { abortError, onSettled } from '../../../node/calls/wait.ts';
+import { hexDigestWith } from '../../../proof/events.ts';
+import { checkFrom, type EventPage, numberIn, Topic, type TopicEvent } from '../../../proof/trie/topic.ts';
 import type { EventLog } from '../executor/state/event-log.ts';
 import type { Replica } from '../replica/replica.ts';
 

@@ -1,7 +1,7 @@
 // Chooses the state that a running replica gives to a backup.
 
-import { aborter } from '../../base/abort.ts';
-import type { Signal } from '../../base/signal.ts';
+import { aborter } from '../../../base/abort.ts';
+import type { Signal } from '../../../base/signal.ts';
 import type { SealOffer } from '../messaging/peer-messages.ts';
 import type { Replica } from '../replica/replica.ts';
 import { dropped, lastCommit, type Snapshot, signedOffer, snapshotOf, unusable } from '../seals/snapshot.ts';

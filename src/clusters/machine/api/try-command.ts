@@ -1,9 +1,9 @@
-import { assert } from '../../base/assert.ts';
-import { parseJson } from '../../base/parse-json.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { isShown } from '../../proof/events.ts';
-import { hexField } from '../../proof/signed-command.ts';
+import { assert } from '../../../base/assert.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { isShown } from '../../../proof/events.ts';
+import { hexField } from '../../../proof/signed-command.ts';
 import type { Applier } from '../apply/applier.ts';
 import { commandJson } from '../executor/outgoing.ts';
 import type { DryRun } from '../executor/rules/rules.ts';

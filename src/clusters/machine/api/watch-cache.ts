@@ -1,4 +1,4 @@
-import type { ByteString } from '../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
 import type { ReadSet } from '../executor/state/read-set.ts';
 
 /** How many watches are kept while no request waits for them, as between two requests of one client. */

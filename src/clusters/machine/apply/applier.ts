@@ -1,12 +1,12 @@
-import { type Aborter, aborter } from '../../base/abort.ts';
-import { assert } from '../../base/assert.ts';
-import { toHex } from '../../base/bytes.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import type { MachineWait } from '../../node/calls/machines.ts';
-import { MESSAGE_BYTES } from '../../node/machines.ts';
-import type { Node } from '../../node/node.ts';
-import type { TextDigest } from '../../node/record/entry-drafts.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
+import { type Aborter, aborter } from '../../../base/abort.ts';
+import { assert } from '../../../base/assert.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import type { MachineWait } from '../../../node/calls/machines.ts';
+import { MESSAGE_BYTES } from '../../../node/machines.ts';
+import type { Node } from '../../../node/node.ts';
+import type { TextDigest } from '../../../node/record/entry-drafts.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
 import { BeginningTally, beginningNoteIn } from '../beginning/beginning.ts';
 import type { Machine } from '../executor/machine.ts';
 import type {

@@ -1,8 +1,8 @@
-import { toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import { abortError } from '../../node/calls/wait.ts';
-import type { NodeClock } from '../../node/clock.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import { abortError } from '../../../node/calls/wait.ts';
+import type { NodeClock } from '../../../node/clock.ts';
 import type { Machine } from '../executor/machine.ts';
 import { unconfirmed } from '../executor/model/refusal.ts';
 import type { Outcome } from '../executor/model/steps.ts';

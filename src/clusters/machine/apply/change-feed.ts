@@ -1,8 +1,8 @@
-import { fromByteString, fromHex, toByteString, toHex } from '../../base/bytes.ts';
-import type { StateChanges } from '../../node/calls/feed.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { decodeKey, USER_SPACE } from '../../proof/trie/key.ts';
-import type { StateStore, StateView, Writes } from '../../proof/trie/store.ts';
+import { fromByteString, fromHex, toByteString, toHex } from '../../../base/bytes.ts';
+import type { StateChanges } from '../../../node/calls/feed.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { decodeKey, USER_SPACE } from '../../../proof/trie/key.ts';
+import type { StateStore, StateView, Writes } from '../../../proof/trie/store.ts';
 
 /** The memory limit for changed keys. A key counts as its length plus `KEY_BYTES`, and a commit as `COMMIT_BYTES`. */
 const KEPT_BYTES_MAX = 67_108_864;

@@ -1,6 +1,6 @@
 // Detects at startup that the rules in force were edited since the state was saved.
 
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { MachinePlatform } from '../executor/model/platform.ts';
 import type { RulesWarning } from '../executor/model/steps.ts';
 import type { CheckedRules, Version } from '../executor/rules/check-rules.ts';
@@ -65,6 +65,6 @@ export function editedWarning(machine: string, version: number): RulesWarning {
   return {
     code: 'QUORUMCAST_RULES',
     message: `version ${version} of the rules of the state machine "${machine}" was edited since its state was saved`,
-    hint: `if any outcome changes, this member will diverge: put the old rules back, and add the new ones as version ${version + 1} (docs/guides/functions.md#changing-the-rules)`,
+    hint: `if any outcome changes, this member will diverge: put the old rules back, and add the new ones as version ${version + 1} (docs/clusters/guides/functions.md#changing-the-rules)`,
   };
 }

@@ -1,6 +1,6 @@
 // Decides which client commands a member broadcasts first, so that expensive commands cannot crowd out the others.
 // "Work" is a command's cost, roughly in bytes written. None of these numbers affects an outcome. See
-// src/machine/executor/README.md#clients-take-turns.
+// src/clusters/machine/executor/README.md#clients-take-turns.
 
 /** A command counts as cheap up to this cost: about 130,000 units of fuel, or 50 writes. */
 const CHEAP_WORK = 16_384;

@@ -1,5 +1,5 @@
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import type { Node } from '../../node/node.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import type { Node } from '../../../node/node.ts';
 import { textOf } from '../executor/model/refusal.ts';
 import type { LoggedLines, Outcome, QueryOutput, RefusedCommand } from '../executor/model/steps.ts';
 

@@ -1,5 +1,5 @@
-// The vote on where a machine's outcome log begins, if not at index 0. See src/machine/beginning/README.md.
-import { isCount } from '../../proof/tree.ts';
+// The vote on where a machine's outcome log begins, if not at index 0. See src/clusters/machine/beginning/README.md.
+import { isCount } from '../../../proof/tree.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 
 /**

@@ -1,8 +1,8 @@
-// Decides when a member may vote to begin a machine with its initial state: src/machine/beginning/README.md.
-import { toHex } from '../../base/bytes.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import { type Handover, parseHandover } from '../../proof/handover.ts';
+// Decides when a member may vote to begin a machine with its initial state: src/clusters/machine/beginning/README.md.
+import { toHex } from '../../../base/bytes.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import { type Handover, parseHandover } from '../../../proof/handover.ts';
 import type { Peers } from '../messaging/peers.ts';
 
 /** Why a member without a state must not assume that the machine is new. */

@@ -1,5 +1,5 @@
 // Decides whether a peer's outcome log continues this member's state, or began when the state machine was reset to its
-// initial state. See src/machine/beginning/README.md.
+// initial state. See src/clusters/machine/beginning/README.md.
 import type { Began } from '../messaging/peer-messages.ts';
 import type { Peers } from '../messaging/peers.ts';
 

@@ -1,8 +1,8 @@
-// Recognises a machine whose name is a slip for another: src/machine/beginning/README.md#a-misspelt-name.
-import { agreedItems } from '../../base/committee/agreed-answers.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { nearName } from '../../node/calls/events.ts';
-import type { Node } from '../../node/node.ts';
+// Recognises a machine whose name is a slip for another: src/clusters/machine/beginning/README.md#a-misspelt-name.
+import { agreedItems } from '../../../base/committee/agreed-answers.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { nearName } from '../../../node/calls/events.ts';
+import type { Node } from '../../../node/node.ts';
 
 /**
  * Returns an error while the cluster does not have this machine, and has one of a similar name that this member does not run. It

@@ -1,4 +1,4 @@
-import type { Node } from '../../node/node.ts';
+import type { Node } from '../../../node/node.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 import type { Peers } from '../messaging/peers.ts';
@@ -16,7 +16,7 @@ interface ClockWaiverOptions {
 
 /**
  * Decides when this member waives the 2f+1 clock reports that commands need under regular ticks, because fewer members
- * run the machine. See src/machine/executor/README.md#time-on-demand.
+ * run the machine. See src/clusters/machine/executor/README.md#time-on-demand.
  */
 export class ClockWaiver {
   readonly #options: ClockWaiverOptions;

@@ -1,7 +1,7 @@
-import { CLOCK_HINT, type MachineWait } from '../../node/calls/machines.ts';
-import type { NodeEvents } from '../../node/calls/node.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import { durationText } from '../../protocol/member/explain.ts';
+import { CLOCK_HINT, type MachineWait } from '../../../node/calls/machines.ts';
+import type { NodeEvents } from '../../../node/calls/node.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import { durationText } from '../../../protocol/member/explain.ts';
 import type { Machine } from '../executor/machine.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 

@@ -1,5 +1,5 @@
-import type { Cancel } from '../../node/clock.ts';
-import type { Node } from '../../node/node.ts';
+import type { Cancel } from '../../../node/clock.ts';
+import type { Node } from '../../../node/node.ts';
 import type { Applier } from '../apply/applier.ts';
 import { BeginningVoter } from '../beginning/beginning.ts';
 import type { Objection } from '../deployment/objections.ts';

@@ -1,4 +1,4 @@
-import type { NodeClock } from '../../node/clock.ts';
+import type { NodeClock } from '../../../node/clock.ts';
 
 /** A jump of the wall clock up to this size is accepted at once. */
 const STEP_MS_MAX = 5_000;

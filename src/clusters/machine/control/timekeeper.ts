@@ -1,6 +1,6 @@
-import type { Signal } from '../../base/signal.ts';
-import { Condition, withSignal } from '../../node/calls/wait.ts';
-import type { Node } from '../../node/node.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { Condition, withSignal } from '../../../node/calls/wait.ts';
+import type { Node } from '../../../node/node.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { Machine } from '../executor/machine.ts';
 import { ON_DEMAND } from '../executor/rules/check-rules.ts';
@@ -38,7 +38,7 @@ export interface TimekeeperOptions {
  * A member that has commands or readers asks its peers for the time, outside the order. All then send a `tick` every
  * second, and a `rest` once nobody has asked for a while. A deadline that is due takes a single `rest` of each member.
  * The machine applies commands only while it is awake, so safety does not depend on this class.
- * See src/machine/executor/README.md#time-on-demand.
+ * See src/clusters/machine/executor/README.md#time-on-demand.
  *
  * `Replica` calls `tick` regularly, `progressed` after messages were applied, and `admits` before it sends commands.
  */

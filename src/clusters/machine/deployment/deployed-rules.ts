@@ -1,6 +1,6 @@
 // The agreed rules that a machine has had.
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { Machine } from '../executor/machine.ts';
 
 /** Returns the digests of the rules that have been in force in a machine, newest first, as far as the definitions and `known` tell. */

@@ -1,11 +1,11 @@
-// Keeps a migration from running twice, and from being skipped: src/machine/deployment/README.md#migrations.
+// Keeps a migration from running twice, and from being skipped: src/clusters/machine/deployment/README.md#migrations.
 //
 // The machine's own decision is frozen. So a member asks here before it votes for a file, and before it puts one into the order.
 // No hint advises an earlier `stateVersion`: with it, a new migration would be skipped.
-import { toHex } from '../../base/bytes.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import type { LoadedRules } from '../../node/loaded-rules.ts';
-import type { Node } from '../../node/node.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import type { LoadedRules } from '../../../node/loaded-rules.ts';
+import type { Node } from '../../../node/node.ts';
 import { factsOf, migrationFields, type RulesFacts } from '../executor/agreed/migration-plan.ts';
 import type { Machine } from '../executor/machine.ts';
 import { HAS_RUN_HINT } from '../executor/rules/repeated-migration.ts';

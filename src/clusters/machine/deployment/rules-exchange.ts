@@ -1,10 +1,10 @@
-import { concatBytes, fromHex, toHex } from '../../base/bytes.ts';
-import { ByteReader } from '../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../base/codec/byte-writer.ts';
-import type { Channel } from '../../node/channels.ts';
-import { pause } from '../../node/clock.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import type { Node } from '../../node/node.ts';
+import { concatBytes, fromHex, toHex } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import type { Channel } from '../../../node/channels.ts';
+import { pause } from '../../../node/clock.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import type { Node } from '../../../node/node.ts';
 import { RULES_BYTES_MAX } from '../executor/model/engine-version.ts';
 import { rulesDigest } from '../sandbox/rules-file.ts';
 

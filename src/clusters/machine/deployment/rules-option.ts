@@ -1,7 +1,7 @@
-import type { Sha256 } from '../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { isMachineName } from '../../node/inventory.ts';
+import type { Sha256 } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { isMachineName } from '../../../node/inventory.ts';
 import { decodeRulesFile, rulesDigest } from '../sandbox/rules-file.ts';
 
 /**

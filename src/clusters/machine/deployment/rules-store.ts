@@ -1,5 +1,5 @@
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
-import type { Node } from '../../node/node.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import type { Node } from '../../../node/node.ts';
 import { rulesDigest } from '../sandbox/rules-file.ts';
 import { RulesExchange } from './rules-exchange.ts';
 

@@ -1,6 +1,6 @@
-import { reasonOf } from '../../base/reason.ts';
-import type { Node } from '../../node/node.ts';
-import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { Node } from '../../../node/node.ts';
+import type { AgreedRules } from '../../../proof/agreed-rules.ts';
 import type { Applier } from '../apply/applier.ts';
 import { LaterRulesError } from '../executor/model/engine-version.ts';
 import { revisionFor } from '../executor/model/revision.ts';

@@ -1,6 +1,6 @@
-import { toBase64 } from '../../base/base64.ts';
-import type { Signal } from '../../base/signal.ts';
-import { type NodeClock, within } from '../../node/clock.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { type NodeClock, within } from '../../../node/clock.ts';
 import { type PeerMessage, PROBED_MAX } from '../messaging/peer-messages.ts';
 import type { Peers } from '../messaging/peers.ts';
 

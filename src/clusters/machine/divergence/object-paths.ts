@@ -1,4 +1,4 @@
-import type { StateReader } from '../../proof/trie/store.ts';
+import type { StateReader } from '../../../proof/trie/store.ts';
 import { ownKey } from '../executor/state/own-keys.ts';
 import type { Difference } from '../transfer/walk.ts';
 import type { StateDifference } from '../types.ts';

@@ -1,5 +1,5 @@
-import { aborter } from '../../base/abort.ts';
-import type { Divergence } from '../../node/calls/machines.ts';
+import { aborter } from '../../../base/abort.ts';
+import type { Divergence } from '../../../node/calls/machines.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 import type { Peers } from '../messaging/peers.ts';

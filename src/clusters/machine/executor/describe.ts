@@ -1,6 +1,6 @@
-import { NAME_PATTERN } from '../../base/name.ts';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
-import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { decisionIn, RESERVED_PREFIX } from '../../../node/calls/reserved.ts';
 import { OPENING } from './clients/client-commands.ts';
 import {
   BinaryMessages,

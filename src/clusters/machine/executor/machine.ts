@@ -1,11 +1,11 @@
-import { aborter } from '../../base/abort.ts';
-import { assert } from '../../base/assert.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { LoadedRules, Loading, MigrationPlan } from '../../node/loaded-rules.ts';
-import type { CommittedEvents } from '../../proof/events.ts';
-import type { QueryCall } from '../../proof/query.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { quirksOf } from '../../protocol/order/versions.ts';
+import { aborter } from '../../../base/abort.ts';
+import { assert } from '../../../base/assert.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { LoadedRules, Loading, MigrationPlan } from '../../../node/loaded-rules.ts';
+import type { CommittedEvents } from '../../../proof/events.ts';
+import type { QueryCall } from '../../../proof/query.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { quirksOf } from '../../../protocol/order/versions.ts';
 import { Deployer } from './agreed/deployer.ts';
 import type { DeployedRules, DeploymentStatus } from './agreed/deployment.ts';
 import type { FormerRules } from './agreed/migration-plan.ts';
@@ -1209,7 +1209,7 @@ export class Machine {
     if (version === 1 && form !== undefined && (form === 'plain') !== hasObject)
       throw this.#usage(
         `has a state that was made by rules with \`${hasObject ? 'apply' : 'transact'}\``,
-        'keep those as version 1 and add the new ones as version 2 (docs/guides/functions.md#changing-the-rules), or choose another `name`',
+        'keep those as version 1 and add the new ones as version 2 (docs/clusters/guides/functions.md#changing-the-rules), or choose another `name`',
       );
   }
 

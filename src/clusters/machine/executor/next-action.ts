@@ -1,4 +1,4 @@
-import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
 
 /**
  * What the caller of a `Machine` must do next. `after` is set while a call of agreed rules runs in a worker thread:

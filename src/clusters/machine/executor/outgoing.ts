@@ -1,8 +1,8 @@
-import { assert } from '../../base/assert.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { utf8Bytes } from '../../base/utf8.ts';
-import { encodeValue } from '../../proof/trie/value.ts';
+import { assert } from '../../../base/assert.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import { encodeValue } from '../../../proof/trie/value.ts';
 import { BinaryMessages, COMMAND_BYTES_MIN, COMMANDS_MAX, JsonMessages, lineOf } from './model/messages.ts';
 import type { MachinePlatform } from './model/platform.ts';
 import { encodeSignedPart, type SignedPart } from './model/signed-list.ts';

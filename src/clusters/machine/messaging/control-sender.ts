@@ -1,4 +1,4 @@
-import type { NodeClock } from '../../node/clock.ts';
+import type { NodeClock } from '../../../node/clock.ts';
 import type { OrderAccess } from './order-access.ts';
 
 const RETRY_MS = 1_000;

@@ -1,12 +1,12 @@
-import { deliveredMessages } from '../../base/codec/batch.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Signal } from '../../base/signal.ts';
-import { sharedPayloads } from '../../node/calls/deliveries.ts';
-import type { Members } from '../../node/calls/members.ts';
-import type { DeliveryBatch } from '../../node/calls/node.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import { MACHINE_CONSUMER_PREFIX } from '../../node/machines.ts';
-import type { Node } from '../../node/node.ts';
+import { deliveredMessages } from '../../../base/codec/batch.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { sharedPayloads } from '../../../node/calls/deliveries.ts';
+import type { Members } from '../../../node/calls/members.ts';
+import type { DeliveryBatch } from '../../../node/calls/node.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import { MACHINE_CONSUMER_PREFIX } from '../../../node/machines.ts';
+import type { Node } from '../../../node/node.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 
 /** Consecutive messages of one sender. */

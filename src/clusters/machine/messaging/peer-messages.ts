@@ -1,8 +1,8 @@
 // The messages that replicas of one machine send each other directly, outside the order. They have no checksum of their
 // own, because the frame has one. See docs/reference/formats/wire.md.
 
-import { fromByteString, toByteString } from '../../base/bytes.ts';
-import { isCount } from '../../proof/tree.ts';
+import { fromByteString, toByteString } from '../../../base/bytes.ts';
+import { isCount } from '../../../proof/tree.ts';
 
 /**
  * A seal that a member offers to a peer, with all that the peer needs to continue after it. Hashes

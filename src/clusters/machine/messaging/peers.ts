@@ -1,6 +1,6 @@
-import type { Channel } from '../../node/channels.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import type { Node } from '../../node/node.ts';
+import type { Channel } from '../../../node/channels.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import type { Node } from '../../../node/node.ts';
 import {
   type Began,
   decodePeerMessage,

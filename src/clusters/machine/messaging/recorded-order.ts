@@ -1,12 +1,12 @@
 // Supplies a state machine with ordered messages that this member's log lacks. They are read through the record,
 // which verifies each message against its entry.
 
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Signal } from '../../base/signal.ts';
-import type { MachineWait } from '../../node/calls/machines.ts';
-import { pause } from '../../node/clock.ts';
-import type { Node } from '../../node/node.ts';
-import { parseHandover } from '../../proof/handover.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { MachineWait } from '../../../node/calls/machines.ts';
+import { pause } from '../../../node/clock.ts';
+import type { Node } from '../../../node/node.ts';
+import { parseHandover } from '../../../proof/handover.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 import { membersOf, type OrderedRun } from './order-access.ts';
 import type { Peers } from './peers.ts';

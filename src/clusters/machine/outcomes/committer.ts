@@ -1,10 +1,10 @@
-import { toBase64 } from '../../base/base64.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { Condition } from '../../node/calls/wait.ts';
-import type { Node } from '../../node/node.ts';
-import { completeDraft, type EntryDraft, type TextDigest } from '../../node/record/entry-drafts.ts';
-import { encodeSealEntry } from '../../proof/outcome.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { Condition } from '../../../node/calls/wait.ts';
+import type { Node } from '../../../node/node.ts';
+import { completeDraft, type EntryDraft, type TextDigest } from '../../../node/record/entry-drafts.ts';
+import { encodeSealEntry } from '../../../proof/outcome.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
 import type { Batch, CallTexts } from '../executor/model/steps.ts';
 import type { SealOffer } from '../messaging/peer-messages.ts';
 import type { OutcomeLog } from './outcome-log.ts';

@@ -1,4 +1,4 @@
-import type { Node } from '../../node/node.ts';
+import type { Node } from '../../../node/node.ts';
 
 /** A damaged disk can fail every read in another place, so only this many findings are logged. */
 const LOGGED_MAX = 16;

@@ -1,9 +1,9 @@
-import { bytesEqual, concatBytes } from '../../base/bytes.ts';
-import { ByteReader } from '../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../base/codec/byte-writer.ts';
-import type { Sha256 } from '../../base/crypto/digest.ts';
-import { CHECKSUM_BYTES, checked, withChecksum } from '../../node/record/checksum.ts';
-import type { Folder } from '../../node/record/folder.ts';
+import { bytesEqual, concatBytes } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import type { Sha256 } from '../../../base/crypto/digest.ts';
+import { CHECKSUM_BYTES, checked, withChecksum } from '../../../node/record/checksum.ts';
+import type { Folder } from '../../../node/record/folder.ts';
 import type { MachinePlatform } from '../executor/model/platform.ts';
 import type { CallTexts } from '../executor/model/steps.ts';
 

@@ -1,12 +1,12 @@
 // A block is a part of an outcome log, as a backup stores it. Blocks are verified from last to first: each is checked
 // against the tree edge after it, and contains the edge against which the previous block is checked.
-import { bytesEqual } from '../../base/bytes.ts';
-import { ByteReader } from '../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../base/codec/byte-writer.ts';
-import { DIGEST_BYTES, type Sha256 } from '../../base/crypto/digest.ts';
-import type { MerkleLog } from '../../node/record/merkle-log.ts';
-import { decodeBundle } from '../../proof/tile.ts';
-import { edgeSubtrees, leafHash, TreeEdge } from '../../proof/tree.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import { DIGEST_BYTES, type Sha256 } from '../../../base/crypto/digest.ts';
+import type { MerkleLog } from '../../../node/record/merkle-log.ts';
+import { decodeBundle } from '../../../proof/tile.ts';
+import { edgeSubtrees, leafHash, TreeEdge } from '../../../proof/tree.ts';
 
 /** Every block except the last ends at a multiple of this. */
 export const BLOCK_ENTRIES = 4_096;

@@ -1,9 +1,9 @@
-// The metadata that a replica stores with the keys of its state. See src/machine/replica/README.md#messages-and-files.
+// The metadata that a replica stores with the keys of its state. See src/clusters/machine/replica/README.md#messages-and-files.
 
-import { toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Divergence } from '../../node/calls/machines.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Divergence } from '../../../node/calls/machines.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
 import type { TallyMemory } from '../beginning/beginning.ts';
 import type { Began, SealOffer } from '../messaging/peer-messages.ts';
 

@@ -1,4 +1,4 @@
-import type { Node } from '../../node/node.ts';
+import type { Node } from '../../../node/node.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 
 /** The index covers at least this many of the newest entries, and holds at most twice as many commands. */

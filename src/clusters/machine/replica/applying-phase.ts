@@ -1,6 +1,6 @@
-import type { Signal } from '../../base/signal.ts';
-import type { Node } from '../../node/node.ts';
-import { quirksOf } from '../../protocol/order/versions.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { Node } from '../../../node/node.ts';
+import { quirksOf } from '../../../protocol/order/versions.ts';
 import { Applier, type Ending } from '../apply/applier.ts';
 import type { PendingCalls } from '../apply/calls.ts';
 import { editedError, editedWarning, isEdited, rulesDigests } from '../apply/edited-rules.ts';

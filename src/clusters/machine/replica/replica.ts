@@ -1,17 +1,17 @@
-import { aborter } from '../../base/abort.ts';
-import { assert } from '../../base/assert.ts';
-import { toHex } from '../../base/bytes.ts';
-import { memoryHint } from '../../base/memory-hint.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
-import type { Divergence, FetchProgress, MachineState, MachineStatus } from '../../node/calls/machines.ts';
-import { abortError, Condition } from '../../node/calls/wait.ts';
-import type { Cancel } from '../../node/clock.ts';
-import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
-import type { HostedMachine } from '../../node/machines.ts';
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
+import { aborter } from '../../../base/abort.ts';
+import { assert } from '../../../base/assert.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { memoryHint } from '../../../base/memory-hint.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import type { Divergence, FetchProgress, MachineState, MachineStatus } from '../../../node/calls/machines.ts';
+import { abortError, Condition } from '../../../node/calls/wait.ts';
+import type { Cancel } from '../../../node/clock.ts';
+import type { LoadedRules, MigrationPlan } from '../../../node/loaded-rules.ts';
+import type { HostedMachine } from '../../../node/machines.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { Applier } from '../apply/applier.ts';
 import { PendingCalls } from '../apply/calls.ts';
 import { SignatureChecks } from '../apply/signature-checks.ts';
@@ -98,7 +98,7 @@ type Phase =
  *
  * A seal is what Raft calls a snapshot, except that every member makes it at the same index, so that peers can compare
  * and vouch for it. The outcome log lists the results of commands and the roots of seals, and the members cosign it. A
- * commit is a write of the state to the local store. See src/machine/replica/README.md.
+ * commit is a write of the state to the local store. See src/clusters/machine/replica/README.md.
  *
  * The constructor starts the replica, `whenStarted` resolves once it can serve calls, and `close` saves the state and
  * stops it. In between, `#tick` drives the periodic work. Programs reach it through a `MachineHandle`.
@@ -831,7 +831,7 @@ function begunAnew(name: string): QuorumcastError {
     'ERR_DIVERGED',
     `the other members had no state "${name}" and have begun it anew from its initial value`,
     {
-      hint: 'this member keeps the old state, perhaps its last copy: docs/guides/operations.md#reset-a-machine explains how to continue with either state',
+      hint: 'this member keeps the old state, perhaps its last copy: docs/clusters/guides/operations.md#reset-a-machine explains how to continue with either state',
     },
   );
 }

@@ -1,7 +1,7 @@
 // Computes the state and the reasons for waiting that a replica shows in `status()`.
 
-import type { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { MachineState, MachineWait } from '../../node/calls/machines.ts';
+import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { MachineState, MachineWait } from '../../../node/calls/machines.ts';
 import type { Applier } from '../apply/applier.ts';
 import type { ClockWatch } from '../control/clock-watch.ts';
 import type { Objection } from '../deployment/objections.ts';

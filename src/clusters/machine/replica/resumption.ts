@@ -1,13 +1,13 @@
-// How a machine continues after a recovery. See src/cluster/epochs/README.md, "Recovery".
+// How a machine continues after a recovery. See src/clusters/member/epochs/README.md, "Recovery".
 
-import { fromBase64 } from '../../base/base64.ts';
-import { toHex } from '../../base/bytes.ts';
-import type { Signal } from '../../base/signal.ts';
-import type { MachineWait } from '../../node/calls/machines.ts';
-import { pause } from '../../node/clock.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import type { RecoveredState } from '../../proof/recovery.ts';
+import { fromBase64 } from '../../../base/base64.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { MachineWait } from '../../../node/calls/machines.ts';
+import { pause } from '../../../node/clock.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import type { RecoveredState } from '../../../proof/recovery.ts';
 import type { OrderedRun } from '../messaging/order-access.ts';
 import type { Peers } from '../messaging/peers.ts';
 import { type EarlierMessages, LogGap } from '../messaging/recorded-order.ts';

@@ -1,10 +1,10 @@
 // Decides how a replica begins: by applying the order to a state that it has, or by fetching a state.
 
-import type { Signal } from '../../base/signal.ts';
-import { pause } from '../../node/clock.ts';
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { pause } from '../../../node/clock.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
 import type { ImportedState } from '../executor/kinds/plain-object.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
 import type { Peers } from '../messaging/peers.ts';

@@ -1,7 +1,7 @@
-import { aborter } from '../../base/abort.ts';
-import type { Signal } from '../../base/signal.ts';
-import type { FetchProgress } from '../../node/calls/machines.ts';
-import type { Node } from '../../node/node.ts';
+import { aborter } from '../../../base/abort.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { FetchProgress } from '../../../node/calls/machines.ts';
+import type { Node } from '../../../node/node.ts';
 import { pinnedBytesMax } from '../apply/backpressure.ts';
 import {
   type BeginningNote,

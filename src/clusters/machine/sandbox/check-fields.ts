@@ -1,5 +1,5 @@
-import { nearName } from '../../node/calls/events.ts';
-import type { LoadedRules } from '../../node/loaded-rules.ts';
+import { nearName } from '../../../node/calls/events.ts';
+import type { LoadedRules } from '../../../node/loaded-rules.ts';
 import { isStateVersion } from '../executor/agreed/migration-plan.ts';
 import type { RulesWarning } from '../executor/model/steps.ts';
 import { checkRules } from '../executor/rules/check-rules.ts';

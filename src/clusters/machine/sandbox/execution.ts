@@ -1,9 +1,9 @@
-import { parseJson } from '../../base/parse-json.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
-import { StateInputError } from '../../proof/trie/errors.ts';
-import { decodeKey, type Key } from '../../proof/trie/key.ts';
-import { encodeValue } from '../../proof/trie/value.ts';
+import { parseJson } from '../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Execution, RulesCall, RulesState } from '../../../node/loaded-rules.ts';
+import { StateInputError } from '../../../proof/trie/errors.ts';
+import { decodeKey, type Key } from '../../../proof/trie/key.ts';
+import { encodeValue } from '../../../proof/trie/value.ts';
 import { LogBuffer } from '../executor/model/log-buffer.ts';
 import type { Guard } from '../executor/model/platform.ts';
 import { isCode, REFUSED, textOf } from '../executor/model/refusal.ts';

@@ -1,6 +1,6 @@
-import { toByteString } from '../../base/bytes.ts';
-import type { CommandFacts } from '../../node/loaded-rules.ts';
-import { KEY_BYTES_MAX } from '../../proof/trie/key.ts';
+import { toByteString } from '../../../base/bytes.ts';
+import type { CommandFacts } from '../../../node/loaded-rules.ts';
+import { KEY_BYTES_MAX } from '../../../proof/trie/key.ts';
 import { Heap, STACK_TOP } from './heap.ts';
 import { HOST_FUNCTIONS, type HostFunction, PRELUDE, QUERY_RESULT_MAX } from './prelude.ts';
 import {

@@ -1,13 +1,13 @@
 // Loads a rules file into the sandbox. Importing this module loads the engine's WebAssembly, so code that every member
 // runs imports it lazily, only once there are agreed rules.
 import { engineBytes } from '#rules-engine';
-import { assert } from '../../base/assert.ts';
-import { toHex } from '../../base/bytes.ts';
-import { portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Signal } from '../../base/signal.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import type { Execution, LoadedRules, Loading, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import { assert } from '../../../base/assert.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { portableSha256, type Sha256 } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import type { Execution, LoadedRules, Loading, RulesCall, RulesState } from '../../../node/loaded-rules.ts';
 import { LaterRulesError } from '../executor/model/engine-version.ts';
 import { declaredAccess } from '../executor/rules/public-access.ts';
 import { execute, type Sandbox } from './execution.ts';

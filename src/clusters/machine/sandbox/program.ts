@@ -1,4 +1,4 @@
-import type { Execution, RulesLimits, RulesSettings, RulesState } from '../../node/loaded-rules.ts';
+import type { Execution, RulesLimits, RulesSettings, RulesState } from '../../../node/loaded-rules.ts';
 import { execute, haltText, MESSAGE_LENGTH_MAX, type Sandbox } from './execution.ts';
 import { type Host, type Image, Instance, type Ran } from './instance.ts';
 import type { CompiledEngine } from './quickjs.ts';

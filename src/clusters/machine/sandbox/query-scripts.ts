@@ -1,4 +1,4 @@
-import { QUERY_NAME_PATTERN } from '../../proof/query.ts';
+import { QUERY_NAME_PATTERN } from '../../../proof/query.ts';
 import { UNKNOWN_QUERY } from '../executor/clients/client-queries.ts';
 import type { Host, Instance } from './instance.ts';
 

@@ -1,8 +1,8 @@
-// The file that `quorumcast rules build` writes and members agree on: docs/reference/formats/rules-file.md.
-import { concatBytes, toHex } from '../../base/bytes.ts';
-import { portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { RulesLimits } from '../../node/loaded-rules.ts';
+// The file that `quorumcast rules build` writes and members agree on: docs/clusters/formats/rules-file.md.
+import { concatBytes, toHex } from '../../../base/bytes.ts';
+import { portableSha256, type Sha256 } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { RulesLimits } from '../../../node/loaded-rules.ts';
 import { ENGINE_VERSION, LaterRulesError, RULES_BYTES_MAX } from '../executor/model/engine-version.ts';
 
 declare const TextEncoder: new () => { encode(text: string): Uint8Array };

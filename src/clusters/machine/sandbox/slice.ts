@@ -1,6 +1,6 @@
 // Bounds the work that agreed rules cause on the main thread. None of these numbers affects an outcome.
-import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
-import { restOf } from '../../proof/trie/store.ts';
+import type { Execution, RulesCall, RulesState } from '../../../node/loaded-rules.ts';
+import { restOf } from '../../../proof/trie/store.ts';
 import { isStackOverflow } from '../executor/transactions/transaction.ts';
 import { execute, type Sandbox } from './execution.ts';
 

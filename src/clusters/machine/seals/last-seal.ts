@@ -1,17 +1,17 @@
 // The last commit of a store is usually a little later than its last seal. On closing, a member writes a file from
 // which that seal can be rebuilt, so that a backup of the data directory has a state that a quorum has signed. See
-// docs/guides/backup.md.
+// docs/clusters/guides/backup.md.
 
-import { fromBase64, toBase64 } from '../../base/base64.ts';
-import { fromByteString, toByteString, toHex } from '../../base/bytes.ts';
-import type { Sha256 } from '../../base/crypto/digest.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import type { Files } from '../../node/ports.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
-import { checkPiece } from '../../proof/trie/piece.ts';
-import type { StateReader } from '../../proof/trie/store.ts';
-import type { Located } from '../../proof/trie/trie.ts';
+import { fromBase64, toBase64 } from '../../../base/base64.ts';
+import { fromByteString, toByteString, toHex } from '../../../base/bytes.ts';
+import type { Sha256 } from '../../../base/crypto/digest.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import type { Files } from '../../../node/ports.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
+import { checkPiece } from '../../../proof/trie/piece.ts';
+import type { StateReader } from '../../../proof/trie/store.ts';
+import type { Located } from '../../../proof/trie/trie.ts';
 import { rootOf } from './seal-store.ts';
 import { type SealHolder, type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
 

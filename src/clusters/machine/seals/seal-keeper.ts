@@ -1,6 +1,6 @@
-import { toBase64 } from '../../base/base64.ts';
-import { toHex } from '../../base/bytes.ts';
-import type { Node } from '../../node/node.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Node } from '../../../node/node.ts';
 import type { EpochMembers } from '../executor/model/steps.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';

@@ -1,13 +1,13 @@
 // How a single member proves that f+1 members have confirmed a seal. See
-// src/machine/replica/README.md#one-holder-is-enough.
+// src/clusters/machine/replica/README.md#one-holder-is-enough.
 
-import { fromBase64, toBase64 } from '../../base/base64.ts';
-import type { Signal } from '../../base/signal.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import type { Node } from '../../node/node.ts';
-import { verifyCosignature } from '../../proof/checkpoint.ts';
-import { encodeSealEntry } from '../../proof/outcome.ts';
-import { leafHash, TreeEdge, type TreeHead } from '../../proof/tree.ts';
+import { fromBase64, toBase64 } from '../../../base/base64.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import type { Node } from '../../../node/node.ts';
+import { verifyCosignature } from '../../../proof/checkpoint.ts';
+import { encodeSealEntry } from '../../../proof/outcome.ts';
+import { leafHash, TreeEdge, type TreeHead } from '../../../proof/tree.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import { OFFERS_MAX, type ProvenOffer, type SealOffer } from '../messaging/peer-messages.ts';
 import { epochOfIndex, recordedRuns } from '../messaging/recorded-order.ts';

@@ -1,5 +1,5 @@
-import type { Signal } from '../../base/signal.ts';
-import type { Node } from '../../node/node.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { Node } from '../../../node/node.ts';
 import type { MachineMessages } from '../executor/outgoing.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
 import type { ProvenOffer, SealOffer } from '../messaging/peer-messages.ts';

@@ -1,6 +1,6 @@
-import { fromBase64 } from '../../base/base64.ts';
-import type { Node } from '../../node/node.ts';
-import type { StateReader, StateStore } from '../../proof/trie/store.ts';
+import { fromBase64 } from '../../../base/base64.ts';
+import type { Node } from '../../../node/node.ts';
+import type { StateReader, StateStore } from '../../../proof/trie/store.ts';
 import { OFFERS_MAX, type SealOffer } from '../messaging/peer-messages.ts';
 import { DamageReport } from '../outcomes/damage-report.ts';
 import { StateTransfer } from '../transfer/transfer.ts';

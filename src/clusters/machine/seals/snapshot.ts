@@ -1,13 +1,13 @@
-// Provides the state of one machine to a backup. See docs/guides/backup.md.
+// Provides the state of one machine to a backup. See docs/clusters/guides/backup.md.
 
-import { fromByteString, toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Signal } from '../../base/signal.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
-import { makePiece } from '../../proof/trie/piece.ts';
-import type { StateReader } from '../../proof/trie/store.ts';
+import { fromByteString, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
+import { makePiece } from '../../../proof/trie/piece.ts';
+import type { StateReader } from '../../../proof/trie/store.ts';
 import type { SealOffer } from '../messaging/peer-messages.ts';
 import type { OutcomeLog } from '../outcomes/outcome-log.ts';
 import { decodeSaved, encodeSaved, type Saved } from '../outcomes/saved.ts';

@@ -126,7 +126,7 @@ function onlyNames(node: AnyNode | null): boolean {
   return /^(?:Identifier|ThisExpression)$/.test(node.expression.arguments[0]?.type ?? '');
 }
 
-/** Undoes the rewrite of an async function in `host/bundler/async-functions.ts`, which builds do from 0.5.0 on. */
+/** Undoes the rewrite of an async function in `clusters/host/bundler/async-functions.ts`, which builds do from 0.5.0 on. */
 function restoreAsync(node: AnyNode): void {
   if (!('params' in node)) return;
   const { body } = node;

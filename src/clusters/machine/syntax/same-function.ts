@@ -1,4 +1,4 @@
-// Compares a function of the running program with one in a rules file: src/machine/deployment/README.md#migrations-after-functions.
+// Compares a function of the running program with one in a rules file: src/clusters/machine/deployment/README.md#migrations-after-functions.
 import { type AnyNode, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import { type FunctionForm, functionForm } from './function-form.ts';

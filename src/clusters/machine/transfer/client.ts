@@ -1,7 +1,7 @@
-import type { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Channel } from '../../node/channels.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import type { HashBytes } from '../../proof/trie/byte-string.ts';
+import type { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Channel } from '../../../node/channels.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import type { HashBytes } from '../../../proof/trie/byte-string.ts';
 import type { Gone, Part } from './messages.ts';
 import { Source } from './source.ts';
 import type { Difference, TrieWalk } from './walk.ts';

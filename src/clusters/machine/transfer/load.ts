@@ -1,6 +1,6 @@
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
-import type { Located } from '../../proof/trie/trie.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
+import type { Located } from '../../../proof/trie/trie.ts';
 import { PartialWriter } from './partial-writer.ts';
 import { TrieWalk } from './walk.ts';
 

@@ -1,10 +1,10 @@
 // The messages between `TransferServer` and `TransferClient`. They have no checksum of their own, because the channel's
 // frame has one.
-import { fromByteString, toByteString } from '../../base/bytes.ts';
-import { type ByteString, type HashBytes, u32, u32At } from '../../proof/trie/byte-string.ts';
-import { KEY_BYTES_MAX } from '../../proof/trie/key.ts';
-import { HASH_BYTES, type Path } from '../../proof/trie/nodes.ts';
-import { PIECE_BYTES_MAX } from '../../proof/trie/piece.ts';
+import { fromByteString, toByteString } from '../../../base/bytes.ts';
+import { type ByteString, type HashBytes, u32, u32At } from '../../../proof/trie/byte-string.ts';
+import { KEY_BYTES_MAX } from '../../../proof/trie/key.ts';
+import { HASH_BYTES, type Path } from '../../../proof/trie/nodes.ts';
+import { PIECE_BYTES_MAX } from '../../../proof/trie/piece.ts';
 
 /** The most requests that a client has open at once. A server queues up to twice as many for each peer. */
 export const QUESTIONS_MAX = 16;

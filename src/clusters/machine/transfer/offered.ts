@@ -1,9 +1,9 @@
-import { toByteString } from '../../base/bytes.ts';
-import type { Cancel, NodeClock } from '../../node/clock.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
-import { type MadePiece, makePiece } from '../../proof/trie/piece.ts';
-import type { StateView } from '../../proof/trie/store.ts';
+import { toByteString } from '../../../base/bytes.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
+import { type MadePiece, makePiece } from '../../../proof/trie/piece.ts';
+import type { StateView } from '../../../proof/trie/store.ts';
 
 /**
  * The view of a seal is kept this long after the next seal, so that a peer has time to learn of it

@@ -1,5 +1,5 @@
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
 import type { Difference } from './walk.ts';
 
 /** A commit begins once this many bytes are buffered. Each write counts as its length plus `WRITE_BYTES`. */

@@ -1,7 +1,7 @@
-import type { Channel } from '../../node/channels.ts';
-import type { Cancel, NodeClock } from '../../node/clock.ts';
-import type { HashBytes } from '../../proof/trie/byte-string.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
+import type { Channel } from '../../../node/channels.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
+import type { HashBytes } from '../../../proof/trie/byte-string.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
 import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
 import type { OfferedViews } from './offered.ts';
 

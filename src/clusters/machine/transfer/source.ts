@@ -1,7 +1,7 @@
-import type { Channel } from '../../node/channels.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import type { ByteString, HashBytes } from '../../proof/trie/byte-string.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
+import type { Channel } from '../../../node/channels.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import type { ByteString, HashBytes } from '../../../proof/trie/byte-string.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
 import { type Ask, encodeMessage, type Gone, type Part, QUESTIONS_MAX, questionId } from './messages.ts';
 
 /** The peer's time budget grows by one millisecond for every this many bytes received. */

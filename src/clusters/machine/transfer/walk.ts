@@ -1,8 +1,8 @@
-import { type ByteString, textOf } from '../../proof/trie/byte-string.ts';
-import type { Path } from '../../proof/trie/nodes.ts';
-import { checkPiece, type Entry, type Piece } from '../../proof/trie/piece.ts';
-import type { StateReader } from '../../proof/trie/store.ts';
-import type { Located } from '../../proof/trie/trie.ts';
+import { type ByteString, textOf } from '../../../proof/trie/byte-string.ts';
+import type { Path } from '../../../proof/trie/nodes.ts';
+import { checkPiece, type Entry, type Piece } from '../../../proof/trie/piece.ts';
+import type { StateReader } from '../../../proof/trie/store.ts';
+import type { Located } from '../../../proof/trie/trie.ts';
 import { QUESTIONS_MAX } from './messages.ts';
 import type { SourceEnd } from './source.ts';
 

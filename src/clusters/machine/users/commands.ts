@@ -1,5 +1,5 @@
 // Checks and applies the commands of `withUsers`. Each may come from a faulty member, or from any key.
-import { NAME_PATTERN } from '../../base/name.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
 import { Refusal } from '../executor/model/refusal.ts';
 import type { TransactContext, Transaction } from '../executor/rules/rules.ts';
 import { Sessions } from './sessions.ts';

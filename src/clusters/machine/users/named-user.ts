@@ -1,8 +1,8 @@
 // Signs in a made-up user without a provider, for tests and development. Only a member can do this, and only for itself.
-import { toHex } from '../../base/bytes.ts';
-import { portableSha256 } from '../../base/crypto/digest.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { portableSha256 } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
 import { SESSION_MS, STATUS_QUERY, type User, type UsersCommand } from './terms.ts';
 
 /** A made-up user. The same name at the same member always has the same id. */
@@ -39,7 +39,7 @@ export async function signInNamed(
 ): Promise<User> {
   if (!machine.queries.includes(STATUS_QUERY))
     throw new QuorumcastError('ERR_USAGE', `the rules of "${machine.name}" have no users`, {
-      hint: 'wrap them in `withUsers` of quorumcast/users: docs/guides/users.md',
+      hint: 'wrap them in `withUsers` of quorumcast/users: docs/clusters/guides/users.md',
     });
   const user = pseudonymOfName(name);
   const vouch: UsersCommand = { type: '$users.vouch', user, key, roles, claims, issuedAt, lifeMs };

@@ -5,7 +5,7 @@
 // - A key gets an entry only by a command that it has signed.
 // - Each grant has one entry in the member's schedule, and is forgotten `KEEP_MS` after it was made.
 // - A key's entry lasts that long too, even if newer grants of its user displace its own.
-import type { Key } from '../../proof/trie/key.ts';
+import type { Key } from '../../../proof/trie/key.ts';
 import { Refusal } from '../executor/model/refusal.ts';
 import type { StateView, Transaction } from '../executor/rules/rules.ts';
 import { type ListedUser, SESSION_MS, USERS, type User, type Vouch } from './terms.ts';

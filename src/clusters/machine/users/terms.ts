@@ -1,5 +1,5 @@
 // The names, limits and commands that `withUsers` shares with members, pages and the command line.
-// docs/reference/formats/users.md describes them. Rules contain this file, so it imports nothing.
+// docs/clusters/formats/users.md describes them. Rules contain this file, so it imports nothing.
 
 /** A user for whom a member has vouched, and who has a session. */
 export interface User {

@@ -1,6 +1,6 @@
 // Wraps an application's rules, so that they know who has signed in. The build bundles this like any library: the
 // engine knows nothing of users, and a replay needs no provider.
-import type { Key } from '../../proof/trie/key.ts';
+import type { Key } from '../../../proof/trie/key.ts';
 import type { FunctionRules } from '../executor/rules/handlers.ts';
 import type {
   ClientQueryContext,

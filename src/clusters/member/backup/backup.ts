@@ -1,33 +1,33 @@
-import { fromBase64 } from '../../base/base64.ts';
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { Disk } from '../../host/storage/disk.ts';
-import { firstDefinition, type OpenRecord, openRecord } from '../../proof/audit.ts';
-import type { SignedCheckpoint, Signer } from '../../proof/checkpoint.ts';
-import { type SignedDefinition, whyNotNext } from '../../proof/definition.ts';
-import { parseDefinition, type VerifiedEpochs } from '../../proof/epochs.ts';
-import { ProofError } from '../../proof/error.ts';
-import { parseHandover } from '../../proof/handover.ts';
+import { fromBase64 } from '../../../base/base64.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import { firstDefinition, type OpenRecord, openRecord } from '../../../proof/audit.ts';
+import type { SignedCheckpoint, Signer } from '../../../proof/checkpoint.ts';
+import { type SignedDefinition, whyNotNext } from '../../../proof/definition.ts';
+import { parseDefinition, type VerifiedEpochs } from '../../../proof/epochs.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { parseHandover } from '../../../proof/handover.ts';
 import {
   CHECKPOINT_PATH,
   CONTENTS_PATH,
   epochPath,
   formatContents,
   parseContents,
-} from '../../proof/layout.ts';
-import type { TextInput } from '../../proof/lines.ts';
-import { checkedLinks, type Link } from '../../proof/links.ts';
-import { encodeSealEntry } from '../../proof/outcome.ts';
-import { type FetchPath, RecordReader } from '../../proof/reader.ts';
-import { parseReceipt } from '../../proof/receipt.ts';
-import { edgeSubtrees, inclusionPlan, TreeEdge, type TreeHead } from '../../proof/tree.ts';
-import { verifyOutcomeEntry } from '../../proof/verify-outcome.ts';
+} from '../../../proof/layout.ts';
+import type { TextInput } from '../../../proof/lines.ts';
+import { checkedLinks, type Link } from '../../../proof/links.ts';
+import { encodeSealEntry } from '../../../proof/outcome.ts';
+import { type FetchPath, RecordReader } from '../../../proof/reader.ts';
+import { parseReceipt } from '../../../proof/receipt.ts';
+import { edgeSubtrees, inclusionPlan, TreeEdge, type TreeHead } from '../../../proof/tree.ts';
+import { verifyOutcomeEntry } from '../../../proof/verify-outcome.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
 import { folderSource } from './folder-source.ts';
 import {
   absent,

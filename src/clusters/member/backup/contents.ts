@@ -1,21 +1,21 @@
 // Reads what a backup holds, and checks each part against the roots that `openBackup` has verified.
 
-import { assert } from '../../base/assert.ts';
-import { fromHex, toByteString } from '../../base/bytes.ts';
-import type { Signal } from '../../base/signal.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeHashBytes, nativeSha256 } from '../../host/platform/sha256.ts';
+import { assert } from '../../../base/assert.ts';
+import { fromHex, toByteString } from '../../../base/bytes.ts';
+import type { Signal } from '../../../base/signal.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeHashBytes, nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { RecordedMessage } from '../../../node/calls/epochs.ts';
+import { checkedBundles } from '../../../proof/audit.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { parseReceipt } from '../../../proof/receipt.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
+import type { TreeEdge } from '../../../proof/tree.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { checkPiece, type Piece } from '../../../proof/trie/piece.ts';
+import type { Located } from '../../../proof/trie/trie.ts';
 import { checkBlock, type OutcomeBlock } from '../../machine/outcomes/outcome-block.ts';
-import type { RecordedMessage } from '../../node/calls/epochs.ts';
-import { checkedBundles } from '../../proof/audit.ts';
-import { decodeEntry } from '../../proof/entry.ts';
-import { ProofError } from '../../proof/error.ts';
-import { parseReceipt } from '../../proof/receipt.ts';
-import { TILE_WIDTH } from '../../proof/tile.ts';
-import type { TreeEdge } from '../../proof/tree.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
-import { checkPiece, type Piece } from '../../proof/trie/piece.ts';
-import type { Located } from '../../proof/trie/trie.ts';
 import type { Backup, BackupState } from './backup.ts';
 import { absent, blockPath, damaged, type ListedState, MANIFEST_PATH, piecePath } from './layout.ts';
 import { readTopics } from './topics.ts';

@@ -1,13 +1,13 @@
 import { lstat, readFile, realpath, stat } from 'node:fs/promises';
 import { isAbsolute, join, relative, sep } from 'node:path';
-import { codeOf } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { DISK, type Disk } from '../../host/storage/disk.ts';
-import { readIfThere } from '../../host/storage/files.ts';
-import { ProofError } from '../../proof/error.ts';
-import { fileBytesMax } from '../../proof/layout.ts';
-import type { FetchPath } from '../../proof/reader.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { DISK, type Disk } from '../../../host/storage/disk.ts';
+import { readIfThere } from '../../../host/storage/files.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { fileBytesMax } from '../../../proof/layout.ts';
+import type { FetchPath } from '../../../proof/reader.ts';
 
 /**
  * Reads the files of an exported record or a backup. The folder is untrusted, so its symbolic links must stay inside

@@ -1,10 +1,10 @@
-import { toHex } from '../../base/bytes.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { Ports } from '../../../node/ports.ts';
+import { ProofError } from '../../../proof/error.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
 import { loggerOf, pathOf } from '../../host/options/options.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { Ports } from '../../node/ports.ts';
-import { ProofError } from '../../proof/error.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import type { Host } from '../epochs/internals.ts';
 import { type Backup, openBackup } from './backup.ts';
@@ -125,6 +125,6 @@ function refuseReturn(backup: Backup, { epoch }: ClusterDefinition, name: string
   throw new QuorumcastError('ERR_STATE_LOST', `the backup shows ${shows}, and this data directory is empty`, {
     hint:
       'a backup lacks the votes that a member has sent, so no member can resume from it in the same epoch. One member returns in the next epoch ' +
-      '(docs/guides/operations.md, "A member lost its disk"); if too few are left for that, use `quorumcast cluster recover`',
+      '(docs/clusters/guides/operations.md, "A member lost its disk"); if too few are left for that, use `quorumcast cluster recover`',
   });
 }

@@ -1,14 +1,14 @@
-// The files that a backup contains in addition to an exported record: docs/reference/formats/backup.md.
+// The files that a backup contains in addition to an exported record: docs/clusters/formats/backup.md.
 
 import * as v from 'valibot';
-import { fromByteString, toHex } from '../../base/bytes.ts';
-import { NAME_PATTERN } from '../../base/name.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { fromByteString, toHex } from '../../../base/bytes.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { parseObject } from '../../../proof/lines.ts';
+import type { ByteString } from '../../../proof/trie/byte-string.ts';
 import type { Snapshot } from '../../machine/seals/snapshot.ts';
-import { ProofError } from '../../proof/error.ts';
-import { parseObject } from '../../proof/lines.ts';
-import type { ByteString } from '../../proof/trie/byte-string.ts';
 
 /**
  * The manifest is written last, and lists everything that belongs to the backup. It is untrusted: readers verify what

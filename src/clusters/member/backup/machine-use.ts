@@ -1,6 +1,6 @@
 // Finds the machines of a cluster in its ordered messages, where no running member can be asked.
-import { agreedItems } from '../../base/committee/agreed-answers.ts';
-import type { Committee } from '../../base/committee/committee.ts';
+import { agreedItems } from '../../../base/committee/agreed-answers.ts';
+import type { Committee } from '../../../base/committee/committee.ts';
 import { machineNamedIn } from '../../machine/executor/describe.ts';
 
 /**

@@ -1,9 +1,19 @@
-// Creates the definition with which a cluster continues after it has lost more than f members: src/cluster/epochs/README.md,
+// Creates the definition with which a cluster continues after it has lost more than f members: src/clusters/member/epochs/README.md,
 // "Recovery".
 
-import { toBase64 } from '../../base/base64.ts';
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import type { Committee } from '../../base/committee/committee.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import type { Committee } from '../../../base/committee/committee.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { MachineEntry } from '../../../proof/agreed-rules.ts';
+import { checkedBundles } from '../../../proof/audit.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { asRead, asWritten } from '../../../proof/machine-list.ts';
+import type { RecoveredState, Recovery } from '../../../proof/recovery.ts';
+import { rootOver, spanOf, TILE_WIDTH } from '../../../proof/tile.ts';
+import { edgeSubtrees } from '../../../proof/tree.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
@@ -11,16 +21,6 @@ import {
 } from '../../host/membership/definition/definition.ts';
 import { nextCluster } from '../../host/membership/definition/next.ts';
 import type { Card } from '../../host/membership/identity/card.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { MachineEntry } from '../../proof/agreed-rules.ts';
-import { checkedBundles } from '../../proof/audit.ts';
-import { decodeEntry } from '../../proof/entry.ts';
-import { ProofError } from '../../proof/error.ts';
-import { asRead, asWritten } from '../../proof/machine-list.ts';
-import type { RecoveredState, Recovery } from '../../proof/recovery.ts';
-import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
-import { edgeSubtrees } from '../../proof/tree.ts';
 import { sortedTopics, topicsDigest } from '../epochs/used-names.ts';
 import { type Backup, openBackup } from './backup.ts';
 import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';

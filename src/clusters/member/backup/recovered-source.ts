@@ -1,17 +1,17 @@
 // Restores a member of a recovered epoch from the backup that the recovery was made from (its source):
-// src/cluster/epochs/README.md, "Recovery".
+// src/clusters/member/epochs/README.md, "Recovery".
 
-import { toBase64 } from '../../base/base64.ts';
-import { bytesEqual, fromHex } from '../../base/bytes.ts';
+import { toBase64 } from '../../../base/base64.ts';
+import { bytesEqual, fromHex } from '../../../base/bytes.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import { canonicalDocument } from '../../../proof/definition.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { handoverSigners, parseHandover } from '../../../proof/handover.ts';
+import { RecordReader } from '../../../proof/reader.ts';
+import type { Recovery } from '../../../proof/recovery.ts';
 import { parseClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { ownerOfStates } from '../../machine/seals/seal-store.ts';
-import { canonicalDocument } from '../../proof/definition.ts';
-import { ProofError } from '../../proof/error.ts';
-import { handoverSigners, parseHandover } from '../../proof/handover.ts';
-import { RecordReader } from '../../proof/reader.ts';
-import type { Recovery } from '../../proof/recovery.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { chainIn } from '../sync/record-sync.ts';
 import type { Backup, BackupState } from './backup.ts';

@@ -1,19 +1,19 @@
 // Fills a data directory from a backup. No protocol messages or votes are restored, so restoring cannot make a member
 // contradict itself.
 
-import { toByteString } from '../../base/bytes.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { toByteString } from '../../../base/bytes.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { StoragePort } from '../../../node/ports.ts';
+import { MerkleLog } from '../../../node/record/merkle-log.ts';
+import { encodeNote } from '../../../node/record/record-note.ts';
+import { checkedBundles } from '../../../proof/audit.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
 import { ownerOfStates } from '../../machine/seals/seal-store.ts';
 import { noteOf } from '../../machine/seals/snapshot.ts';
 import { loadState } from '../../machine/transfer/load.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { StoragePort } from '../../node/ports.ts';
-import { MerkleLog } from '../../node/record/merkle-log.ts';
-import { encodeNote } from '../../node/record/record-note.ts';
-import { checkedBundles } from '../../proof/audit.ts';
-import { TILE_WIDTH } from '../../proof/tile.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
 import type { Backup, BackupState } from './backup.ts';
 import { type BackupWork, outcomeEdges, readBlock, readPiece, reportProgress, rootOf } from './contents.ts';
 import { damaged, MANIFEST_PATH } from './layout.ts';

@@ -1,4 +1,4 @@
-import type { FetchPath } from '../../proof/reader.ts';
+import type { FetchPath } from '../../../proof/reader.ts';
 
 /** The member from which a backup is made. Everything that it returns is verified. */
 export interface BackupSource {

@@ -1,30 +1,21 @@
 // Reads the data directory of a stopped member as the source of a backup. This needs no key and no network.
 
-import { fromByteString } from '../../base/bytes.ts';
-import { deliveredMessages } from '../../base/codec/batch.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
-import { readState, storedMachines } from '../../host/lmdb/check.ts';
-import {
-  type ClusterDefinition,
-  serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeSha256, nativeTextHash } from '../../host/platform/sha256.ts';
-import { DiskFolder } from '../../host/storage/disk-folder.ts';
-import { FileStore } from '../../host/storage/file-store.ts';
-import { filesIn } from '../../host/storage/files.ts';
-import { lastOrderedIndex, readOrderLog } from '../../host/storage/order-file.ts';
-import { blockBefore } from '../../machine/outcomes/outcome-block.ts';
-import { type LastSeal, readLastSeal } from '../../machine/seals/last-seal.ts';
-import { lastCommit } from '../../machine/seals/snapshot.ts';
-import { OrderedStore } from '../../node/engine/ordering/ordered-store.ts';
-import { entriesOf } from '../../node/record/batch-entries.ts';
-import { type Folder, MemoryFolder } from '../../node/record/folder.ts';
-import { MerkleLog } from '../../node/record/merkle-log.ts';
-import { decodeNote } from '../../node/record/record-note.ts';
-import { formatCheckpoint, signedCheckpoint } from '../../proof/checkpoint.ts';
-import { parseHandover } from '../../proof/handover.ts';
+import { fromByteString } from '../../../base/bytes.ts';
+import { deliveredMessages } from '../../../base/codec/batch.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256, nativeTextHash } from '../../../host/platform/sha256.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
+import { FileStore } from '../../../host/storage/file-store.ts';
+import { filesIn } from '../../../host/storage/files.ts';
+import { lastOrderedIndex, readOrderLog } from '../../../host/storage/order-file.ts';
+import { OrderedStore } from '../../../node/engine/ordering/ordered-store.ts';
+import { entriesOf } from '../../../node/record/batch-entries.ts';
+import { type Folder, MemoryFolder } from '../../../node/record/folder.ts';
+import { MerkleLog } from '../../../node/record/merkle-log.ts';
+import { decodeNote } from '../../../node/record/record-note.ts';
+import { formatCheckpoint, signedCheckpoint } from '../../../proof/checkpoint.ts';
+import { parseHandover } from '../../../proof/handover.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -35,11 +26,20 @@ import {
   formatContents,
   parseLongPayloadPath,
   parsePayloadsPath,
-} from '../../proof/layout.ts';
-import type { FetchPath } from '../../proof/reader.ts';
-import { parseTilePath, TILE_WIDTH } from '../../proof/tile.ts';
-import { makePiece } from '../../proof/trie/piece.ts';
-import type { StateStore } from '../../proof/trie/store.ts';
+} from '../../../proof/layout.ts';
+import type { FetchPath } from '../../../proof/reader.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
+import { makePiece } from '../../../proof/trie/piece.ts';
+import type { StateStore } from '../../../proof/trie/store.ts';
+import { readState, storedMachines } from '../../host/lmdb/check.ts';
+import {
+  type ClusterDefinition,
+  serializeClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { DiskFolder } from '../../host/storage/disk-folder.ts';
+import { blockBefore } from '../../machine/outcomes/outcome-block.ts';
+import { type LastSeal, readLastSeal } from '../../machine/seals/last-seal.ts';
+import { lastCommit } from '../../machine/seals/snapshot.ts';
 import { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { HOST, type Host } from '../epochs/internals.ts';
 import { MultiEpochStore } from '../epochs/multi-epoch-store.ts';

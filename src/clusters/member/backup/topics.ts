@@ -1,8 +1,8 @@
-// The topics of `agree` in a backup: docs/reference/formats/backup.md.
-import { bytesEqual, concatBytes, toHex } from '../../base/bytes.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { FetchPath } from '../../proof/reader.ts';
-import { splitHashes } from '../../proof/tree.ts';
+// The topics of `agree` in a backup: docs/clusters/formats/backup.md.
+import { bytesEqual, concatBytes, toHex } from '../../../base/bytes.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { FetchPath } from '../../../proof/reader.ts';
+import { splitHashes } from '../../../proof/tree.ts';
 import { sortedTopics } from '../epochs/used-names.ts';
 import { absent, damaged } from './layout.ts';
 

@@ -1,13 +1,13 @@
-import { FRAME_KIND } from '../../base/codec/frame.ts';
-import { decodeMessages } from '../../base/codec/frame-cursor.ts';
-import { encodeFrame } from '../../base/codec/message-codec.ts';
-import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { FRAME_KIND } from '../../../base/codec/frame.ts';
+import { decodeMessages } from '../../../base/codec/frame-cursor.ts';
+import { encodeFrame } from '../../../base/codec/message-codec.ts';
+import { agreedAnswers } from '../../../base/committee/agreed-answers.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { LinkState } from '../../../node/calls/status.ts';
+import type { Channels } from '../../../node/channels.ts';
+import type { LinkRefusal, NodeLinks, Ports } from '../../../node/ports.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
-import type { LinkState } from '../../node/calls/status.ts';
-import type { Channels } from '../../node/channels.ts';
-import type { LinkRefusal, NodeLinks, Ports } from '../../node/ports.ts';
 import { HistoryClient } from '../sync/history-client.ts';
 
 /** Options of `BootstrapSession`. */

@@ -1,9 +1,9 @@
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { BlockingChange, EpochsView } from '../../../node/calls/epochs.ts';
+import type { EpochStart } from '../../../node/running-epoch.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { BlockingChange, EpochsView } from '../../node/calls/epochs.ts';
-import type { EpochStart } from '../../node/running-epoch.ts';
 import type { EpochDirectory, EpochRecord } from '../epochs/epoch-directory.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';

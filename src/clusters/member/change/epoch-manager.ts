@@ -1,7 +1,26 @@
-import { toHex } from '../../base/bytes.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import { PayloadHasher } from '../../base/crypto/digest.ts';
-import type { Signal } from '../../base/signal.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { PayloadHasher } from '../../../base/crypto/digest.ts';
+import type { Signal } from '../../../base/signal.ts';
+import type { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeProduct } from '../../../host/platform/galois.ts';
+import { nativeSha256, nativeSha256Begin } from '../../../host/platform/sha256.ts';
+import type { StoreNotice } from '../../../host/storage/open-log.ts';
+import { storeRetention } from '../../../host/storage/retention.ts';
+import type { RecoveryMark } from '../../../node/calls/cursors.ts';
+import type {
+  BlockingChange,
+  EpochLink,
+  RecordedMessage,
+  SignedRecordKey,
+} from '../../../node/calls/epochs.ts';
+import { isOfAnotherEpoch } from '../../../node/calls/link-advice.ts';
+import type { AnswerLinks, Epochs } from '../../../node/epochs.ts';
+import type { Store } from '../../../node/log/store.ts';
+import type { StorageNotices } from '../../../node/ports.ts';
+import type { EpochStart } from '../../../node/running-epoch.ts';
+import { follows } from '../../../proof/definition.ts';
+import { CODED_MEMBERS_MIN } from '../../../protocol/member/coding.ts';
 import type { EvidenceStore } from '../../host/evidence/evidence.ts';
 import { openCoinAtStart } from '../../host/membership/coin-share.ts';
 import { requireEnoughStaying, requireSuccessor } from '../../host/membership/definition/approvals.ts';
@@ -11,21 +30,7 @@ import { requireMember, requireSignatures } from '../../host/membership/definiti
 import type { Logger, NodeOptions } from '../../host/options/api.ts';
 import { loggerOf, pathOf } from '../../host/options/options.ts';
 import { passNotice, retentionOf } from '../../host/options/store-notices.ts';
-import type { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeProduct } from '../../host/platform/galois.ts';
-import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
-import type { StoreNotice } from '../../host/storage/open-log.ts';
-import { storeRetention } from '../../host/storage/retention.ts';
 import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
-import type { RecoveryMark } from '../../node/calls/cursors.ts';
-import type { BlockingChange, EpochLink, RecordedMessage, SignedRecordKey } from '../../node/calls/epochs.ts';
-import { isOfAnotherEpoch } from '../../node/calls/link-advice.ts';
-import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
-import type { Store } from '../../node/log/store.ts';
-import type { StorageNotices } from '../../node/ports.ts';
-import type { EpochStart } from '../../node/running-epoch.ts';
-import { follows } from '../../proof/definition.ts';
-import { CODED_MEMBERS_MIN } from '../../protocol/member/coding.ts';
 import type { EpochsView } from '../epochs/changing-node.ts';
 import type { EpochDirectory, EpochRecord } from '../epochs/epoch-directory.ts';
 import type { EpochEvidence } from '../epochs/epoch-evidence.ts';

@@ -1,8 +1,8 @@
+import { pause } from '../../../node/clock.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { requireMember } from '../../host/membership/definition/signatures.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
 import { loggerOf } from '../../host/options/options.ts';
-import { pause } from '../../node/clock.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
 import type { ClusterNode } from '../epochs/internals.ts';

@@ -1,14 +1,14 @@
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { notBegun, type QuorumcastError } from '../../../host/platform/errors.ts';
+import { type CodedReason, VERSION } from '../../../node/calls/node.ts';
+import { clusterInfo, peerView } from '../../../node/calls/status.ts';
+import { memoryBoundBytes } from '../../../node/engine/memory-bound.ts';
+import type { StatusSource } from '../../../node/epochs.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NodeOptions, NodeStatus, PeerView } from '../../host/options/api.ts';
 import { limitsOf } from '../../host/options/options.ts';
 import { retentionOf } from '../../host/options/store-notices.ts';
-import { notBegun, type QuorumcastError } from '../../host/platform/errors.ts';
 import { diskBoundOf } from '../../host/ports/storage.ts';
-import { type CodedReason, VERSION } from '../../node/calls/node.ts';
-import { clusterInfo, peerView } from '../../node/calls/status.ts';
-import { memoryBoundBytes } from '../../node/engine/memory-bound.ts';
-import type { StatusSource } from '../../node/epochs.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
 
 /** The hint for a joining member when too few peers can tell it each sender's first message number in its epoch. */

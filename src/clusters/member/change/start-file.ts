@@ -1,9 +1,9 @@
 // A member that is started with the next definition puts it into effect as `changeEpoch` does, once it can make the same checks.
-import { isError } from '../../base/realm.ts';
+import { isError } from '../../../base/realm.ts';
+import { follows } from '../../../proof/definition.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { follows } from '../../proof/definition.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { EpochManager } from './epoch-manager.ts';
 

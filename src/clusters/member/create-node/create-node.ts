@@ -1,4 +1,10 @@
 import { resolve } from 'node:path';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { abortError } from '../../../node/calls/wait.ts';
+import { Node } from '../../../node/node.ts';
+import type { NodePlatform, Ports } from '../../../node/ports.ts';
+import { RECORD_SUPPORT } from '../../../node/record/support.ts';
+import { follows } from '../../../proof/definition.ts';
 import {
   isRemovedBy,
   requireEnoughStaying,
@@ -11,17 +17,11 @@ import { agreementJson } from '../../host/options/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../../host/options/api.ts';
 import { checkOptions, keepingOf, limitsOf, loggerOf, pathOf } from '../../host/options/options.ts';
 import { retentionOf } from '../../host/options/store-notices.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 import { requireAddress, tlsLinks } from '../../host/ports/links.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { diskStorage, volatileStorage } from '../../host/ports/storage.ts';
 import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import { checkNoLookalike } from '../../machine/executor/model/lookalike.ts';
-import { abortError } from '../../node/calls/wait.ts';
-import { Node } from '../../node/node.ts';
-import type { NodePlatform, Ports } from '../../node/ports.ts';
-import { RECORD_SUPPORT } from '../../node/record/support.ts';
-import { follows } from '../../proof/definition.ts';
 import { FolderArchive } from '../backup/folder-archive.ts';
 import { startFromBackup, topicsOfBackup } from '../backup/from-backup.ts';
 import { EpochManager } from '../change/epoch-manager.ts';

@@ -1,4 +1,4 @@
-import { bytesEqual } from '../../base/bytes.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
 import { visit } from '../../host/transport/visit.ts';
 import type { NodeInternals, VisitPort } from '../epochs/internals.ts';
 

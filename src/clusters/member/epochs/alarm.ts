@@ -1,4 +1,4 @@
-import type { Cancel, NodeClock } from '../../node/clock.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
 
 /**
  * Runs the step of its owner when an event or a deadline calls for it. Requests are merged: the step runs once, at the

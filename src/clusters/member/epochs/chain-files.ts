@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { readNowIfThere } from '../../../host/storage/files.ts';
+import { type Handover, parseHandover } from '../../../proof/handover.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
-import { readNowIfThere } from '../../host/storage/files.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import { type Handover, parseHandover } from '../../proof/handover.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
 
 export const CHAIN_FOLDER = 'chain';

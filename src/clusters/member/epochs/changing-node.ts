@@ -1,5 +1,3 @@
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
 import type {
   EpochLink,
   EpochsView,
@@ -9,7 +7,9 @@ import type {
   RecordedOptions,
   SignedRecordKey,
   VoteOptions,
-} from '../../node/calls/epochs.ts';
+} from '../../../node/calls/epochs.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
 
 export type {
   EpochLink,
@@ -20,7 +20,7 @@ export type {
   RecordedMessage,
   RecordedOptions,
   VoteOptions,
-} from '../../node/calls/epochs.ts';
+} from '../../../node/calls/epochs.ts';
 
 /** How a proposed epoch differs from the present one. */
 export interface ProposeOptions extends NextClusterOptions {

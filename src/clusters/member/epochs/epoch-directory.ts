@@ -1,9 +1,15 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
-import { codeOf } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { LOG_ID_BYTES } from '../../../base/codec/handshake.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { parseStrictJson } from '../../../host/platform/strict-json.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import { filesIn, readIfThere, readNowIfThere } from '../../../host/storage/files.ts';
+import { newLogIdentity } from '../../../host/storage/open-log.ts';
+import { follows } from '../../../proof/definition.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
@@ -11,13 +17,7 @@ import {
 } from '../../host/membership/definition/definition.ts';
 import { withoutWeakSignatures } from '../../host/membership/definition/signatures.ts';
 import { fileKind } from '../../host/membership/identity/identity.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { parseStrictJson } from '../../host/platform/strict-json.ts';
-import type { Disk } from '../../host/storage/disk.ts';
-import { filesIn, readIfThere, readNowIfThere } from '../../host/storage/files.ts';
 import { checksumField, checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
-import { newLogIdentity } from '../../host/storage/open-log.ts';
-import { follows } from '../../proof/definition.ts';
 import type { Host } from './internals.ts';
 
 /** One epoch in a data directory. */

@@ -1,8 +1,8 @@
-import { PayloadHasher } from '../../base/crypto/digest.ts';
+import { PayloadHasher } from '../../../base/crypto/digest.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { EvidenceStore, ProofFolder } from '../../host/evidence/evidence.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Evidence, Logger } from '../../host/options/api.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
 
 /** The most entries of evidence from past epochs that are kept in memory. */

@@ -1,12 +1,12 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { notAMember } from '../../host/membership/definition/signatures.ts';
 import { aboutKey, Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
 import { pathOf } from '../../host/options/options.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 
 /** Appended to the path of the present key file to get the path of the next epoch's key file. */
 const NEXT = '.next';

@@ -1,10 +1,10 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { filesIn } from '../../../host/storage/files.ts';
+import { refuseForeignLog } from '../../../host/storage/recovery.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
 import { checkLog, type LogProgress } from '../../host/storage/check-log.ts';
-import { filesIn } from '../../host/storage/files.ts';
-import { refuseForeignLog } from '../../host/storage/recovery.ts';
 import { EpochDirectory, SEGMENT } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { HOST } from './internals.ts';

@@ -1,4 +1,4 @@
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
 
 /** The most callers that are served at a time. It bounds memory, and the total of their bursts. */
 const CALLERS_MAX = 256;

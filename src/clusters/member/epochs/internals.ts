@@ -1,15 +1,15 @@
+import { CLOCK } from '../../../host/platform/clock.ts';
+import { DISK, type Disk } from '../../../host/storage/disk.ts';
+import type { FileStoreOptions } from '../../../host/storage/file-store.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import type { Node } from '../../../node/node.ts';
+import type { LinkPort, NodePlatform } from '../../../node/ports.ts';
+import type { EpochHooks } from '../../../node/running-epoch.ts';
+import type { Member, Participant } from '../../../protocol/member/member.ts';
 import type { ClusterDefinition, ClusterMember } from '../../host/membership/definition/definition.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
-import { CLOCK } from '../../host/platform/clock.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
-import { DISK, type Disk } from '../../host/storage/disk.ts';
-import type { FileStoreOptions } from '../../host/storage/file-store.ts';
 import type { LinkTimes } from '../../host/transport/options.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import type { Node } from '../../node/node.ts';
-import type { LinkPort, NodePlatform } from '../../node/ports.ts';
-import type { EpochHooks } from '../../node/running-epoch.ts';
-import type { Member, Participant } from '../../protocol/member/member.ts';
 
 /** A node of a cluster with a signed definition. */
 export type ClusterNode = Node<ClusterDefinition>;

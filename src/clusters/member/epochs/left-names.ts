@@ -1,8 +1,8 @@
 // The idempotency keys and topics that the log of a past epoch leaves to later epochs.
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { topicKey } from '../../node/log/decision-rows.ts';
-import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
-import { mayBeDecided } from '../../protocol/member/agreements/progress.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { topicKey } from '../../../node/log/decision-rows.ts';
+import type { KeyedMessage } from '../../../node/log/idempotency-keys.ts';
+import { mayBeDecided } from '../../../protocol/member/agreements/progress.ts';
 import type { ClosedEpoch } from './past-epochs.ts';
 import type { EpochNames } from './used-names.ts';
 

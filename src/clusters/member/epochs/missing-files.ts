@@ -1,11 +1,11 @@
 // An epoch that has begun has two parts in a data directory: its file `epoch-N.json`, and its log. These functions
 // detect the loss of either. Without them, a start would mistake such an epoch for one that has not begun.
 import { join } from 'node:path';
-import { bytesEqual } from '../../base/bytes.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { lastOrderedEpoch } from '../../../host/storage/order-file.ts';
+import { identityOfLog } from '../../../host/storage/recovery.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { lastOrderedEpoch } from '../../host/storage/order-file.ts';
-import { identityOfLog } from '../../host/storage/recovery.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import type { Host } from './internals.ts';
 
@@ -69,7 +69,7 @@ export async function refuseMissingFiles(
     'ERR_STATE_LOST',
     `${join(lost.dir, 'log-*.qcl')} is missing: this member has had a log of epoch ${lost.cluster.epoch}`,
     {
-      hint: 'if these files were moved, move them back; do not restore an older copy. Otherwise the member returns with a new key and an empty data directory (docs/guides/operations.md, "A member lost its disk")',
+      hint: 'if these files were moved, move them back; do not restore an older copy. Otherwise the member returns with a new key and an empty data directory (docs/clusters/guides/operations.md, "A member lost its disk")',
     },
   );
 }

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { FileStore } from '../../../host/storage/file-store.ts';
+import { deliveredBefore } from '../../../host/storage/recovery.ts';
+import type { Store } from '../../../node/log/store.ts';
+import { follows } from '../../../proof/definition.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 import { checkLog, type LogProgress } from '../../host/storage/check-log.ts';
-import { FileStore } from '../../host/storage/file-store.ts';
-import { deliveredBefore } from '../../host/storage/recovery.ts';
-import type { Store } from '../../node/log/store.ts';
-import { follows } from '../../proof/definition.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import type { Host } from './internals.ts';
 

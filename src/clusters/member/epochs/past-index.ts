@@ -1,10 +1,10 @@
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../base/bytes.ts';
-import { asDigest } from '../../base/crypto/digest.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { asDigest } from '../../../base/crypto/digest.ts';
+import type { Retention } from '../../../host/storage/retention.ts';
+import type { KeyedMessage } from '../../../node/log/idempotency-keys.ts';
+import type { Files } from '../../../node/ports.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import type { Retention } from '../../host/storage/retention.ts';
-import type { KeyedMessage } from '../../node/log/idempotency-keys.ts';
-import type { Files } from '../../node/ports.ts';
 import type { ClosedEpoch } from './past-epochs.ts';
 
 export const PAST_INDEX_FILE = 'past.json';

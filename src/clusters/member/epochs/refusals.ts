@@ -1,7 +1,7 @@
-import { WIRE_VERSION_ORDER_8, WIRE_VERSION_ORDER_9 } from '../../base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_8, WIRE_VERSION_ORDER_9 } from '../../../base/codec/frame.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { Node } from '../../../node/node.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { Node } from '../../node/node.ts';
 
 /** The error for a node that is given the next definition `next` while it is already switching to `before`. */
 export function alreadySwitchingError(before: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
@@ -28,7 +28,7 @@ export function alreadyJoined(
     {
       hint:
         'start it with the data directory that it had (a relative path depends on the folder it is started from); ' +
-        'if that is lost, the member needs a new key in the next epoch: docs/guides/operations.md, "A member lost its disk"',
+        'if that is lost, the member needs a new key in the next epoch: docs/clusters/guides/operations.md, "A member lost its disk"',
     },
   );
 }
@@ -86,7 +86,7 @@ export function usedBeforeRecovery(
     'ERR_DATA_DIR',
     `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and epoch ${given.epoch} (${given.shortDigest}) is a recovered one, which cannot continue an existing log`,
     {
-      hint: 'keep that directory, and start with an empty one and --from-backup: docs/guides/backup.md, "More than f members lost"',
+      hint: 'keep that directory, and start with an empty one and --from-backup: docs/clusters/guides/backup.md, "More than f members lost"',
     },
   );
 }

@@ -1,10 +1,10 @@
-import { bytesEqual } from '../../base/bytes.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { LogSummary } from '../../../node/log/log-summary.ts';
+import { follows } from '../../../proof/definition.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { supersedes } from '../../host/membership/definition/next.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { LogSummary } from '../../node/log/log-summary.ts';
-import { follows } from '../../proof/definition.ts';
 import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import { refuseMissingFiles } from './missing-files.ts';
 import { usedBeforeRecovery } from './refusals.ts';

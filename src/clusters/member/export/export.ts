@@ -1,7 +1,7 @@
 // Exports a member's record to a folder. It verifies the record as an audit
 // does, and saves the files that it has verified.
-import { concatBytes } from '../../base/bytes.ts';
-import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { concatBytes } from '../../../base/bytes.ts';
+import { nativeCrypto } from '../../../host/signatures/signature.ts';
 import {
   type AuditMemory,
   type CheckedBundle,
@@ -12,10 +12,10 @@ import {
   openRecord,
   ownDefinition,
   requireInForce,
-} from '../../proof/audit.ts';
-import { formatCheckpoint, parseCheckpoint } from '../../proof/checkpoint.ts';
-import { newestEpoch, type VerifiedEpochs, verifyInEpochs } from '../../proof/epochs.ts';
-import { ProofError, type ProofReason } from '../../proof/error.ts';
+} from '../../../proof/audit.ts';
+import { formatCheckpoint, parseCheckpoint } from '../../../proof/checkpoint.ts';
+import { newestEpoch, type VerifiedEpochs, verifyInEpochs } from '../../../proof/epochs.ts';
+import { ProofError, type ProofReason } from '../../../proof/error.ts';
 import {
   CHECKPOINT_PATH,
   CONTENTS_PATH,
@@ -27,10 +27,10 @@ import {
   parseContents,
   parsePayloadsPath,
   payloadsPath,
-} from '../../proof/layout.ts';
-import { checkedLinks, type Link } from '../../proof/links.ts';
-import { formatPolicy } from '../../proof/policy.ts';
-import { type FetchPath, missing } from '../../proof/reader.ts';
+} from '../../../proof/layout.ts';
+import { checkedLinks, type Link } from '../../../proof/links.ts';
+import { formatPolicy } from '../../../proof/policy.ts';
+import { type FetchPath, missing } from '../../../proof/reader.ts';
 import {
   encodeBundle,
   parseTilePath,
@@ -39,7 +39,7 @@ import {
   tileLevels,
   tilePath,
   tilesAdded,
-} from '../../proof/tile.ts';
+} from '../../../proof/tile.ts';
 import type { ExportFolder } from './folder.ts';
 import type { Unanswered } from './unanswered.ts';
 

@@ -1,16 +1,16 @@
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { bytesEqual } from '../../base/bytes.ts';
-import { reasonOf } from '../../base/reason.ts';
-import { makeFolder, syncFolder } from '../../host/platform/durable-file.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { replaceFile } from '../../host/platform/replace-file.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { CheckedBundle } from '../../proof/audit.ts';
-import { ProofError } from '../../proof/error.ts';
-import { type BundledPayload, CONTENTS_PATH, decodePayloads, payloadsPath } from '../../proof/layout.ts';
-import type { FetchPath } from '../../proof/reader.ts';
-import { TILE_WIDTH } from '../../proof/tile.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { makeFolder, syncFolder } from '../../../host/platform/durable-file.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { replaceFile } from '../../../host/platform/replace-file.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { CheckedBundle } from '../../../proof/audit.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { type BundledPayload, CONTENTS_PATH, decodePayloads, payloadsPath } from '../../../proof/layout.ts';
+import type { FetchPath } from '../../../proof/reader.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
 import { folderSource, hasLink } from '../backup/folder-source.ts';
 
 /** The folder of an export. A file appears whole or not at all, and the checkpoint only after all that it covers is durable. */

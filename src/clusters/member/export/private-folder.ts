@@ -1,9 +1,9 @@
 // A backup holds all of a cluster's data, so other users of the computer must not enter its folder.
 import { chmod, realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { shellWord } from '../../base/shell-word.ts';
-import { makeFolder } from '../../host/platform/durable-file.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { makeFolder } from '../../../host/platform/durable-file.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 
 const OTHERS = 0o007;
 const OTHERS_ENTER = 0o001;

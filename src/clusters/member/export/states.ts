@@ -1,17 +1,17 @@
 // Copies the state of one machine into a backup, and removes what no state needs any more.
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { fromBase64 } from '../../base/base64.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { fromBase64 } from '../../../base/base64.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { TreeEdge } from '../../../proof/tree.ts';
 import {
   BLOCK_ENTRIES,
   checkBlock,
   encodeBlock,
   type OutcomeBlock,
 } from '../../machine/outcomes/outcome-block.ts';
-import { ProofError } from '../../proof/error.ts';
-import { TreeEdge } from '../../proof/tree.ts';
 import { type BackupWork, pieceIn, reportProgress, walkState } from '../backup/contents.ts';
 import { hasLink } from '../backup/folder-source.ts';
 import { blockPath, type ListedState, piecePath, piecesFolder } from '../backup/layout.ts';

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
+import { parseLongPayloadPath, parsePayloadsPath } from '../../../proof/layout.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import { parseLongPayloadPath, parsePayloadsPath } from '../../proof/layout.ts';
-import { TILE_WIDTH } from '../../proof/tile.ts';
 import type { ExportFolder } from './folder.ts';
 
 /** In a response that lacks payloads: the names of the members that may have them. */

@@ -1,18 +1,18 @@
-import { bytesEqual, toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import { verifyApprovals, withValidApprovals } from '../../host/membership/definition/approvals.ts';
-import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { verifySignatures } from '../../host/membership/definition/signatures.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import { CLUSTER_BYTES_MAX } from '../../proof/definition.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
 import {
   type Handover,
   handoverCounts,
   handoverSigners,
   parseHandover,
   sameEnd,
-} from '../../proof/handover.ts';
+} from '../../../proof/handover.ts';
+import { verifyApprovals, withValidApprovals } from '../../host/membership/definition/approvals.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { verifySignatures } from '../../host/membership/definition/signatures.ts';
 import { soleWitnesses } from '../epochs/stored/too-few-stayed.ts';
 import { Backoff } from './backoff.ts';
 import type { ChainStore } from './chain-store.ts';

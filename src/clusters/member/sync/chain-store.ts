@@ -1,20 +1,20 @@
 import * as v from 'valibot';
-import { bytesEqual, toHex } from '../../base/bytes.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-  serializeClusterDefinition,
-} from '../../host/membership/definition/definition.ts';
-import type { Identity } from '../../host/membership/identity/identity.ts';
-import type { RecoveryMark } from '../../node/calls/cursors.ts';
-import type { Files } from '../../node/ports.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import type { RecoveryMark } from '../../../node/calls/cursors.ts';
+import type { Files } from '../../../node/ports.ts';
 import {
   type EpochEnd,
   epochEndBytes,
   formatHandover,
   type Handover,
   parseHandover,
-} from '../../proof/handover.ts';
+} from '../../../proof/handover.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+  serializeClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import type { Identity } from '../../host/membership/identity/identity.ts';
 import { CHAIN_FORMAT, definitionFile, handoverFile } from '../epochs/chain-files.ts';
 import { RECENT_EPOCHS } from '../epochs/epoch-directory.ts';
 

@@ -1,11 +1,11 @@
 // Keeps members from deciding a topic of an earlier epoch again: docs/design/agreement.md#passing-topics-on.
-import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { topicKey } from '../../../node/log/decision-rows.ts';
+import type { Files } from '../../../node/ports.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { topicKey } from '../../node/log/decision-rows.ts';
-import type { Files } from '../../node/ports.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { PastLogStore } from '../epochs/past-log-store.ts';
 import { EpochWork } from './epoch-work.ts';

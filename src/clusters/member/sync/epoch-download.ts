@@ -1,14 +1,14 @@
-import { bytesEqual } from '../../base/bytes.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
-import { type Digest, PayloadHasher } from '../../base/crypto/digest.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type Digest, PayloadHasher } from '../../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeProduct } from '../../../host/platform/galois.ts';
+import { openFilesHint } from '../../../host/platform/open-files-hint.ts';
+import { nativeSha256, nativeSha256Begin } from '../../../host/platform/sha256.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
+import type { Store } from '../../../node/log/store.ts';
+import { CODED_MEMBERS_MIN, storedOf } from '../../../protocol/member/coding.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeProduct } from '../../host/platform/galois.ts';
-import { openFilesHint } from '../../host/platform/open-files-hint.ts';
-import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
-import type { Disk } from '../../host/storage/disk.ts';
-import type { Store } from '../../node/log/store.ts';
-import { CODED_MEMBERS_MIN, storedOf } from '../../protocol/member/coding.ts';
 import type { EpochHolders, HoldersContext } from './epoch-holders.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from './history-messages.ts';
 import {

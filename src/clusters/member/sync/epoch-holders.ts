@@ -1,9 +1,9 @@
 import * as v from 'valibot';
-import { toHex } from '../../base/bytes.ts';
-import { agreedAnswers } from '../../base/committee/agreed-answers.ts';
-import type { NodeId } from '../../base/committee/committee.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { agreedAnswers } from '../../../base/committee/agreed-answers.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type NodeClock, pause } from '../../../node/clock.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { type NodeClock, pause } from '../../node/clock.ts';
 import type { HistoryClient } from './history-client.ts';
 import { type EpochSummary, epochSummary, type WholeSummary } from './history-messages.ts';
 import type { ManifestSummary } from './manifest.ts';

@@ -1,9 +1,9 @@
 // Background work on the topics of `agree`, which ends with its epoch.
-import { codeOf } from '../../base/realm.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { Condition } from '../../../node/calls/wait.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { Condition } from '../../node/calls/wait.ts';
-import type { Cancel, NodeClock } from '../../node/clock.ts';
 
 /** The first pause before work is repeated. It doubles. */
 const AGAIN_MS = 2_000;

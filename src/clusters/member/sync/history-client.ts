@@ -1,6 +1,6 @@
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Cancel, NodeClock } from '../../../node/clock.ts';
 import type { Logger } from '../../host/options/api.ts';
-import type { Cancel, NodeClock } from '../../node/clock.ts';
 import {
   ANSWER_BYTES_MAX,
   answerIn,

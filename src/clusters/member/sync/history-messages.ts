@@ -1,9 +1,9 @@
 import * as v from 'valibot';
-import { bytesEqual } from '../../base/bytes.ts';
-import { ByteReader } from '../../base/codec/byte-reader.ts';
-import { CHANNEL_BODY_BYTES_MAX } from '../../base/codec/channel-frame.ts';
-import { FRAME_KIND } from '../../base/codec/frame.ts';
-import { beginFrame } from '../../base/codec/message-codec.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import { CHANNEL_BODY_BYTES_MAX } from '../../../base/codec/channel-frame.ts';
+import { FRAME_KIND } from '../../../base/codec/frame.ts';
+import { beginFrame } from '../../../base/codec/message-codec.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,

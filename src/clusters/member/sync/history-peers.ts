@@ -1,7 +1,7 @@
-import { FRAME_HEADER_BYTES } from '../../base/codec/frame.ts';
+import { FRAME_HEADER_BYTES } from '../../../base/codec/frame.ts';
+import type { Channel, Channels } from '../../../node/channels.ts';
+import { type NodeClock, within } from '../../../node/clock.ts';
 import type { Logger } from '../../host/options/api.ts';
-import type { Channel, Channels } from '../../node/channels.ts';
-import { type NodeClock, within } from '../../node/clock.ts';
 import { type Answered, HistoryClient, PATIENCE_MS } from './history-client.ts';
 import { type HistoryRequest, isAnswer } from './history-messages.ts';
 import type { HistoryServer } from './history-server.ts';

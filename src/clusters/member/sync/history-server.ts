@@ -1,12 +1,12 @@
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type Cancel, type NodeClock, pause } from '../../../node/clock.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import type { AnswerLinks } from '../../../node/epochs.ts';
+import type { Loaded } from '../../../node/log/store.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
-import { type Cancel, type NodeClock, pause } from '../../node/clock.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import type { AnswerLinks } from '../../node/epochs.ts';
-import type { Loaded } from '../../node/log/store.ts';
 import type { ClosedEpoch } from '../epochs/past-epochs.ts';
 import {
   ANSWER_BYTES_MAX,

@@ -1,7 +1,7 @@
 // Members that leave hand their topics to those that stay, before the epoch ends: docs/design/agreement.md#passing-topics-on.
-import { toHex } from '../../base/bytes.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import { topicKey } from '../../node/log/decision-rows.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { topicKey } from '../../../node/log/decision-rows.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { EpochWork } from './epoch-work.ts';
 import { pageOf, type TopicExchange } from './topic-exchange.ts';

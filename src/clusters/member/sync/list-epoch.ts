@@ -1,5 +1,5 @@
-import type { NodeId } from '../../base/committee/committee.ts';
-import type { Clock } from '../../node/engine/clock.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Clock } from '../../../node/engine/clock.ts';
 import type { ClosedEpoch } from '../epochs/past-epochs.ts';
 import type { WholeSummary } from './history-messages.ts';
 import { ENTRY_BYTES, ManifestHasher, writeEntry } from './manifest.ts';

@@ -1,9 +1,9 @@
 import { createHash, type Hash } from 'node:crypto';
-import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import { copyDigest, DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
-import { codeOf } from '../../base/realm.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../../../base/crypto/digest.ts';
+import { codeOf } from '../../../base/realm.ts';
+import type { Disk } from '../../../host/storage/disk.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import type { Disk } from '../../host/storage/disk.ts';
 
 /**
  * The size of an entry in a manifest: sender (u16), message count (u32),

@@ -1,10 +1,10 @@
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { PeerView } from '../../../node/calls/node.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import type { MerkleLog } from '../../../node/record/merkle-log.ts';
+import type { LeafRange } from '../../../node/record/ranges.ts';
+import type { TreeEdge, TreeHead } from '../../../proof/tree.ts';
 import type { Logger } from '../../host/options/api.ts';
-import type { PeerView } from '../../node/calls/node.ts';
-import type { NodeClock } from '../../node/clock.ts';
-import type { MerkleLog } from '../../node/record/merkle-log.ts';
-import type { LeafRange } from '../../node/record/ranges.ts';
-import type { TreeEdge, TreeHead } from '../../proof/tree.ts';
 import { Backoff } from './backoff.ts';
 import { PATIENCE_MS } from './history-client.ts';
 import type { HistoryRequest } from './history-messages.ts';

@@ -1,15 +1,15 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { DISK } from '../../../host/storage/disk.ts';
+import { filesIn } from '../../../host/storage/files.ts';
+import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
+import type { Channel, Channels } from '../../../node/channels.ts';
+import type { Files } from '../../../node/ports.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
 import { signRecordKey, verifyRecordKey } from '../../host/membership/identity/record-key.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { DISK } from '../../host/storage/disk.ts';
-import { filesIn } from '../../host/storage/files.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import type { SignedRecordKey } from '../../node/calls/epochs.ts';
-import type { Channel, Channels } from '../../node/channels.ts';
-import type { Files } from '../../node/ports.ts';
 
 const FILE = 'record-keys.json';
 /** The text of a key, in the file and on the channel: name, record key and signature. */

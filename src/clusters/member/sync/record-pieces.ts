@@ -1,12 +1,12 @@
 // The pieces of a record that fill its gaps: how a holder makes them, and how the member that asked checks them.
-import { bytesEqual } from '../../base/bytes.ts';
-import { ByteReader } from '../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../base/codec/byte-writer.ts';
-import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { LeafRange } from '../../node/record/ranges.ts';
-import { decodeEntry } from '../../proof/entry.ts';
-import { TILE_WIDTH } from '../../proof/tile.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../base/codec/byte-writer.ts';
+import { DIGEST_BYTES } from '../../../base/crypto/digest.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { LeafRange } from '../../../node/record/ranges.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
 import {
   consistencyPlan,
   edgeSubtrees,
@@ -17,7 +17,7 @@ import {
   TreeEdge,
   type TreeHead,
   verifyConsistency,
-} from '../../proof/tree.ts';
+} from '../../../proof/tree.ts';
 
 /** Entries in one piece: about 200 KiB, which take some milliseconds to check. */
 export const PIECE_ENTRIES = 16 * TILE_WIDTH;

@@ -1,7 +1,7 @@
-import { deliveredMessages } from '../../base/codec/batch.ts';
-import { encodeUtf8 } from '../../base/utf8.ts';
+import { deliveredMessages } from '../../../base/codec/batch.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { formatHandover } from '../../../proof/handover.ts';
 import { serializeClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { formatHandover } from '../../proof/handover.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { ChainStore } from './chain-store.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from './history-messages.ts';

@@ -1,12 +1,12 @@
 // A member's copy of the topics that earlier epochs have decided: docs/design/agreement.md#passing-topics-on.
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { Recovery } from '../../../proof/recovery.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { Recovery } from '../../proof/recovery.ts';
 import { sortedTopics, topicsDigest, type UsedNames } from '../epochs/used-names.ts';
 import type { EpochWork } from './epoch-work.ts';
 import { PAGE_TOPICS, pageOf, type TopicExchange } from './topic-exchange.ts';

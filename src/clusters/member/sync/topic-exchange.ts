@@ -1,10 +1,10 @@
 // Questions about the topics of earlier epochs, and their answers: docs/reference/formats/wire.md#earlier-topics.
-import { bytesEqual, concatBytes, fromHex, toHex, u64Bytes } from '../../base/bytes.ts';
-import { WIRE_VERSION_ORDER_9 } from '../../base/codec/frame.ts';
-import type { Channel } from '../../node/channels.ts';
-import type { Cancel } from '../../node/clock.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import { splitHashes } from '../../proof/tree.ts';
+import { bytesEqual, concatBytes, fromHex, toHex, u64Bytes } from '../../../base/bytes.ts';
+import { WIRE_VERSION_ORDER_9 } from '../../../base/codec/frame.ts';
+import type { Channel } from '../../../node/channels.ts';
+import type { Cancel } from '../../../node/clock.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import { splitHashes } from '../../../proof/tree.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { EpochWork } from './epoch-work.ts';
 

@@ -1,8 +1,8 @@
 // How far a member has got with the topics of `agree`: docs/reference/formats/log.md#used-keys-and-topics.
 import * as v from 'valibot';
+import type { Files } from '../../../node/ports.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import type { Files } from '../../node/ports.ts';
 
 const FILE = 'topics.json';
 const epoch = v.pipe(v.number(), v.safeInteger(), v.minValue(0));

@@ -1,7 +1,8 @@
 // Whether an earlier epoch may have decided a topic, by what members say of it: docs/design/agreement.md#passing-topics-on.
+
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 
 /** What a member says of a topic, if not a `denial`. */
 export const SAYS = {

@@ -1,6 +1,13 @@
-import { bytesEqual, toHex } from '../../base/bytes.ts';
-import { checkCall } from '../../base/call-options.ts';
-import { visible } from '../../base/visible.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { visible } from '../../../base/visible.ts';
+import { CLOCK } from '../../../host/platform/clock.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import { abortError } from '../../../node/calls/wait.ts';
+import { type NodeClock, pause } from '../../../node/clock.ts';
+import { follows } from '../../../proof/definition.ts';
+import { handoverCounts } from '../../../proof/handover.ts';
 import { requireSuccessor, withValidApprovals } from '../../host/membership/definition/approvals.ts';
 import { isShortDigest, namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
 import {
@@ -11,14 +18,7 @@ import { nextCluster } from '../../host/membership/definition/next.ts';
 import { signCluster } from '../../host/membership/definition/signatures.ts';
 import { type Card, makeCard, serializeCard } from '../../host/membership/identity/card.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
-import { CLOCK } from '../../host/platform/clock.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 import { visit } from '../../host/transport/visit.ts';
-import { abortError } from '../../node/calls/wait.ts';
-import { type NodeClock, pause } from '../../node/clock.ts';
-import { follows } from '../../proof/definition.ts';
-import { handoverCounts } from '../../proof/handover.ts';
 import { handoverIn } from '../sync/chain-download.ts';
 import { type Answer, decodeAnswer, encodeVisit } from './visit.ts';
 

@@ -1,4 +1,4 @@
-import { toHex } from '../../base/bytes.ts';
+import { toHex } from '../../../base/bytes.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 
 /**

@@ -1,8 +1,8 @@
-import { toHex } from '../../base/bytes.ts';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { sharedPayloads } from '../../../node/calls/deliveries.ts';
+import { allowReserved, decisionIn, decisionMessage } from '../../../node/calls/reserved.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { sharedPayloads } from '../../node/calls/deliveries.ts';
-import { allowReserved, decisionIn, decisionMessage } from '../../node/calls/reserved.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 
 /** Options of `Decisions`. */

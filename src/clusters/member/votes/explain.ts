@@ -1,9 +1,9 @@
-import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { ProposalView } from '../../../node/calls/epochs.ts';
 import { describeChanges } from '../../host/membership/definition/changes.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { ProposalView } from '../../node/calls/epochs.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { VOTES_FILE } from './saved-votes.ts';
 import type { Tally } from './tally.ts';

@@ -1,11 +1,11 @@
 // Readers identify a message by its sender's name and its number, so a name that is admitted again must not use its numbers again.
 
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import { type Handover, parseHandover } from '../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import { type Handover, parseHandover } from '../../proof/handover.ts';
 import { storedDefinition, storedHandover } from '../epochs/chain-files.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 

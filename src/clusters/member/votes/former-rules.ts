@@ -1,8 +1,8 @@
 // What a member's machines know of their rules.
 
+import type { Node } from '../../../node/node.ts';
 import type { Machine } from '../../machine/executor/machine.ts';
 import { Replica } from '../../machine/replica/replica.ts';
-import type { Node } from '../../node/node.ts';
 
 /** Returns a rules file from the state of a machine in which it is in force. A member that has fetched its state has no other copy. */
 export function fileInForce(node: Node, digest: string): Uint8Array | undefined {

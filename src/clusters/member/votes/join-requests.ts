@@ -1,12 +1,12 @@
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import { follows, signedBytes } from '../../../proof/definition.ts';
+import { formatHandover } from '../../../proof/handover.ts';
 import { namesDigest } from '../../host/membership/definition/ballot.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { nextCluster } from '../../host/membership/definition/next.ts';
 import { parseCard } from '../../host/membership/identity/card.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { follows, signedBytes } from '../../proof/definition.ts';
-import { formatHandover } from '../../proof/handover.ts';
 import { FairRate } from '../epochs/fair-rate.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { Claims } from './claims.ts';

@@ -1,11 +1,11 @@
-// Only members serve states, so a change must not remove the last ones that have a state: src/cluster/change/README.md#states-are-copied-first.
-import { shellWord } from '../../base/shell-word.ts';
+// Only members serve states, so a change must not remove the last ones that have a state: src/clusters/member/change/README.md#states-are-copied-first.
+import { shellWord } from '../../../base/shell-word.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { Holdings } from '../../../node/inventory.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { Holdings } from '../../node/inventory.ts';
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import { isDroppedBy, statesIn } from '../change/quorum/state-copies.ts';
 import { knownMachines } from './machine-list.ts';
 

@@ -1,16 +1,16 @@
 // Builds and checks the list of existing state machines in a proposed cluster definition. A member without the state of a
-// listed machine fetches that state, and never votes to start the machine anew. See src/machine/beginning/README.md.
+// listed machine fetches that state, and never votes to start the machine anew. See src/clusters/machine/beginning/README.md.
 
-import { bytesEqual } from '../../base/bytes.ts';
-import { agreedItems } from '../../base/committee/agreed-answers.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { agreedItems } from '../../../base/committee/agreed-answers.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { EpochDefinition } from '../../../node/engine/assemble.ts';
+import type { Node } from '../../../node/node.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
+import { HANDOVER_MACHINES_MAX, type Handover } from '../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 import { namedInHandovers } from '../../machine/beginning/first-start.ts';
-import type { EpochDefinition } from '../../node/engine/assemble.ts';
-import type { Node } from '../../node/node.ts';
-import { agreedRulesOf } from '../../proof/agreed-rules.ts';
-import { HANDOVER_MACHINES_MAX, type Handover } from '../../proof/handover.ts';
 
 /** What a member knows about the machines of its cluster. */
 export interface KnownMachines {

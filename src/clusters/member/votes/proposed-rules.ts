@@ -1,17 +1,17 @@
-// What a member checks before it votes for rules: src/machine/deployment/README.md, "Deployment".
+// What a member checks before it votes for rules: src/clusters/machine/deployment/README.md, "Deployment".
 
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import type { MachineStatus } from '../../../node/calls/machines.ts';
+import type { LoadedRules } from '../../../node/loaded-rules.ts';
+import type { Node } from '../../../node/node.ts';
+import type { AgreedRules } from '../../../proof/agreed-rules.ts';
 import { isRemovedBy } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { newRulesIn } from '../../host/membership/definition/machines.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { rulesStoreOf } from '../../machine/deployment/rules-store.ts';
 import { payloadBytesFor } from '../../machine/executor/model/messages.ts';
-import type { MachineStatus } from '../../node/calls/machines.ts';
-import type { LoadedRules } from '../../node/loaded-rules.ts';
-import type { Node } from '../../node/node.ts';
-import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import { knownMachines } from './machine-list.ts';
 import { effectOf, newRevisionOf, type RulesEffect } from './rules-effect.ts';
 

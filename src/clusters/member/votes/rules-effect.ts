@@ -1,12 +1,12 @@
-// What proposed rules would do to the state of their machine: src/machine/deployment/README.md#migrations.
+// What proposed rules would do to the state of their machine: src/clusters/machine/deployment/README.md#migrations.
 
+import type { LoadedRules, MigrationPlan } from '../../../node/loaded-rules.ts';
+import type { Node } from '../../../node/node.ts';
+import type { AgreedRules } from '../../../proof/agreed-rules.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { EARLIER_REVISION, objectionTo } from '../../machine/deployment/objections.ts';
 import { revisionFor } from '../../machine/executor/model/revision.ts';
 import { type Access, newlyPublic } from '../../machine/executor/rules/public-access.ts';
-import type { LoadedRules, MigrationPlan } from '../../node/loaded-rules.ts';
-import type { Node } from '../../node/node.ts';
-import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import { currentMachine } from './former-rules.ts';
 
 /** The effect of proposed rules, as one member judges it from its own state. */

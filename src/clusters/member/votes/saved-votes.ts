@@ -1,11 +1,11 @@
 import * as v from 'valibot';
-import { toHex } from '../../base/bytes.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Files } from '../../../node/ports.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
-import type { Files } from '../../node/ports.ts';
 import { proposalText, type Signed } from './stance.ts';
 
 export const VOTES_FILE = 'votes.json';

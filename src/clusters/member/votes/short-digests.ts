@@ -1,10 +1,10 @@
 // A proposer can craft two definitions with the same short digest in about 2³⁰ tries. This file decides when a short
 // digest is nevertheless safe to vote with.
 
-import { fromHex } from '../../base/bytes.ts';
+import { fromHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { ProposalView } from '../../../node/calls/epochs.ts';
 import { isShortDigest, namesDigest } from '../../host/membership/definition/ballot.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { ProposalView } from '../../node/calls/epochs.ts';
 
 /**
  * Limits memory, since a faulty member can make any number of proposals. Further proposals of the epoch must be named

@@ -1,12 +1,12 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { requireFollows } from '../../host/membership/definition/approvals.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
 import { digestField, nameField, signatureField } from '../../host/membership/identity/identity.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
 
 // The limits below ensure that a stance fits into one channel message.
 /** The longest proposal as quoted JSON: about eighty members. */

@@ -1,7 +1,7 @@
-import { fromHex, toHex } from '../../base/bytes.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import { approvedBytes, signedBytes, votedBytes } from '../../../proof/definition.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
-import { approvedBytes, signedBytes, votedBytes } from '../../proof/definition.ts';
 import type { Signed, Stance } from './stance.ts';
 
 /**

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import { signatureField } from '../../host/membership/identity/identity.ts';
 
 const text = (length: number) => v.pipe(v.string(), v.maxLength(length));

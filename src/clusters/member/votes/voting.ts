@@ -1,6 +1,14 @@
-import { assert } from '../../base/assert.ts';
-import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { assert } from '../../../base/assert.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import type { ProposalsView, ProposalView } from '../../../node/calls/epochs.ts';
+import type { Channel } from '../../../node/channels.ts';
+import { TokenBucket } from '../../../node/engine/token-bucket.ts';
+import type { Files } from '../../../node/ports.ts';
+import { approvedBytes, votedBytes } from '../../../proof/definition.ts';
+import type { Handover } from '../../../proof/handover.ts';
 import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
 import { type Ballot, ballotBytes } from '../../host/membership/definition/ballot.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
@@ -9,15 +17,7 @@ import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { supersedes } from '../../host/membership/definition/next.ts';
 import { signCluster } from '../../host/membership/definition/signatures.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import type { ProposalsView, ProposalView } from '../../node/calls/epochs.ts';
-import type { Channel } from '../../node/channels.ts';
-import { TokenBucket } from '../../node/engine/token-bucket.ts';
-import type { Files } from '../../node/ports.ts';
-import { approvedBytes, votedBytes } from '../../proof/definition.ts';
-import type { Handover } from '../../proof/handover.ts';
 import type { EpochManager } from '../change/epoch-manager.ts';
 import type { PresentVotes } from '../change/quorum/epoch-ending.ts';
 import { Alarm } from '../epochs/alarm.ts';
@@ -102,7 +102,7 @@ export interface VotingOptions {
 }
 
 /**
- * Runs this member's part of the vote on the successor of one epoch (`src/cluster/epochs/README.md`, "Votes").
+ * Runs this member's part of the vote on the successor of one epoch (`src/clusters/member/epochs/README.md`, "Votes").
  *
  * `open` loads the saved votes, `cast` applies a ballot of the operator, and `stop` ends the vote. Members send each
  * other their whole voting state, called a stance. After each change, `#step` advances every proposal as far as it can.

@@ -1,7 +1,7 @@
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
 import { PatternRouter } from 'hono/router/pattern-router';
-import { Trigger } from '../../base/signal.ts';
+import { Trigger } from '../../../base/signal.ts';
 import { notFound, type TokenCheck, unauthorized } from './guard.ts';
 import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
 import type { ResponseBudget } from './response-budget.ts';

@@ -1,4 +1,4 @@
-import type { Signal } from '../../base/signal.ts';
+import type { Signal } from '../../../base/signal.ts';
 
 /** Limits the memory of all request bodies together. */
 export class BodyBudget {

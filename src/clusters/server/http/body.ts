@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { JsonError, parseExactJson } from '../../base/json.ts';
-import { onAbort } from '../../base/signal.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
+import { JsonError, parseExactJson } from '../../../base/json.ts';
+import { onAbort } from '../../../base/signal.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { BodyLimits } from './body-budget.ts';
 import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';

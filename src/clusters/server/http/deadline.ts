@@ -1,5 +1,5 @@
 import { clearTimeout, setTimeout } from 'node:timers';
-import { onAbort, type Signal, Trigger } from '../../base/signal.ts';
+import { onAbort, type Signal, Trigger } from '../../../base/signal.ts';
 
 /** An abort signal that fires when one of several others does, or after a time. Call `release` afterwards. */
 export class Deadline {

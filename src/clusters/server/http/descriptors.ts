@@ -1,5 +1,5 @@
 import type { Server } from 'node:net';
-import { connectionShares, openFilesMax } from '../../host/platform/open-files.ts';
+import { connectionShares, openFilesMax } from '../../../host/platform/open-files.ts';
 import { FairPool } from './fair-pool.ts';
 
 type Kind = keyof ReturnType<typeof connectionShares>;

@@ -1,8 +1,8 @@
 import { setMaxListeners } from 'node:events';
+import { EVENT_KINDS } from '../../../node/calls/events.ts';
+import { onSettled } from '../../../node/calls/wait.ts';
 import { agreementJson } from '../../host/options/agreement-json.ts';
 import type { NodeEvents, QuorumcastNode } from '../../host/options/api.ts';
-import { EVENT_KINDS } from '../../node/calls/events.ts';
-import { onSettled } from '../../node/calls/wait.ts';
 
 export type EventKind = keyof NodeEvents;
 

@@ -1,4 +1,4 @@
-/** Limits and timeouts of one HTTP server, as documented in `docs/reference/http.md`. */
+/** Limits and timeouts of one HTTP server, as documented in `docs/clusters/reference/http.md`. */
 export interface HttpLimits {
   /** Longest message, bytes: the cluster's own limit in the present epoch. */
   readonly payloadBytes: number;

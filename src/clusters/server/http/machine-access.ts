@@ -1,11 +1,11 @@
 // What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
 
-import { NAME_PATTERN } from '../../base/name.ts';
-import { isError } from '../../base/realm.ts';
-import { type AnyMachine, machinesOf } from '../../cluster/replicate.ts';
-import { ERROR_CODES, QuorumcastError } from '../../host/platform/errors.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
+import { isError } from '../../../base/realm.ts';
+import { ERROR_CODES, QuorumcastError } from '../../../host/platform/errors.ts';
+import type { MachineStatus } from '../../../node/calls/machines.ts';
 import { isRefusal, NoTimeRefusal } from '../../machine/executor/model/refusal.ts';
-import type { MachineStatus } from '../../node/calls/machines.ts';
+import { type AnyMachine, machinesOf } from '../../member/replicate.ts';
 import { Deadline } from './deadline.ts';
 import { duration, required } from './fields.ts';
 import { HttpProblem, problemOf } from './problem.ts';

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { MACHINE_STATES } from '../../node/calls/machines.ts';
+import { MACHINE_STATES } from '../../../node/calls/machines.ts';
 
 /** The maximum number of commands per request, which equals the capacity of one machine message. */
 const COMMANDS_MAX = 256;

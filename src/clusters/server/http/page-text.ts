@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises';
  */
 export async function pageText(name: string): Promise<string | undefined> {
   try {
-    // This relative path works from both `src/server/http/` and `dist/server/http/`, which have the same depth.
-    return await readFile(new URL(`../../../dist/web/${name}`, import.meta.url), 'utf8');
+    // This relative path works from both `src/clusters/server/http/` and `dist/clusters/server/http/`, which have the same depth.
+    return await readFile(new URL(`../../../../dist/web/${name}`, import.meta.url), 'utf8');
   } catch {
     return undefined;
   }

@@ -1,9 +1,9 @@
 import { STATUS_CODES } from 'node:http';
-import { memoryHint } from '../../base/memory-hint.ts';
-import { UsageError } from '../../base/quorumcast-error.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { memoryHint } from '../../../base/memory-hint.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../../../host/platform/errors.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { QuorumcastError, type QuorumcastErrorCode } from '../../host/platform/errors.ts';
 
 /** The body of an error response: RFC 9457, with the fields of every error in this project. */
 export interface Problem {

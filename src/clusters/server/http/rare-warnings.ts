@@ -1,5 +1,5 @@
+import { monotonicMs } from '../../../host/platform/clock.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { monotonicMs } from '../../host/platform/clock.ts';
 
 const PAUSE_MS = 60_000;
 

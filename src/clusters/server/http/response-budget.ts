@@ -1,5 +1,5 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
-import { monotonicMs } from '../../host/platform/clock.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
 
 /** Responses of at least this size are slow enough to build that other work gets a turn first. */
 const LONG_BYTES = 65_536;

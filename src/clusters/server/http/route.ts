@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Accept, parseAccept } from 'hono/utils/accept';
 import leven from 'leven';
 import * as v from 'valibot';
-import type { Signal } from '../../base/signal.ts';
+import type { Signal } from '../../../base/signal.ts';
 import type { Logger, QuorumcastNode } from '../../host/options/api.ts';
 import type { NodeMetrics } from '../metrics/metrics.ts';
 import type { BodyBudget } from './body-budget.ts';

@@ -3,8 +3,8 @@
 
 import { types } from 'node:util';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { isError } from '../../base/realm.ts';
-import { reasonOf } from '../../base/reason.ts';
+import { isError } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import { lostKind } from '../../machine/executor/json/exact-json.ts';
 import { writeJson } from './hardened-response.ts';
 import { HttpProblem } from './problem.ts';

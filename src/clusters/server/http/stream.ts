@@ -1,6 +1,6 @@
 import { clearInterval, setInterval } from 'node:timers';
+import { readerState, sharedPayload } from '../../../node/calls/deliveries.ts';
 import type { Delivery } from '../../host/options/api.ts';
-import { readerState, sharedPayload } from '../../node/calls/deliveries.ts';
 import { Deadline } from './deadline.ts';
 import { serverSentEvent } from './event-hub.ts';
 import { HttpProblem, problemOf } from './problem.ts';

@@ -1,7 +1,7 @@
-import type { NodeId } from '../../base/committee/committee.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { notBegun } from '../../../host/platform/errors.ts';
+import { sharedPayload } from '../../../node/calls/deliveries.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../host/options/api.ts';
-import { notBegun } from '../../host/platform/errors.ts';
-import { sharedPayload } from '../../node/calls/deliveries.ts';
 import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';

@@ -1,4 +1,4 @@
-import { MACHINE_STATES, type MachineStatus } from '../../node/calls/machines.ts';
+import { MACHINE_STATES, type MachineStatus } from '../../../node/calls/machines.ts';
 import type { MetricDefinition, MetricSample } from './metric.ts';
 
 function perMachine(

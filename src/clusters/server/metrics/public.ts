@@ -1,5 +1,5 @@
+import { nodeBehind } from '../../../node/node.ts';
 import type { QuorumcastNode } from '../../host/options/api.ts';
-import { nodeBehind } from '../../node/node.ts';
 import type { MetricDefinition, MetricKind, PublicCounts } from './metric.ts';
 
 const COUNTS = new WeakMap<object, PublicCounts>();

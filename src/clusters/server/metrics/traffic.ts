@@ -4,7 +4,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Counter, Gauge, Histogram } from '#prom-client';
-import { monotonicMs } from '../../host/platform/clock.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
 import { LATENCY_BUCKETS } from './metric.ts';
 
 const LISTENERS = ['public', 'operator'] as const;

@@ -1,9 +1,9 @@
 import { createHmac } from 'node:crypto';
-import { reasonOf, remedyOf } from '../../base/reason.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { QuorumcastError } from '../../host/platform/errors.ts';
-import { readTextFile } from '../../host/platform/file-kind.ts';
-import { refuseReadableByAll } from '../secret-file.ts';
+import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { refuseReadableByAll } from '../../../host/access/secret-file.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { readTextFile } from '../../../host/platform/file-kind.ts';
 import type { CheckedSignIn } from './settings.ts';
 
 /** How a member derives its users' ids. It depends on nothing in the data directory, nor on the member's key. */
@@ -15,7 +15,7 @@ export interface UserIds {
 }
 
 export const OTHER_SECRET_HINT =
-  'restore the first signIn.issuer, signIn.secretFile and signIn.subjectClaim; if the provider has moved, set signIn.firstIssuer; if the secret is lost, see docs/guides/providers.md#the-secret';
+  'restore the first signIn.issuer, signIn.secretFile and signIn.subjectClaim; if the provider has moved, set signIn.firstIssuer; if the secret is lost, see docs/clusters/guides/providers.md#the-secret';
 
 /** Reads the secret. It is never created here, since a new one would silently replace a lost one. @throws QuorumcastError ERR_CONFIG */
 export async function loadUserIds({

@@ -1,10 +1,10 @@
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose';
 import * as oauth from 'oauth4webapi';
-import { reasonOf } from '../../base/reason.ts';
-import { visible } from '../../base/visible.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { visible } from '../../../base/visible.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
+import { isProviderUrl } from '../../../proof/sign-in.ts';
 import { Endpoint, HttpError } from '../../client/requests/endpoint.ts';
-import { monotonicMs } from '../../host/platform/clock.ts';
-import { isProviderUrl } from '../../proof/sign-in.ts';
 import { SignInRefusal } from './refusal.ts';
 
 /** The pause after each download of the keys, whether it has succeeded or not. */

@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../../host/platform/errors.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 
 /** Why a member does not sign a user in. The message reaches strangers and the log, so it quotes nothing of a token. */
 export class SignInRefusal extends QuorumcastError {

@@ -1,12 +1,12 @@
-import type { AnyMachine } from '../../cluster/replicate.ts';
-import { verifyBytes } from '../../host/membership/identity/signature.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { verifyBytes } from '../../../host/signatures/signature.ts';
+import { signInBytes, signInNonce } from '../../../proof/sign-in.ts';
 import type { Logger } from '../../host/options/api.ts';
-import { monotonicMs } from '../../host/platform/clock.ts';
-import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { ClientService } from '../../machine/api/client-service.ts';
 import { isRefusal } from '../../machine/executor/model/refusal.ts';
 import { CLAIM_LENGTH_MAX, STATUS_QUERY, type UsersStatus, type Vouch } from '../../machine/users/terms.ts';
-import { signInBytes, signInNonce } from '../../proof/sign-in.ts';
+import type { AnyMachine } from '../../member/replicate.ts';
 import { Allowance } from '../http/public/allowance.ts';
 import { loadUserIds, OTHER_SECRET_HINT, type UserIds } from './ids.ts';
 import { downloadPublished, ProviderKeys } from './provider.ts';

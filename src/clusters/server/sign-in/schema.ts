@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { parseDurationMs } from '../../base/text.ts';
+import { parseDurationMs } from '../../../base/text.ts';
+import { isProviderUrl } from '../../../proof/sign-in.ts';
 import { ROLE_PATTERN, SESSION_MS } from '../../machine/users/terms.ts';
-import { isProviderUrl } from '../../proof/sign-in.ts';
 
 const text = v.pipe(v.string(), v.minLength(1, 'must not be empty'));
 const described = <Schema extends v.GenericSchema>(schema: Schema, description: string) =>

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { QuorumcastError } from '../../host/platform/errors.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { ROLES_MAX, SESSION_MS } from '../../machine/users/terms.ts';
 import { signInSchema } from './schema.ts';
 
@@ -80,6 +80,6 @@ export function checkSignIn(given: Partial<SignInSettings>): CheckedSignIn {
 
 function invalid(name: string, problem: string): QuorumcastError {
   return new QuorumcastError('ERR_CONFIG', `signIn.${name} ${problem}`, {
-    hint: 'docs/guides/providers.md#set-up-a-member has the settings',
+    hint: 'docs/clusters/guides/providers.md#set-up-a-member has the settings',
   });
 }

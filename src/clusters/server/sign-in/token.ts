@@ -7,8 +7,8 @@ import {
   type JWTVerifyGetKey,
   jwtVerify,
 } from 'jose';
+import { AUTH_AGE_SLACK_S, authAgeOf } from '../../../proof/sign-in.ts';
 import { TOKEN_AGE_S } from '../../machine/users/terms.ts';
-import { AUTH_AGE_SLACK_S, authAgeOf } from '../../proof/sign-in.ts';
 import type { ProviderKeys } from './provider.ts';
 import { SignInRefusal } from './refusal.ts';
 import type { CheckedSignIn } from './settings.ts';

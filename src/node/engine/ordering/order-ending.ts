@@ -2,8 +2,8 @@
  * Ends the order of one epoch, in one of two ways.
  *
  * - If the change needs every member, all streams end. `finish` then orders all that they have delivered
- *   (`src/cluster/epochs/README.md`).
- * - With `changes: 'quorum'`, marks support a successor until a cut chooses one (`src/cluster/change/README.md`). The calls
+ *   (`src/clusters/member/epochs/README.md`).
+ * - With `changes: 'quorum'`, marks support a successor until a cut chooses one (`src/clusters/member/change/README.md`). The calls
  *   are `support`, `freeze`, `adopt` for the messages that this member has missed, and `finishAt`.
  *
  * Invariants:

@@ -4,12 +4,12 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import pg from 'pg';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { FailoverPool } from '../../../src/cli/postgres/postgres-pool.ts';
-import { parsePostgresUrl } from '../../../src/cli/postgres/postgres-url.ts';
-import { Database } from '../../../src/client/bridges/database.ts';
-import { databaseError } from '../../../src/client/bridges/database-errors.ts';
-import { Member } from '../../../src/client/bridges/member.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
+import { FailoverPool } from '../../../../src/cli/postgres/postgres-pool.ts';
+import { parsePostgresUrl } from '../../../../src/cli/postgres/postgres-url.ts';
+import { Database } from '../../../../src/clusters/client/bridges/database.ts';
+import { databaseError } from '../../../../src/clusters/client/bridges/database-errors.ts';
+import { Member } from '../../../../src/clusters/client/bridges/member.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
 
 const never = () => new Promise(() => undefined);
 const parse = (url: string, env = {}, cwd = '/') => parsePostgresUrl(url, { env, cwd });

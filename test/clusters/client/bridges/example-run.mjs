@@ -11,9 +11,9 @@ import {
   makeCard,
   serveHttp,
   signCluster,
-} from '../../../dist/index.js';
+} from '../../../../dist/index.js';
 
-export const EXAMPLES = fileURLToPath(new URL('../../../examples/sinks/', import.meta.url));
+export const EXAMPLES = fileURLToPath(new URL('../../../../examples/sinks/', import.meta.url));
 const PATIENCE_MS = 120_000;
 
 /** A cluster of one member, in memory. */

@@ -1,18 +1,18 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { Refusal, replicate } from '../../../src/index.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { sinkToPostgres } from '../../../src/postgres.ts';
-import { following, postgresForFile, recovered, served, steadily } from '../../kit/bridges.ts';
-import { begin, quorumcast } from '../../kit/cli.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
-import { afterwards, TestCluster, until } from '../../kit/node.ts';
-import { newClient } from '../../kit/signing.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { Refusal, replicate } from '../../../../src/index.ts';
+import { sinkToPostgres } from '../../../../src/postgres.ts';
+import { following, postgresForFile, recovered, served, steadily } from '../../../kit/bridges.ts';
+import { begin, quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
+import { afterwards, TestCluster, until } from '../../../kit/node.ts';
+import { newClient } from '../../../kit/signing.ts';
 
 const postgres = postgresForFile();
-const guide = readFileSync(new URL('../../../docs/guides/postgres.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../../docs/clusters/guides/postgres.md', import.meta.url), 'utf8');
 
 const LOTS = {
   name: 'lots',

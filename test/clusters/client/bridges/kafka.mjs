@@ -4,16 +4,16 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { freePorts } from '../../../dist/cli/member/ports.js';
-import { fetched } from '../../../scripts/check/fetched.mjs';
-import { startServer } from '../../kit/servers.mjs';
+import { freePorts } from '../../../../dist/cli/member/ports.js';
+import { fetched } from '../../../../scripts/check/fetched.mjs';
+import { startServer } from '../../../kit/servers.mjs';
 import { EXAMPLES, tryExample } from './example-run.mjs';
 
 const VERSION = '4.1.1';
 const TOPIC = 'quorumcast';
 const READ_COMMITTED = 1;
 const CACHE = fileURLToPath(
-  new URL(`../../../node_modules/.cache/quorumcast/kafka-${VERSION}`, import.meta.url),
+  new URL(`../../../../node_modules/.cache/quorumcast/kafka-${VERSION}`, import.meta.url),
 );
 const JAVA = ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-cp', join(CACHE, 'jars', '*')];
 

@@ -1,7 +1,7 @@
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { expect, onTestFinished, test } from 'vitest';
-import { isInstalled, startNats } from '../../kit/servers.mjs';
+import { isInstalled, startNats } from '../../../kit/servers.mjs';
 import { EXAMPLES, tryExample } from './example-run.mjs';
 
 test.runIf(isInstalled('NATS'))('the example for JetStream writes each message once', async () => {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { relayOutbox } from '../../../src/postgres.ts';
-import { following, orderAt, postgresForFile, served } from '../../kit/bridges.ts';
-import { begin, quorumcast } from '../../kit/cli.ts';
-import { EpochCluster, freePorts, moved, NAMES } from '../../kit/epochs.ts';
-import { JSON_TEXTS } from '../../kit/json-inputs.ts';
-import { afterwards, TestCluster, until } from '../../kit/node.ts';
+import { relayOutbox } from '../../../../src/postgres.ts';
+import { following, orderAt, postgresForFile, served } from '../../../kit/bridges.ts';
+import { begin, quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster, freePorts, moved, NAMES } from '../../../kit/epochs.ts';
+import { JSON_TEXTS } from '../../../kit/json-inputs.ts';
+import { afterwards, TestCluster, until } from '../../../kit/node.ts';
 
 const postgres = postgresForFile();
 const INSERT =

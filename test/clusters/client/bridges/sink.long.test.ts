@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { describe, expect, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { sinkToPostgres } from '../../../src/postgres.ts';
+import { replicate } from '../../../../src/index.ts';
+import { sinkToPostgres } from '../../../../src/postgres.ts';
 import {
   following,
   MESSAGES,
@@ -12,11 +12,11 @@ import {
   recovered,
   served,
   steadily,
-} from '../../kit/bridges.ts';
-import { begin, jsonLines, quorumcast } from '../../kit/cli.ts';
-import { EpochCluster, freePorts, moved, NAMES } from '../../kit/epochs.ts';
-import { afterwards, TestCluster, until } from '../../kit/node.ts';
-import { PASSWORD } from '../../kit/servers.mjs';
+} from '../../../kit/bridges.ts';
+import { begin, jsonLines, quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster, freePorts, moved, NAMES } from '../../../kit/epochs.ts';
+import { afterwards, TestCluster, until } from '../../../kit/node.ts';
+import { PASSWORD } from '../../../kit/servers.mjs';
 
 const postgres = postgresForFile();
 const LAST = 'select max(index)::int from quorumcast.messages';
@@ -203,7 +203,10 @@ describe.runIf(postgres.isThere)('the sink', () => {
     await node.broadcastMany(['other', 'same', 'more'], { waitFor: 'ordered' });
     await expect(copy(ahead)).rejects.toMatchObject(diverged('other messages'));
 
-    const guide = readFileSync(new URL('../../../docs/guides/postgres.md', import.meta.url), 'utf8');
+    const guide = readFileSync(
+      new URL('../../../../docs/clusters/guides/postgres.md', import.meta.url),
+      'utf8',
+    );
     await ahead.pool.query(/begin;\ncreate table lost[^`]*/.exec(guide)[0].replaceAll('5000', '2'));
     for (const database of [ahead, behind]) {
       await copy(database);

@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { relayOutbox, sinkToPostgres } from '../../../src/postgres.ts';
-import { following, MESSAGES, orderAt, postgresForFile, served } from '../../kit/bridges.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { freePorts } from '../../kit/epochs.ts';
-import { afterwards, TestCluster, until } from '../../kit/node.ts';
+import { replicate } from '../../../../src/index.ts';
+import { relayOutbox, sinkToPostgres } from '../../../../src/postgres.ts';
+import { following, MESSAGES, orderAt, postgresForFile, served } from '../../../kit/bridges.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { freePorts } from '../../../kit/epochs.ts';
+import { afterwards, TestCluster, until } from '../../../kit/node.ts';
 
 const postgres = postgresForFile({ tls: true });
 const KEYS = 'select count(*)::int from quorumcast.state';

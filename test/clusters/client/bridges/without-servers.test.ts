@@ -1,15 +1,15 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { Member } from '../../../src/client/bridges/member.ts';
-import { requireContinuation } from '../../../src/client/bridges/tables.ts';
-import { nativeHashBytes } from '../../../src/host/platform/sha256.ts';
-import { ChangeFeed } from '../../../src/machine/apply/change-feed.ts';
-import { encodeKey, USER_SPACE } from '../../../src/proof/trie/key.ts';
-import { MemoryStates } from '../../../src/proof/trie/memory.ts';
-import { HttpProblem } from '../../../src/server/http/problem.ts';
-import { quorumcast } from '../../kit/cli.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { Member } from '../../../../src/clusters/client/bridges/member.ts';
+import { requireContinuation } from '../../../../src/clusters/client/bridges/tables.ts';
+import { ChangeFeed } from '../../../../src/clusters/machine/apply/change-feed.ts';
+import { HttpProblem } from '../../../../src/clusters/server/http/problem.ts';
+import { nativeHashBytes } from '../../../../src/host/platform/sha256.ts';
+import { encodeKey, USER_SPACE } from '../../../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../../../src/proof/trie/memory.ts';
+import { quorumcast } from '../../../kit/cli.ts';
 
 /** A store whose commits write about so many of 6,000 keys, and a copy that reads one page at a time. */
 function scene(bytesMax?: number) {

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { inBoth } from '../../kit/bundler.ts';
-import { temporaryFolder } from '../../kit/cli.ts';
+import { inBoth } from '../../../kit/bundler.ts';
+import { temporaryFolder } from '../../../kit/cli.ts';
 
 const folder = temporaryFolder();
 

@@ -1,8 +1,8 @@
 // Rules mean in the sandbox what they mean in Node, or the build says so.
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { built, folderWith, inBoth, installed } from '../../kit/bundler.ts';
-import { temporaryFolder } from '../../kit/cli.ts';
+import { built, folderWith, inBoth, installed } from '../../../kit/bundler.ts';
+import { temporaryFolder } from '../../../kit/cli.ts';
 
 const rules = (source: string, files = {}, options = {}) =>
   built(join(folderWith({ 'r.ts': source, ...files }), 'r.ts'), options);

@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { folderWith, installed } from '../../kit/bundler.ts';
-import { ROOT } from '../../kit/tree.ts';
+import { folderWith, installed } from '../../../kit/bundler.ts';
+import { ROOT } from '../../../kit/tree.ts';
 
 /** Runs a program that has `buildRules` in a process of its own, and returns what it prints. */
 function printedBy(cwd: string, before: string, program: string): string {
-  const url = pathToFileURL(join(ROOT, 'dist/host/bundler/build-rules.js'));
+  const url = pathToFileURL(join(ROOT, 'dist/clusters/host/bundler/build-rules.js'));
   const source = `import processes from 'node:child_process';
     ${before}
     const { buildRules } = await import('${url}');

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readModule } from '../../../src/host/bundler/modules.ts';
-import { folderForTest, write } from '../../kit/workshop.ts';
+import { readModule } from '../../../../src/clusters/host/bundler/modules.ts';
+import { folderForTest, write } from '../../../kit/workshop.ts';
 
 test('a library may have a NUL character, and a source of the rules may not', () => {
   const folder = folderForTest();

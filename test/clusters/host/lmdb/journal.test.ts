@@ -1,11 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Prng } from '../../../dist/base/prng.js';
-import { openDiskState } from '../../../dist/host/lmdb/open.js';
-import { VirtualDisk } from '../../../dist/lab/virtual/disk.js';
-import { runs, seeds } from '../../kit/runs.ts';
-import { expectContents, histories, playAgainstModel } from '../../kit/state-model.ts';
+import { Prng } from '../../../../dist/base/prng.js';
+import { openDiskState } from '../../../../dist/clusters/host/lmdb/open.js';
+import { VirtualDisk } from '../../../../dist/lab/virtual/disk.js';
+import { runs, seeds } from '../../../kit/runs.ts';
+import { expectContents, histories, playAgainstModel } from '../../../kit/state-model.ts';
 
 const PATH = '/data/bank.state.journal';
 

@@ -15,17 +15,17 @@ import { createInterface } from 'node:readline';
 import { buildSync } from 'esbuild-wasm';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Prng } from '../../../dist/base/prng.js';
-import { examineStates } from '../../../dist/cli/doctor/local.js';
-import { checkState } from '../../../dist/host/lmdb/check.js';
-import { openDiskState } from '../../../dist/host/lmdb/open.js';
-import { makePiece } from '../../../dist/proof/trie/piece.js';
-import { temporaryFolder } from '../../kit/folder.ts';
-import { runs } from '../../kit/runs.ts';
-import { expectContents, histories, playAgainstModel } from '../../kit/state-model.ts';
-import { until } from '../../kit/until.ts';
+import { Prng } from '../../../../dist/base/prng.js';
+import { examineStates } from '../../../../dist/cli/doctor/local.js';
+import { checkState } from '../../../../dist/clusters/host/lmdb/check.js';
+import { openDiskState } from '../../../../dist/clusters/host/lmdb/open.js';
+import { makePiece } from '../../../../dist/proof/trie/piece.js';
+import { temporaryFolder } from '../../../kit/folder.ts';
+import { runs } from '../../../kit/runs.ts';
+import { expectContents, histories, playAgainstModel } from '../../../kit/state-model.ts';
+import { until } from '../../../kit/until.ts';
 
-const OPEN = new URL('../../../dist/host/lmdb/open.js', import.meta.url).pathname;
+const OPEN = new URL('../../../../dist/clusters/host/lmdb/open.js', import.meta.url).pathname;
 const SLOW_MS = 120_000;
 
 const open = (dir, more = {}) => openDiskState({ dir, machine: 'bank', owner: 'a cluster', ...more });

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LogPipe } from '../../../src/host/logging/log-pipe.ts';
-import { until } from '../../kit/until.ts';
+import { LogPipe } from '../../../../src/clusters/host/logging/log-pipe.ts';
+import { until } from '../../../kit/until.ts';
 
 /** A log whose reader takes `room` bytes, and then fails with `code`. */
 function logWith(room, code = 'EAGAIN') {

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { type ClosableLogger, createLogger, type LoggerOptions } from '../../../src/host/logging/logger.ts';
-import { QuorumcastError } from '../../../src/host/platform/errors.ts';
-import { until } from '../../kit/http.ts';
+import {
+  type ClosableLogger,
+  createLogger,
+  type LoggerOptions,
+} from '../../../../src/clusters/host/logging/logger.ts';
+import { QuorumcastError } from '../../../../src/host/platform/errors.ts';
+import { until } from '../../../kit/http.ts';
 
 /** A logger and the lines it wrote. */
 function recorded(options: LoggerOptions = {}): { log: ClosableLogger; lines: string[] } {

@@ -5,13 +5,13 @@ import { pathToFileURL } from 'node:url';
 import { ed25519 } from '@noble/curves/ed25519.js';
 import { buildSync } from 'esbuild';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
-import { nativeCrypto } from '../../../src/host/membership/identity/signature.ts';
-import { findSodium } from '../../../src/host/membership/identity/sodium.ts';
-import { VerifierPool } from '../../../src/host/membership/identity/verifier-pool.ts';
-import { MESSAGE, SEED, vectors } from '../../kit/ed25519-vectors.ts';
-import { ROOT } from '../../kit/tree.ts';
-import { folderForTest, write } from '../../kit/workshop.ts';
+import { portableCrypto } from '../../../../src/base/crypto/ed25519.ts';
+import { VerifierPool } from '../../../../src/clusters/host/membership/identity/verifier-pool.ts';
+import { nativeCrypto } from '../../../../src/host/signatures/signature.ts';
+import { findSodium } from '../../../../src/host/signatures/sodium.ts';
+import { MESSAGE, SEED, vectors } from '../../../kit/ed25519-vectors.ts';
+import { ROOT } from '../../../kit/tree.ts';
+import { folderForTest, write } from '../../../kit/workshop.ts';
 
 const VECTORS = vectors();
 const accepted = (verdicts) => VECTORS.filter((_, at) => verdicts[at]).map(({ name }) => name);
@@ -43,8 +43,8 @@ function inProcess(setUp, flags = []) {
 
 describe('a member', () => {
   const MEMBER = `
-    const { nativeCrypto: { verify, keyPair } } = await import(${built('host/membership/identity/signature.js')});
-    const { findSodium } = await import(${built('host/membership/identity/sodium.js')});
+    const { nativeCrypto: { verify, keyPair } } = await import(${built('host/signatures/signature.js')});
+    const { findSodium } = await import(${built('host/signatures/sodium.js')});
     const { sign } = keyPair(seed);
     const note = () => findSodium().missing ?? 'libsodium';`;
 
@@ -168,8 +168,8 @@ describe('the pool of verifiers', () => {
 
   test('keeps a process alive only while its threads are at work', () => {
     const pooled = `
-      const { VerifierPool } = await import(${built('host/membership/identity/verifier-pool.js')});
-      const { findSodium } = await import(${built('host/membership/identity/sodium.js')});
+      const { VerifierPool } = await import(${built('clusters/host/membership/identity/verifier-pool.js')});
+      const { findSodium } = await import(${built('host/signatures/sodium.js')});
       const pool = new VerifierPool(findSodium().worker, 2);
       const verify = async (...signed) => (await Promise.all([1, 2, 3, 4].map(() => pool.verify(...signed))))[0];
       const [sign, note] = [() => ${JSON.stringify(SIGNATURE)}, () => 'ended'];`;

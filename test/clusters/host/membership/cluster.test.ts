@@ -4,25 +4,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
   shortDigest,
-} from '../../../src/host/membership/definition/definition.ts';
-import { type InitClusterOptions, initCluster } from '../../../src/host/membership/definition/init.ts';
-import { diffClusters, nextCluster } from '../../../src/host/membership/definition/next.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import {
+  type InitClusterOptions,
+  initCluster,
+} from '../../../../src/clusters/host/membership/definition/init.ts';
+import { diffClusters, nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
 import {
   requireMember,
   requireSignatures,
   signCluster,
   verifySignatures,
-} from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity, Identity } from '../../../src/host/membership/identity/identity.ts';
-import { runs } from '../../kit/runs.ts';
+} from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity, Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { runs } from '../../../kit/runs.ts';
 
 const NAMES = ['umbrella', 'acme', 'initech', 'globex'];
 /** Keys that are the same in every run. */
@@ -125,7 +128,7 @@ describe('a new cluster', () => {
 
 describe('the digest', () => {
   test('is unchanged for known definitions', () => {
-    const path = new URL('../../kit/golden/cluster.json', import.meta.url);
+    const path = new URL('../../../kit/golden/cluster.json', import.meta.url);
     const cluster = signedByAll(make({ epoch: 3, limits: { window: 512 } }));
     const vector = {
       file: JSON.parse(serializeClusterDefinition(cluster)),

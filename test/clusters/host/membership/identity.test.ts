@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { fromHex, toHex } from '../../../src/base/bytes.ts';
+import { fromHex, toHex } from '../../../../src/base/bytes.ts';
 import {
   type Card,
   loadCard,
@@ -14,15 +14,15 @@ import {
   serializeCard,
   verifyCard,
   writeCard,
-} from '../../../src/host/membership/identity/card.ts';
+} from '../../../../src/clusters/host/membership/identity/card.ts';
 import {
   generateIdentity,
   Identity,
   loadIdentity,
   rawPublicKey,
   writeIdentity,
-} from '../../../src/host/membership/identity/identity.ts';
-import { verifyBytes } from '../../../src/host/membership/identity/signature.ts';
+} from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { verifyBytes } from '../../../../src/host/signatures/signature.ts';
 
 let folder: string;
 beforeEach(async () => {

@@ -1,25 +1,32 @@
 import { hkdfSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { approveCluster, requireSuccessor } from '../../../src/host/membership/definition/approvals.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { portableSha256 } from '../../../../src/base/crypto/digest.ts';
+import {
+  approveCluster,
+  requireSuccessor,
+} from '../../../../src/clusters/host/membership/definition/approvals.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
 import {
   diffClusters,
   joinCluster,
   missingRecordKeys,
   nextCluster,
-} from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard, parseCard, serializeCard } from '../../../src/host/membership/identity/card.ts';
-import { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { signRecordKey } from '../../../src/host/membership/identity/record-key.ts';
-import { verifyBytes } from '../../../src/host/membership/identity/signature.ts';
-import { checkSignatures, readDefinition } from '../../../src/proof/definition.ts';
+} from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import {
+  makeCard,
+  parseCard,
+  serializeCard,
+} from '../../../../src/clusters/host/membership/identity/card.ts';
+import { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { signRecordKey } from '../../../../src/clusters/host/membership/identity/record-key.ts';
+import { verifyBytes } from '../../../../src/host/signatures/signature.ts';
+import { checkSignatures, readDefinition } from '../../../../src/proof/definition.ts';
 
 const keys = ['anna', 'ben', 'cleo', 'dan', 'eve'].map(
   (name, i) => new Identity(name, new Uint8Array(32).fill(i + 1)),

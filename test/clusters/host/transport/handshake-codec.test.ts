@@ -1,18 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fromHex, toHex } from '../../../src/base/bytes.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
+import { fromHex, toHex } from '../../../../src/base/bytes.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   HANDSHAKE_FRAME_BYTES_MAX,
   type HandshakeMessage,
   REJECT_REASONS,
-} from '../../../src/base/codec/handshake.ts';
-import { runs } from '../../kit/runs.ts';
+} from '../../../../src/base/codec/handshake.ts';
+import { runs } from '../../../kit/runs.ts';
 
-const GOLDEN = new URL('../../kit/golden/handshake.json', import.meta.url);
+const GOLDEN = new URL('../../../kit/golden/handshake.json', import.meta.url);
 
 const range = (length: number, from: number): Uint8Array => Uint8Array.from({ length }, (_, i) => from + i);
 

@@ -7,22 +7,25 @@ import {
   versionOf,
   WIRE_VERSION,
   WIRE_VERSION_MAX,
-} from '../../../src/base/codec/frame.ts';
+} from '../../../../src/base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type Hello,
-} from '../../../src/base/codec/handshake.ts';
-import type { NodeId } from '../../../src/base/committee/committee.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../../src/host/membership/identity/identity.ts';
-import { Links } from '../../../src/host/transport/links.ts';
-import type { LinksOptions, Refusal } from '../../../src/host/transport/options.ts';
-import { until } from '../../kit/until.ts';
+} from '../../../../src/base/codec/handshake.ts';
+import type { NodeId } from '../../../../src/base/committee/committee.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import {
+  generateIdentity,
+  type Identity,
+} from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { Links } from '../../../../src/clusters/host/transport/links.ts';
+import type { LinksOptions, Refusal } from '../../../../src/clusters/host/transport/options.ts';
+import { until } from '../../../kit/until.ts';
 
 export { until };
 

@@ -1,8 +1,8 @@
 import { connect as connectPlain, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { FRAME_KIND, WIRE_VERSION } from '../../../src/base/codec/frame.ts';
-import { encodeHandshake } from '../../../src/base/codec/handshake.ts';
-import type { LinksOptions } from '../../../src/host/transport/options.ts';
+import { FRAME_KIND, WIRE_VERSION } from '../../../../src/base/codec/frame.ts';
+import { encodeHandshake } from '../../../../src/base/codec/handshake.ts';
+import type { LinksOptions } from '../../../../src/clusters/host/transport/options.ts';
 import {
   frame,
   helloOf,

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { visit } from '../../../src/host/transport/visit.ts';
+import { visit } from '../../../../src/clusters/host/transport/visit.ts';
 import { frame, type ListeningNode, makeWorld, openAll, openStation, until, upCount } from './harness.ts';
 
 function pair(stations: readonly ListeningNode[]): [ListeningNode, ListeningNode] {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { listenAddress } from '../../../src/host/ports/links.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { listenAddress } from '../../../../src/clusters/host/ports/links.ts';
 
 test.each([
   ['127.0.0.1:7400', '127.0.0.1'],

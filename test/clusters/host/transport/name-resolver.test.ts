@@ -1,7 +1,7 @@
 // Look-ups of host names, in virtual time.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { NameResolver } from '../../../src/host/transport/name-resolver.ts';
-import { reasonOfSocketError } from '../../../src/host/transport/reasons.ts';
+import { NameResolver } from '../../../../src/clusters/host/transport/name-resolver.ts';
+import { reasonOfSocketError } from '../../../../src/clusters/host/transport/reasons.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] }));
 afterEach(() => void vi.useRealTimers());

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, Socket } from 'node:net';
 import { connect, createServer, TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { readSocket } from '../../../src/host/transport/connection.ts';
-import { tlsOptions } from '../../../src/host/transport/tls.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { readSocket } from '../../../../src/clusters/host/transport/connection.ts';
+import { tlsOptions } from '../../../../src/clusters/host/transport/tls.ts';
 import { until } from './harness.ts';
 
 let ends: { accepted: TLSSocket; dialled: TLSSocket };

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlain } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { describe, expect, test } from 'vitest';
-import { FRAME_KIND, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../src/base/codec/frame.ts';
-import type { Hello, RejectReason } from '../../../src/base/codec/handshake.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import type { LinksOptions } from '../../../src/host/transport/options.ts';
+import { FRAME_KIND, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../../src/base/codec/frame.ts';
+import type { Hello, RejectReason } from '../../../../src/base/codec/handshake.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import type { LinksOptions } from '../../../../src/clusters/host/transport/options.ts';
 import {
   helloOf,
   identityOf,

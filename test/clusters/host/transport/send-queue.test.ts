@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { HANDSHAKE_FRAME_BYTES_MAX } from '../../../src/base/codec/handshake.ts';
-import { FrameReader } from '../../../src/host/transport/frame-reader.ts';
-import { SendQueue, WRITE_BYTES_MAX } from '../../../src/host/transport/send-queue.ts';
-import { runs } from '../../kit/runs.ts';
+import { FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { HANDSHAKE_FRAME_BYTES_MAX } from '../../../../src/base/codec/handshake.ts';
+import { SendQueue, WRITE_BYTES_MAX } from '../../../../src/clusters/host/transport/send-queue.ts';
+import { FrameReader } from '../../../../src/host/transport/frame-reader.ts';
+import { runs } from '../../../kit/runs.ts';
 import { frame, rawFrame } from './harness.ts';
 
 /** Takes bytes and says when each write is through. */

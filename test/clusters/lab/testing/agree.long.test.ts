@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { createTestCluster, QuorumcastError, type TestCluster } from '../../../src/testing.ts';
-import { runs } from '../../kit/runs.ts';
+import { createTestCluster, QuorumcastError, type TestCluster } from '../../../../src/testing.ts';
+import { runs } from '../../../kit/runs.ts';
 
 const text = ({ value }: { readonly value: Uint8Array }): string => Buffer.from(value).toString();
 const codeOf = async (act: () => Promise<unknown>): Promise<string> => {

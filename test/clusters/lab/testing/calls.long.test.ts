@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { createTestCluster, type Delivery, type TestNode, UsageError } from '../../../src/testing.ts';
+import { createTestCluster, type Delivery, type TestNode, UsageError } from '../../../../src/testing.ts';
 
 /** The texts of the next `count` deliveries. */
 async function take(deliveries: AsyncIterable<Delivery>, count: number): Promise<string[]> {

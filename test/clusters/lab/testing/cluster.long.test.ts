@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../../src/host/options/api.ts';
-import { createTestCluster, QuorumcastError, type TestNode } from '../../../src/testing.ts';
-import { cursorAt } from '../../kit/cursors.ts';
+import type { QuorumcastNode } from '../../../../src/clusters/host/options/api.ts';
+import { createTestCluster, QuorumcastError, type TestNode } from '../../../../src/testing.ts';
+import { cursorAt } from '../../../kit/cursors.ts';
 
 /** Compiles as long as a test node can stand wherever a node is expected. */
 const asNode = (node: TestNode): QuorumcastNode => node;

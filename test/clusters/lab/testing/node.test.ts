@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { createNode } from '../../../src/cluster/create-node/create-node.ts';
-import type { QuorumcastNode } from '../../../src/host/options/api.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { TestCluster } from '../../kit/node.ts';
+import type { QuorumcastNode } from '../../../../src/clusters/host/options/api.ts';
+import { createNode } from '../../../../src/clusters/member/create-node/create-node.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 /** A program of somebody who knows `QuorumcastNode` alone: it pays, and says what it saw. */
 async function pay(node: QuorumcastNode): Promise<readonly string[]> {

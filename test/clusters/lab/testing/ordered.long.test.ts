@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import type { StateMachine } from '../../../src/machine/executor/rules/rules.ts';
-import { createTestCluster, type TestCluster, type TestNode } from '../../../src/testing.ts';
+import type { StateMachine } from '../../../../src/clusters/machine/executor/rules/rules.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { createTestCluster, type TestCluster, type TestNode } from '../../../../src/testing.ts';
 
 /** The order as this node has it so far. */
 async function orderAt(node: TestNode): Promise<readonly string[]> {

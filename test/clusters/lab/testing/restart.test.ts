@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 /** Has a member add three items, restart, and add a fourth. With `peerRules` a peer runs the machine too, so that they seal. */
 async function fourthAfterRestart(rules, peerRules = undefined) {

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { generateKey, RefusedError } from '../../../src/client.ts';
-import { openMachine, replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { DAY_MS, OFFERS, OFFERS_SOURCE } from '../../kit/offers.ts';
-import { fileOf } from '../../kit/sandbox.ts';
+import { generateKey, RefusedError } from '../../../../src/client.ts';
+import { openMachine, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { DAY_MS, OFFERS, OFFERS_SOURCE } from '../../../kit/offers.ts';
+import { fileOf } from '../../../kit/sandbox.ts';
 
 async function start(rules, options = {}) {
   const isAgreed = typeof rules === 'string';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { isError } from '../../../src/base/realm.ts';
-import type { QuorumcastNode } from '../../../src/host/options/api.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { TestCluster } from '../../kit/node.ts';
-import { until } from '../../kit/until.ts';
+import { isError } from '../../../../src/base/realm.ts';
+import type { QuorumcastNode } from '../../../../src/clusters/host/options/api.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { TestCluster } from '../../../kit/node.ts';
+import { until } from '../../../kit/until.ts';
 
 type Call = (node: QuorumcastNode) => unknown;
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createTestCluster } from '../../../src/testing.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 const DELIVERED = { waitFor: 'delivered' } as const;
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../../src/base/codec/frame.ts';
-import { FramePacker } from '../../../src/base/codec/message-codec.ts';
-import { EPOCH, planOf } from '../../../src/lab/testing/options.ts';
-import { VirtualWorld } from '../../../src/lab/testing/world.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { FRAME_HEADER_BYTES } from '../../../../src/base/codec/frame.ts';
+import { FramePacker } from '../../../../src/base/codec/message-codec.ts';
+import { EPOCH, planOf } from '../../../../src/clusters/lab/testing/options.ts';
+import { VirtualWorld } from '../../../../src/clusters/lab/testing/world.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 /** Members 0 and 1 of a cluster whose links are up. */
 function pair() {

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { batchBytesMax, encodeBatch } from '../../../src/base/codec/batch.ts';
-import { PayloadHasher } from '../../../src/base/crypto/digest.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { markingBy } from '../../../src/lab/virtual/false-marks.ts';
-import { backlogLimits } from '../../../src/node/engine/backlog/limits.ts';
-import { Member } from '../../../src/protocol/member/member.ts';
-import { hearClosing } from '../../kit/closing-lies.ts';
-import { variants } from '../../kit/runs.ts';
-import { LIMITS, Servers } from '../../kit/virtual-servers.ts';
+import { batchBytesMax, encodeBatch } from '../../../../src/base/codec/batch.ts';
+import { PayloadHasher } from '../../../../src/base/crypto/digest.ts';
+import { markingBy } from '../../../../src/clusters/lab/virtual/false-marks.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { backlogLimits } from '../../../../src/node/engine/backlog/limits.ts';
+import { Member } from '../../../../src/protocol/member/member.ts';
+import { hearClosing } from '../../../kit/closing-lies.ts';
+import { variants } from '../../../kit/runs.ts';
+import { LIMITS, Servers } from '../../../kit/virtual-servers.ts';
 
 // Logs cannot shrink while the order stands, nor after an END. Liars try to make them grow then.
 

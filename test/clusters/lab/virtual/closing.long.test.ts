@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { CRASH_WAYS } from '../../../src/lab/virtual/disk.ts';
-import { Member } from '../../../src/protocol/member/member.ts';
-import { hearClosing } from '../../kit/closing-lies.ts';
-import { FULL_SIZE, runs } from '../../kit/runs.ts';
-import { Servers } from '../../kit/virtual-servers.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { CRASH_WAYS } from '../../../../src/lab/virtual/disk.ts';
+import { Member } from '../../../../src/protocol/member/member.ts';
+import { hearClosing } from '../../../kit/closing-lies.ts';
+import { FULL_SIZE, runs } from '../../../kit/runs.ts';
+import { Servers } from '../../../kit/virtual-servers.ts';
 
 const nothing = () => undefined;
 /** One step of so many in which a correct member writes ends in a fault: more often once it has sent its END. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commandCosts, commandDelays } from '../../../bench/counts/costs.mjs';
+import { commandCosts, commandDelays } from '../../../../bench/counts/costs.mjs';
 
 /** What `npm run bench -- costs` prints, and a tenth more: another moment of a seal shifts the means a little. */
 const CEILINGS = [

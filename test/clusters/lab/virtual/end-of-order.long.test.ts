@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Servers } from '../../kit/virtual-servers.ts';
+import { Servers } from '../../../kit/virtual-servers.ts';
 
 const [EARLY, LATE, LIAR] = [0, 1, 3];
 const ALL = Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { runNodes } from '../../../src/lab/virtual/run.ts';
-import { nodesScenario } from '../../../src/lab/virtual/scenario.ts';
-import { shrinkNodes } from '../../../src/lab/virtual/shrink.ts';
+import { runNodes } from '../../../../src/clusters/lab/virtual/run.ts';
+import { nodesScenario } from '../../../../src/clusters/lab/virtual/scenario.ts';
+import { shrinkNodes } from '../../../../src/clusters/lab/virtual/shrink.ts';
 import {
   CAMPAIGNS,
   type Campaign,
@@ -9,9 +9,9 @@ import {
   type Scenario,
   scenario,
   type TraceEvent,
-} from '../../../src/laboratory.ts';
-import { FULL_SIZE, runs } from '../../kit/runs.ts';
-import { findSeed } from '../../kit/search.mjs';
+} from '../../../../src/laboratory.ts';
+import { FULL_SIZE, runs } from '../../../kit/runs.ts';
+import { findSeed } from '../../../kit/search.mjs';
 
 // The engine and the log of a node, several of them, in virtual time.
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { orderedTimes } from '../../../bench/counts/ordered-delays.mjs';
+import { orderedTimes } from '../../../../bench/counts/ordered-delays.mjs';
 
 test.each([4, 5, 7])(
   'an ordered message takes four message delays, or three if its sender leads the round (n=%d)',

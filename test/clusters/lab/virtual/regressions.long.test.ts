@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { TamperingParticipant } from '../../../src/lab/simulator/adversary/adversary.ts';
-import { type NodesOptions, runNodes } from '../../../src/lab/virtual/run.ts';
-import { nodesScenario } from '../../../src/lab/virtual/scenario.ts';
+import { type NodesOptions, runNodes } from '../../../../src/clusters/lab/virtual/run.ts';
+import { nodesScenario } from '../../../../src/clusters/lab/virtual/scenario.ts';
+import { TamperingParticipant } from '../../../../src/lab/simulator/adversary/adversary.ts';
 import {
   type AttackerFactory,
   CAMPAIGNS,
@@ -9,8 +9,8 @@ import {
   ScriptedAttacker,
   scenario,
   type TraceEvent,
-} from '../../../src/laboratory.ts';
-import { findSeed } from '../../kit/search.mjs';
+} from '../../../../src/laboratory.ts';
+import { findSeed } from '../../../kit/search.mjs';
 
 // Each test asserts that its rare path was taken, so none goes stale when schedules change.
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../../src/base/codec/frame.ts';
-import { FrameCursor } from '../../../src/base/codec/frame-cursor.ts';
-import { encodeFrame } from '../../../src/base/codec/message-codec.ts';
-import { Committee } from '../../../src/base/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../../src/base/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { Witness } from '../../../src/lab/virtual/witness.ts';
+import { FRAME_HEADER_BYTES } from '../../../../src/base/codec/frame.ts';
+import { FrameCursor } from '../../../../src/base/codec/frame-cursor.ts';
+import { encodeFrame } from '../../../../src/base/codec/message-codec.ts';
+import { Committee } from '../../../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../../../src/base/crypto/digest.ts';
+import { Witness } from '../../../../src/clusters/lab/virtual/witness.ts';
 
 test("a sender's dispersal is a proposal, and another member's statement of the length is not", () => {
   const committee = new Committee(7, 2);

@@ -1,12 +1,12 @@
 // What clients can make a member order and seal. Whole nodes in virtual time.
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { RelayedCommands } from '../../../src/machine/api/relayed-commands.ts';
-import { verifyOutcome, verifySeal } from '../../../src/verify.ts';
-import { Scene } from '../../kit/scene.ts';
-import { ledger, newClient } from '../../kit/signing.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { RelayedCommands } from '../../../../src/clusters/machine/api/relayed-commands.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { verifyOutcome, verifySeal } from '../../../../src/verify.ts';
+import { Scene } from '../../../kit/scene.ts';
+import { ledger, newClient } from '../../../kit/signing.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const PAY = { to: 'bob', amount: 30 };
 

@@ -1,14 +1,14 @@
 // Whole nodes in virtual time. The member p3 relays for clients, and lies.
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../../src/host/platform/errors.ts';
-import { COMMAND_GRACE_MS } from '../../../src/proof/signed-command.ts';
-import { verifyOutcome, verifySeal, verifyValue } from '../../../src/verify.ts';
-import { variants } from '../../kit/runs.ts';
-import { Scene } from '../../kit/scene.ts';
-import { ledger, newClient, relayed } from '../../kit/signing.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { QuorumcastError } from '../../../../src/host/platform/errors.ts';
+import { COMMAND_GRACE_MS } from '../../../../src/proof/signed-command.ts';
+import { verifyOutcome, verifySeal, verifyValue } from '../../../../src/verify.ts';
+import { variants } from '../../../kit/runs.ts';
+import { Scene } from '../../../kit/scene.ts';
+import { ledger, newClient, relayed } from '../../../kit/signing.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const PAY = { to: 'bob', amount: 30 };
 

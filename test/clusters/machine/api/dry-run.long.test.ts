@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openMachine, replicate } from '../../../src/cluster/replicate.ts';
-import { createTestCluster } from '../../../src/lab/testing/cluster.ts';
-import { rulesFile } from '../../kit/deployment.ts';
+import { createTestCluster } from '../../../../src/clusters/lab/testing/cluster.ts';
+import { openMachine, replicate } from '../../../../src/clusters/member/replicate.ts';
+import { rulesFile } from '../../../kit/deployment.ts';
 
 const SOURCE = `{
   clients: true,

@@ -1,8 +1,8 @@
 // Following events at whole nodes, in virtual time.
 import { expect, test } from 'vitest';
-import { verifyOutcome } from '../../../src/verify.ts';
-import { take, valuesOf } from '../../kit/events.ts';
-import { Scene } from '../../kit/scene.ts';
+import { verifyOutcome } from '../../../../src/verify.ts';
+import { take, valuesOf } from '../../../kit/events.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 const RULES = { transact: (tx, value) => tx.emit('t', value) };
 

@@ -1,10 +1,10 @@
 // The arguments and results of queries arrive as they were, or are refused. No broadcast passes for a command.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openMachine, replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { rulesFile } from '../../kit/deployment.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
-import { ask, serve } from '../../kit/http.ts';
+import { openMachine, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { rulesFile } from '../../../kit/deployment.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
+import { ask, serve } from '../../../kit/http.ts';
 
 const VALUES = `{
   map: new Map([['ann', 5]]), set: [new Set(['ann'])], nan: { total: 0 / 0 }, infinite: -1 / 0,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { TestCluster } from '../../kit/node.ts';
-import { counter, Scene } from '../../kit/scene.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { allowReserved } from '../../../../src/node/calls/reserved.ts';
+import { TestCluster } from '../../../kit/node.ts';
+import { counter, Scene } from '../../../kit/scene.ts';
 
 /** Records the states that the machines of these nodes go to. */
 function statesAt(nodes) {

@@ -1,7 +1,7 @@
 // Every iterator of a node, a machine and a test cluster's client can be left while it waits.
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 const DONE = { done: true, value: undefined };
 const rules = { clients: true, transact: () => null, clientQueries: { same: () => 1 } };

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { problemOfRules } from '../../../src/server/http/machine-access.ts';
-import { alone } from '../../kit/executor.ts';
-import { Scene } from '../../kit/scene.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { problemOfRules } from '../../../../src/clusters/server/http/machine-access.ts';
+import { alone } from '../../../kit/executor.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 /** Like rules with a logger, which reads the clock only where it is switched on. */
 const sum = (isLogging) => ({

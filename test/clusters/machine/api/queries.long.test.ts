@@ -1,8 +1,8 @@
 // Queries and watches of clients at the members, in virtual time.
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openMachine, Refusal, replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { fileOf } from '../../kit/sandbox.ts';
+import { openMachine, Refusal, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { fileOf } from '../../../kit/sandbox.ts';
 
 const SOURCE = `{
   clients: true,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
-import { PendingCalls } from '../../../src/machine/apply/calls.ts';
-import { alone } from '../../kit/executor.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { QuorumcastError } from '../../../../src/base/quorumcast-error.ts';
+import { PendingCalls } from '../../../../src/clusters/machine/apply/calls.ts';
+import { alone } from '../../../kit/executor.ts';
 
 const PASSED_OVER = new QuorumcastError('ERR_RETENTION', 'passed over', { definite: false });
 

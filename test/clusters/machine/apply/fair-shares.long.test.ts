@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { FairShares } from '../../../src/machine/apply/fair-shares.ts';
-import { Scene } from '../../kit/scene.ts';
-import { newClient } from '../../kit/signing.ts';
+import { FairShares } from '../../../../src/clusters/machine/apply/fair-shares.ts';
+import { Scene } from '../../../kit/scene.ts';
+import { newClient } from '../../../kit/signing.ts';
 
 const EXPENSIVE = 3_000_000;
 const callOf = (key, address = key, onContendedWork = undefined) => ({

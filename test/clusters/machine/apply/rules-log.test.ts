@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { alone, Member, Order } from '../../kit/executor.ts';
-import { Scene } from '../../kit/scene.ts';
+import { alone, Member, Order } from '../../../kit/executor.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 const linesOf = (member) => member.of('log').flatMap(({ lines }) => lines);
 

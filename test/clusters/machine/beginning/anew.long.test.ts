@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { counter, Scene } from '../../kit/scene.ts';
+import { allowReserved } from '../../../../src/node/calls/reserved.ts';
+import { counter, Scene } from '../../../kit/scene.ts';
 
 const HAS_NONE = { kind: 'hello', runtime: '0.0.0', isNew: true };
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { verifyOutcome } from '../../../src/verify.ts';
-import { variants } from '../../kit/runs.ts';
-import { bank, counter, Scene } from '../../kit/scene.ts';
+import { allowReserved } from '../../../../src/node/calls/reserved.ts';
+import { verifyOutcome } from '../../../../src/verify.ts';
+import { variants } from '../../../kit/runs.ts';
+import { bank, counter, Scene } from '../../../kit/scene.ts';
 
 test('a member that returns after the logs have moved on fetches the state, and all its calls settle', async () => {
   const scene = await Scene.open();

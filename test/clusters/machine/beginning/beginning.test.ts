@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { Backpressure } from '../../../src/machine/apply/backpressure.ts';
-import { BeginningTally, beginningNoteIn } from '../../../src/machine/beginning/beginning.ts';
-import { runs } from '../../kit/runs.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { Backpressure } from '../../../../src/clusters/machine/apply/backpressure.ts';
+import { BeginningTally, beginningNoteIn } from '../../../../src/clusters/machine/beginning/beginning.ts';
+import { runs } from '../../../kit/runs.ts';
 
 const epochOf = (n, f, number = 1) => ({ number, names: Array.from({ length: n }, (_, i) => `p${i}`), f });
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f]));

@@ -1,14 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { signBallot } from '../../../src/host/membership/definition/ballot.ts';
-import { parseClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { counter } from '../../kit/scene.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect, propose, vote } from '../../kit/votes.ts';
+import { channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { signBallot } from '../../../../src/clusters/host/membership/definition/ballot.ts';
+import { parseClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { counter } from '../../../kit/scene.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect, propose, vote } from '../../../kit/votes.ts';
 
 const range = (length) => Array.from({ length }, (_, at) => at);
 

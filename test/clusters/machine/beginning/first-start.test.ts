@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { hasSameWitnesses } from '../../../src/machine/beginning/first-start.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { hasSameWitnesses } from '../../../../src/clusters/machine/beginning/first-start.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 /** The definitions of seven members after these changes. A change with `replace` replaces that member. */
 function chainAfter(changes, options = {}) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { beganAt, begunAnewAt, continues } from '../../../src/machine/beginning/lineage.ts';
-import { Peers } from '../../../src/machine/messaging/peers.ts';
-import { Scene } from '../../kit/scene.ts';
+import { beganAt, begunAnewAt, continues } from '../../../../src/clusters/machine/beginning/lineage.ts';
+import { Peers } from '../../../../src/clusters/machine/messaging/peers.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 test('what a holder of base 5 concludes from two peers with another base', async () => {
   const scene = await Scene.open();

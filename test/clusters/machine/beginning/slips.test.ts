@@ -1,9 +1,9 @@
 // Rules that would do something else than they say.
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 const schema = v.number();
 const transact = (tx, input) => tx.put(['balance'], input);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { machineFinding } from '../../../src/cli/doctor/machines.ts';
-import { ClockWatch } from '../../../src/machine/control/clock-watch.ts';
-import { MACHINES } from '../../../src/server/metrics/machines.ts';
-import { epochOf } from '../../kit/executor.ts';
-import { Scene } from '../../kit/scene.ts';
+import { machineFinding } from '../../../../src/cli/doctor/machines.ts';
+import { ClockWatch } from '../../../../src/clusters/machine/control/clock-watch.ts';
+import { MACHINES } from '../../../../src/clusters/server/metrics/machines.ts';
+import { epochOf } from '../../../kit/executor.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 const HOUR = 3_600_000;
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { alone } from '../../kit/executor.ts';
-import { DAY_MS, OFFERS } from '../../kit/offers.ts';
-import { Scene } from '../../kit/scene.ts';
+import { alone } from '../../../kit/executor.ts';
+import { DAY_MS, OFFERS } from '../../../kit/offers.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 /** Four members that have run `OFFERS` and come to rest. */
 async function resting() {

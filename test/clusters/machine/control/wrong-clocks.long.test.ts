@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { SteadyClock } from '../../../src/machine/control/steady-clock.ts';
-import { alone, Member, Order } from '../../kit/executor.ts';
-import { Scene } from '../../kit/scene.ts';
+import { SteadyClock } from '../../../../src/clusters/machine/control/steady-clock.ts';
+import { alone, Member, Order } from '../../../kit/executor.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 const YEAR_MS = 31_536_000_000;
 const CLOCK = { tickMs: 1_000, transact: (_tx, _command, { now }) => now };

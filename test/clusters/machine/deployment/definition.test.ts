@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { approveCluster } from '../../../src/host/membership/definition/approvals.ts';
+import { approveCluster } from '../../../../src/clusters/host/membership/definition/approvals.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { readDefinition } from '../../../src/proof/definition.ts';
-import { bankRules, digestOf } from '../../kit/deployment.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { readDefinition } from '../../../../src/proof/definition.ts';
+import { bankRules, digestOf } from '../../../kit/deployment.ts';
 
 const key = new Identity('ann', new Uint8Array(32).fill(1));
 const cards = [makeCard(key, ['ann.invalid:7400'])];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { buildRules } from '../../../src/index.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { folderWith } from '../../kit/bundler.ts';
-import { AgreedBank } from '../../kit/deployment.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { buildRules } from '../../../../src/index.ts';
+import { folderWith } from '../../../kit/bundler.ts';
+import { AgreedBank } from '../../../kit/deployment.ts';
 
 const messages = new BinaryMessages('state', MACHINE_PLATFORM);
 const TO_CENTS = "migrate(tx) { tx.put(['price'], tx.get(['price']) * 100); }";

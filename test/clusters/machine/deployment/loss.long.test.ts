@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { formatManifest } from '../../../src/cluster/backup/layout.ts';
-import { AgreedBank, bankRules, digestOf, toCents } from '../../kit/deployment.ts';
-import { runs } from '../../kit/runs.ts';
-import { elect, propose, vote } from '../../kit/votes.ts';
+import { formatManifest } from '../../../../src/clusters/member/backup/layout.ts';
+import { AgreedBank, bankRules, digestOf, toCents } from '../../../kit/deployment.ts';
+import { runs } from '../../../kit/runs.ts';
+import { elect, propose, vote } from '../../../kit/votes.ts';
 
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
 const CENTS = bankRules(100, toCents(), 100_000);

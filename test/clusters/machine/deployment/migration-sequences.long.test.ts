@@ -1,11 +1,11 @@
 // An operator plays random sequences of functions, files, builds, limits, edits, returns to old rules and recoveries. Each migration
 // appends its number to a list in the state, so a repeat shows there. In virtual time.
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { encodeRulesFile } from '../../../src/machine/sandbox/rules-file.ts';
-import { AgreedBank } from '../../kit/deployment.ts';
-import { FULL_SIZE, seeds } from '../../kit/runs.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { encodeRulesFile } from '../../../../src/clusters/machine/sandbox/rules-file.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { AgreedBank } from '../../../kit/deployment.ts';
+import { FULL_SIZE, seeds } from '../../../kit/runs.ts';
 
 const STEPS = 12;
 

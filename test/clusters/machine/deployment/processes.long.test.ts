@@ -1,19 +1,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { makeClusterFolder } from '../../../src/cli/local/cluster-folder.ts';
-import { freePorts } from '../../../src/cli/member/ports.ts';
-import { createClient, generateKey } from '../../../src/client.ts';
-import { signBallot } from '../../../src/host/membership/definition/ballot.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { loadIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { begin, jsonLines, quorumcast, temporaryFolder, until } from '../../kit/cli.ts';
-import { bankRules, digestOf, toCents } from '../../kit/deployment.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { makeClusterFolder } from '../../../../src/cli/local/cluster-folder.ts';
+import { freePorts } from '../../../../src/cli/member/ports.ts';
+import { createClient, generateKey } from '../../../../src/client.ts';
+import { signBallot } from '../../../../src/clusters/host/membership/definition/ballot.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { loadIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { begin, jsonLines, quorumcast, temporaryFolder, until } from '../../../kit/cli.ts';
+import { bankRules, digestOf, toCents } from '../../../kit/deployment.ts';
 
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
 /** Longer than a cluster file without rules may be. */

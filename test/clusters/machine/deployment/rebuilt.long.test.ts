@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { buildRules, openMachine } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { folderWith } from '../../kit/bundler.ts';
-import { quorumcast } from '../../kit/cli.ts';
+import { buildRules, openMachine } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { folderWith } from '../../../kit/bundler.ts';
+import { quorumcast } from '../../../kit/cli.ts';
 import { SOURCES } from './sources.mjs';
 
 const RELEASED = JSON.parse(brotliDecompressSync(readFileSync(new URL('released.json.br', import.meta.url))));

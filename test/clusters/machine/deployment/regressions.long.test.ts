@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { encodeRulesFile } from '../../../src/machine/sandbox/rules-file.ts';
-import { AgreedBank, bankRules, toCents } from '../../kit/deployment.ts';
-import { counter } from '../../kit/scene.ts';
-import { inForce, propose, vote } from '../../kit/votes.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { encodeRulesFile } from '../../../../src/clusters/machine/sandbox/rules-file.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { AgreedBank, bankRules, toCents } from '../../../kit/deployment.ts';
+import { counter } from '../../../kit/scene.ts';
+import { inForce, propose, vote } from '../../../kit/votes.ts';
 
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
 const CENTS = bankRules(100, toCents());

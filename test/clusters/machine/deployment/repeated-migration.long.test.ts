@@ -1,16 +1,16 @@
 // A migration runs once, and none is skipped. In virtual time.
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { encodeRulesFile } from '../../../src/machine/sandbox/rules-file.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { AgreedBank, bankRules } from '../../kit/deployment.ts';
-import { withOrderVersion } from '../../kit/node.ts';
-import { bank as functions } from '../../kit/scene.ts';
-import { hideProcessWarnings } from '../../kit/warnings.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { encodeRulesFile } from '../../../../src/clusters/machine/sandbox/rules-file.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { AgreedBank, bankRules } from '../../../kit/deployment.ts';
+import { withOrderVersion } from '../../../kit/node.ts';
+import { bank as functions } from '../../../kit/scene.ts';
+import { hideProcessWarnings } from '../../../kit/warnings.ts';
 
 const EUROS = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 100),`);
 

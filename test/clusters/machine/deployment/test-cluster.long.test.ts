@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { openMachine, replicate } from '../../../src/cluster/replicate.ts';
-import { createTestCluster } from '../../../src/lab/testing/cluster.ts';
-import { bankRules, digestOf, rulesFile, toCents } from '../../kit/deployment.ts';
-import { bank } from '../../kit/scene.ts';
+import { createTestCluster } from '../../../../src/clusters/lab/testing/cluster.ts';
+import { openMachine, replicate } from '../../../../src/clusters/member/replicate.ts';
+import { bankRules, digestOf, rulesFile, toCents } from '../../../kit/deployment.ts';
+import { bank } from '../../../kit/scene.ts';
 
 async function open(options) {
   const cluster = await createTestCluster(options);

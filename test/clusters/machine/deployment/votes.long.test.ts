@@ -1,17 +1,17 @@
 import { expect, test } from 'vitest';
-import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { openMachine, replicate, rulesFileOf } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { Uploads } from '../../../src/machine/executor/agreed/uploads.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { followEpochs, verifyOutcome } from '../../../src/verify.ts';
-import { AgreedBank, bankRules, digestOf, rulesFile, toCents } from '../../kit/deployment.ts';
-import { counter, bank as functions } from '../../kit/scene.ts';
-import { bendStances, elect, inForce, propose, vote } from '../../kit/votes.ts';
+import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { Uploads } from '../../../../src/clusters/machine/executor/agreed/uploads.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { openMachine, replicate, rulesFileOf } from '../../../../src/clusters/member/replicate.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { followEpochs, verifyOutcome } from '../../../../src/verify.ts';
+import { AgreedBank, bankRules, digestOf, rulesFile, toCents } from '../../../kit/deployment.ts';
+import { counter, bank as functions } from '../../../kit/scene.ts';
+import { bendStances, elect, inForce, propose, vote } from '../../../kit/votes.ts';
 
 const FIRST = bankRules(1, `initial: (tx) => tx.put(['balance', 'ann'], 5),`);
 /** Long enough for several pieces between members, and several parts in the order. */

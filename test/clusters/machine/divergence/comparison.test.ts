@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { LogComparison } from '../../../src/machine/divergence/comparison.ts';
+import { LogComparison } from '../../../../src/clusters/machine/divergence/comparison.ts';
 
 const FIRST_DIFFERING = 40;
 const OWN_SIZE = 1_000;

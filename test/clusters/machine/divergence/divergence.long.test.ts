@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { variants } from '../../kit/runs.ts';
-import { bank, counter, Scene } from '../../kit/scene.ts';
+import { variants } from '../../../kit/runs.ts';
+import { bank, counter, Scene } from '../../../kit/scene.ts';
 
 const FALSE_ROOT = Buffer.alloc(32, 1).toString('base64');
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { alone, ID, Member, Order } from '../../kit/executor.ts';
+import { alone, ID, Member, Order } from '../../../kit/executor.ts';
 
 const MIB = 1_048_576;
 const COUNTER = { initial: () => ({ n: 0 }), apply: (state) => ({ z: ++state.n, a: 'é' }) };

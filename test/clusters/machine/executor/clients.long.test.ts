@@ -1,18 +1,22 @@
 import { expect, test } from 'vitest';
-import { concatBytes, fromHex } from '../../../src/base/bytes.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
-import { describeMessage } from '../../../src/machine/executor/describe.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { REVISION_VOTE } from '../../../src/machine/executor/model/revision.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { ownKey } from '../../../src/machine/executor/state/own-keys.ts';
-import { decodeOutcomeEntry } from '../../../src/proof/outcome.ts';
-import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX, commandPrefix } from '../../../src/proof/signed-command.ts';
-import { entryOf, epochOf, Member, Order, thrownBy } from '../../kit/executor.ts';
-import { runs } from '../../kit/runs.ts';
-import { ledger, newClient, relayed } from '../../kit/signing.ts';
+import { concatBytes, fromHex } from '../../../../src/base/bytes.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { NODE_PLATFORM } from '../../../../src/clusters/host/ports/platform.ts';
+import { describeMessage } from '../../../../src/clusters/machine/executor/describe.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { REVISION_VOTE } from '../../../../src/clusters/machine/executor/model/revision.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { decodeOutcomeEntry } from '../../../../src/proof/outcome.ts';
+import {
+  COMMAND_GRACE_MS,
+  COMMAND_LIFE_MS_MAX,
+  commandPrefix,
+} from '../../../../src/proof/signed-command.ts';
+import { entryOf, epochOf, Member, Order, thrownBy } from '../../../kit/executor.ts';
+import { runs } from '../../../kit/runs.ts';
+import { ledger, newClient, relayed } from '../../../kit/signing.ts';
 
 const LOG = 'quorumcast/test/state/state';
 const START = 1_800_000_000_000;

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { Refusal, replicate } from '../../../src/index.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { Refusal, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 async function clusterOfFour() {
   const cluster = await createTestCluster({ ordered: true });

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { isHousekeeping } from '../../../src/machine/executor/describe.ts';
-import { alone, epochOf, Member, Order } from '../../kit/executor.ts';
-import { OFFERS, OFFERS_SOURCE } from '../../kit/offers.ts';
-import { loaded } from '../../kit/sandbox.ts';
+import { isHousekeeping } from '../../../../src/clusters/machine/executor/describe.ts';
+import { alone, epochOf, Member, Order } from '../../../kit/executor.ts';
+import { OFFERS, OFFERS_SOURCE } from '../../../kit/offers.ts';
+import { loaded } from '../../../kit/sandbox.ts';
 
 const CLOCK = { tickMs: 0, transact: (_tx, _command, { now }) => now };
 const QUORUM = ['p0', 'p1', 'p2'];

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { alone, epochOf, ID, Member, Order } from '../../kit/executor.ts';
-import { loaded } from '../../kit/sandbox.ts';
-import { Scene } from '../../kit/scene.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { allowReserved } from '../../../../src/node/calls/reserved.ts';
+import { alone, epochOf, ID, Member, Order } from '../../../kit/executor.ts';
+import { loaded } from '../../../kit/sandbox.ts';
+import { Scene } from '../../../kit/scene.ts';
 
 /** A command reads a long value so many times: 100 times cost a fifth of what a member may owe. */
 const reading = (onRun = (_: string): unknown => undefined) => ({

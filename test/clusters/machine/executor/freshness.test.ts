@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { alone, epochOf } from '../../kit/executor.ts';
+import { alone, epochOf } from '../../../kit/executor.ts';
 
 const clock = (tickMs) => ({ tickMs, transact: (_tx, _command, { now }) => now });
 const SIZES = [1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f]));

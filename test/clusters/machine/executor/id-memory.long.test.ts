@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { nativeHashBytes } from '../../../src/host/platform/sha256.ts';
-import { createFingerprinter, IdIndex } from '../../../src/machine/executor/clients/id-index.ts';
-import { IdMemory } from '../../../src/machine/executor/clients/id-memory.ts';
-import { ownKey } from '../../../src/machine/executor/state/own-keys.ts';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
-import { COMMAND_GRACE_MS } from '../../../src/proof/signed-command.ts';
-import { MemoryStates } from '../../../src/proof/trie/memory.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { createFingerprinter, IdIndex } from '../../../../src/clusters/machine/executor/clients/id-index.ts';
+import { IdMemory } from '../../../../src/clusters/machine/executor/clients/id-memory.ts';
+import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
+import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { nativeHashBytes } from '../../../../src/host/platform/sha256.ts';
+import { COMMAND_GRACE_MS } from '../../../../src/proof/signed-command.ts';
+import { MemoryStates } from '../../../../src/proof/trie/memory.ts';
 
 const SPAN_MS = 16_000;
 const RELAYS = ['p0', 'a-member-with-a-long-name'];

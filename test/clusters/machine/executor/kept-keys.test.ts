@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { fromHex } from '../../../src/base/bytes.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { KEYS_MAX } from '../../../src/machine/executor/state/key-memory.ts';
-import { decodeOutcomeEntry, entrySays } from '../../../src/proof/outcome.ts';
-import { epochOf, Member, Order } from '../../kit/executor.ts';
+import { fromHex } from '../../../../src/base/bytes.ts';
+import { KEYS_MAX } from '../../../../src/clusters/machine/executor/state/key-memory.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { decodeOutcomeEntry, entrySays } from '../../../../src/proof/outcome.ts';
+import { epochOf, Member, Order } from '../../../kit/executor.ts';
 
 const BANK = {
   transact(tx, { pay, emit, refuse, length }) {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { MachineMessages } from '../../../src/machine/executor/outgoing.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { alone, epochOf, ID, Member, Order, thrownBy } from '../../kit/executor.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { MachineMessages } from '../../../../src/clusters/machine/executor/outgoing.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { alone, epochOf, ID, Member, Order, thrownBy } from '../../../kit/executor.ts';
 
 const ECHO = { name: 'e', transact: (_, command) => command };
 const HEAD = 'ff71756f72756dfe010165';

@@ -1,6 +1,6 @@
 // The machine's decisions are frozen, also for files that no member of today would put into the order.
 import { expect, test } from 'vitest';
-import { planMigration } from '../../../src/machine/executor/agreed/migration-plan.ts';
+import { planMigration } from '../../../../src/clusters/machine/executor/agreed/migration-plan.ts';
 
 const EUROS = { digest: 'euros', migrated: false };
 const CENTS = { digest: 'cents', migration: 'times 100', migrated: true };

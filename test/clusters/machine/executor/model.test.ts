@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { alone, ID, Member, Order } from '../../kit/executor.ts';
-import { FULL_SIZE, runs } from '../../kit/runs.ts';
+import { alone, ID, Member, Order } from '../../../kit/executor.ts';
+import { FULL_SIZE, runs } from '../../../kit/runs.ts';
 
 const key = fc.array(fc.integer({ min: 0, max: 2 }), { maxLength: 3 });
 const operation = fc.oneof(

@@ -1,6 +1,6 @@
 // Pins what rules that are functions can observe. Stored commands are applied again, so a released revision never changes.
 import { describe, expect, test } from 'vitest';
-import { alone } from '../../kit/executor.ts';
+import { alone } from '../../../kit/executor.ts';
 
 const start = (revision: number, rules) => {
   const { order, member } = alone(rules);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { nativeHashBytes } from '../../../src/host/platform/sha256.ts';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
-import { encodeKey, USER_SPACE } from '../../../src/proof/trie/key.ts';
-import { MemoryStates } from '../../../src/proof/trie/memory.ts';
-import { runs } from '../../kit/runs.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
+import { nativeHashBytes } from '../../../../src/host/platform/sha256.ts';
+import { encodeKey, USER_SPACE } from '../../../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../../../src/proof/trie/memory.ts';
+import { runs } from '../../../kit/runs.ts';
 
 const LONG = '1'.repeat(5_000);
 const keysUpTo = (count) => Array.from({ length: count }, (_, i) => encodeKey([i]));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { alone, ID, Member, Order, thrownBy } from '../../kit/executor.ts';
+import { alone, ID, Member, Order, thrownBy } from '../../../kit/executor.ts';
 
 const MIB = 1_048_576;
 const nested = (levels: number) => JSON.parse(`${'{"a":'.repeat(levels)}0${'}'.repeat(levels)}`);

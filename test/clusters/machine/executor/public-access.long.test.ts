@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { effectLines } from '../../../src/cli/rules/effects.ts';
-import { effectOf } from '../../../src/cluster/votes/rules-effect.ts';
-import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
-import { openMachine, replicate } from '../../../src/index.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { checkLoadedFields } from '../../../src/machine/sandbox/check-fields.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { fileOf, loaded } from '../../kit/sandbox.ts';
+import { effectLines } from '../../../../src/cli/rules/effects.ts';
+import { NODE_PLATFORM } from '../../../../src/clusters/host/ports/platform.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { checkLoadedFields } from '../../../../src/clusters/machine/sandbox/check-fields.ts';
+import { effectOf } from '../../../../src/clusters/member/votes/rules-effect.ts';
+import { openMachine, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { fileOf, loaded } from '../../../kit/sandbox.ts';
 
 test.each([
   ["publicAcess: { values: ['a'] }", 'the field `publicAcess` of the rules is unknown'],

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { describeMessage } from '../../../src/machine/executor/describe.ts';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { ownKey } from '../../../src/machine/executor/state/own-keys.ts';
-import { encodeKey } from '../../../src/proof/trie/key.ts';
-import { alone, epochOf, ID, Member, Order, revisionVote, thrownBy } from '../../kit/executor.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { describeMessage } from '../../../../src/clusters/machine/executor/describe.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
+import { encodeKey } from '../../../../src/proof/trie/key.ts';
+import { alone, epochOf, ID, Member, Order, revisionVote, thrownBy } from '../../../kit/executor.ts';
 
 const LONG = JSON.stringify('x'.repeat(65_000));
 

@@ -1,8 +1,8 @@
 // Members with different amounts of free stack apply the same commands. The overflows here are real.
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { Member, Order } from '../../kit/executor.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { Member, Order } from '../../../kit/executor.ts';
 
 /** A member of whose stack the arguments of an outer call take this many words. */
 class CrampedMember extends Member {

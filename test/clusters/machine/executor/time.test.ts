@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { alone, epochOf, thrownBy, transacted } from '../../kit/executor.ts';
+import { alone, epochOf, thrownBy, transacted } from '../../../kit/executor.ts';
 
 const CLOCK = { tickMs: 1_000, transact: (_tx, _command, { now }) => now };
 

@@ -1,12 +1,12 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { fromHex } from '../../../src/base/bytes.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { describeKey } from '../../../src/machine/executor/state/own-keys.ts';
-import { decodeOutcomeEntry, entrySays } from '../../../src/proof/outcome.ts';
-import { alone, ID, Member, Order, thrownBy, transacted } from '../../kit/executor.ts';
+import { fromHex } from '../../../../src/base/bytes.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { describeKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { decodeOutcomeEntry, entrySays } from '../../../../src/proof/outcome.ts';
+import { alone, ID, Member, Order, thrownBy, transacted } from '../../../kit/executor.ts';
 
 const COUNTER = {
   transact(tx, by) {

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ROOT } from '../../kit/tree.ts';
+import { ROOT } from '../../../kit/tree.ts';
 
 const PROGRAM = `
 import { defineRules, openMachine, type QuorumcastNode, type Replicated, type ReplicatedKeys, replicate } from 'quorumcast';

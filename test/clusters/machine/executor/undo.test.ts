@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { writeExact } from '../../../src/machine/executor/json/exact-rows.ts';
-import { readText } from '../../../src/machine/executor/json/flat-json.ts';
-import { epochOf, Member, Order, thrownBy } from '../../kit/executor.ts';
-import { runs } from '../../kit/runs.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { writeExact } from '../../../../src/clusters/machine/executor/json/exact-rows.ts';
+import { readText } from '../../../../src/clusters/machine/executor/json/flat-json.ts';
+import { epochOf, Member, Order, thrownBy } from '../../../kit/executor.ts';
+import { runs } from '../../../kit/runs.ts';
 
 function orderOf(rules: object, orderVersion = 8, count = 2) {
   const order = new Order(...Array.from({ length: count }, () => new Member(rules)));

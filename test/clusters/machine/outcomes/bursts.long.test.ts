@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Cosigning } from '../../../src/node/record/cosigning.ts';
-import { verifyOutcome } from '../../../src/verify.ts';
-import { bank, Scene } from '../../kit/scene.ts';
+import { Cosigning } from '../../../../src/node/record/cosigning.ts';
+import { verifyOutcome } from '../../../../src/verify.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
 
 const pay = (machine, count: number) =>
   Promise.all(Array.from({ length: count }, (_, i) => machine.submit({ to: `${i}`, amount: 1 })));

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { HistoryLog } from '../../../src/machine/outcomes/history-log.ts';
-import { MemoryFolder } from '../../../src/node/record/folder.ts';
-import { bank, Scene } from '../../kit/scene.ts';
+import { HistoryLog } from '../../../../src/clusters/machine/outcomes/history-log.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { MemoryFolder } from '../../../../src/node/record/folder.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
 
 const MIB = 1_048_576;
 const textsOf = (input: string) => ({ now: 5, input, output: '', events: '' });

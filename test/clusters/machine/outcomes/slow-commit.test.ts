@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { pause } from '../../../src/node/clock.ts';
-import { bank, Scene } from '../../kit/scene.ts';
+import { pause } from '../../../../src/node/clock.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
 
 const COMMIT_MS = 6_000;
 

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { verifyOutcome } from '../../../src/verify.ts';
-import { bank } from '../../kit/scene.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { verifyOutcome } from '../../../../src/verify.ts';
+import { bank } from '../../../kit/scene.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 test('members whose machines notice a new record at different times still take each other’s signatures', async () => {
   const stage = new VirtualEpochs(4, { record: false });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
-import { BinaryMessages } from '../../../src/machine/executor/model/messages.ts';
-import { counter, Scene } from '../../kit/scene.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
+import { counter, Scene } from '../../../kit/scene.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 /** The notes in the order after this index, with their senders and indexes. */
 async function notesAfter(scene, after: number) {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
-import { machinesOf, replicate } from '../../../src/cluster/replicate.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { verifyOutcome, verifyValue } from '../../../src/verify.ts';
-import { watchProcess } from '../../kit/node.ts';
-import { bank, counter, Scene } from '../../kit/scene.ts';
+import { QuorumcastError } from '../../../../src/base/quorumcast-error.ts';
+import { machinesOf, replicate } from '../../../../src/clusters/member/replicate.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { verifyOutcome, verifyValue } from '../../../../src/verify.ts';
+import { watchProcess } from '../../../kit/node.ts';
+import { bank, counter, Scene } from '../../../kit/scene.ts';
 
 test('outcomes, values and absence are proven offline, and an idle cluster falls silent', async () => {
   const scene = await Scene.open();

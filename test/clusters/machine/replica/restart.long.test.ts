@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bank, Scene } from '../../kit/scene.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
 
 test('a member that loses power as it confirms a command starts with it again, without any peer', async () => {
   const scene = await Scene.open();

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate, runnableRules } from '../../../src/cluster/replicate.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { thrownBy } from '../../kit/executor.ts';
-import { hideProcessWarnings } from '../../kit/warnings.ts';
+import { replicate, runnableRules } from '../../../../src/clusters/member/replicate.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { thrownBy } from '../../../kit/executor.ts';
+import { hideProcessWarnings } from '../../../kit/warnings.ts';
 
 const transact = () => 0;
 const convert = () => undefined;

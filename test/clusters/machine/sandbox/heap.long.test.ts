@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { Heap } from '../../../src/machine/sandbox/heap.ts';
-import { TOO_DEEP } from '../../kit/nesting.ts';
-import { callOf, EVALUATING, loaded, NO_STATE } from '../../kit/sandbox.ts';
+import { Heap } from '../../../../src/clusters/machine/sandbox/heap.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { TOO_DEEP } from '../../../kit/nesting.ts';
+import { callOf, EVALUATING, loaded, NO_STATE } from '../../../kit/sandbox.ts';
 import { PROGRAMS } from './programs.ts';
 
 test('after any call every byte of the memory is as before', () => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 
 /** Whether importing this built module also imports the engine. */
 function loadsEngine(entry: string): boolean {
-  const files = new Set([new URL(`../../../dist/${entry}`, import.meta.url).href]);
+  const files = new Set([new URL(`../../../../dist/${entry}`, import.meta.url).href]);
   for (const file of files)
     for (const [, path] of readFileSync(new URL(file), 'utf8').matchAll(
       /^(?:import|export) (?:[^;(=]* from )?['"]([.#][^'"]+)['"];/gm,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
-import { alone } from '../../kit/executor.ts';
-import { bundledFileOf, callOf, NO_STATE, rulesIn } from '../../kit/sandbox.ts';
+import { loadRulesNow } from '../../../../src/clusters/machine/sandbox/load.ts';
+import { alone } from '../../../kit/executor.ts';
+import { bundledFileOf, callOf, NO_STATE, rulesIn } from '../../../kit/sandbox.ts';
 
 test('an exception names its line in the source, also if a library or `tx` has thrown it', () => {
   const source = `import * as v from 'valibot';

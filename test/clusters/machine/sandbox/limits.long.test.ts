@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
-import { encodeKey } from '../../../src/proof/trie/key.ts';
-import { alone, Member, Order, thrownBy } from '../../kit/executor.ts';
-import { DEEP, TOO_DEEP } from '../../kit/nesting.ts';
-import { callOf, EVALUATING, loaded, NO_STATE } from '../../kit/sandbox.ts';
+import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
+import { encodeKey } from '../../../../src/proof/trie/key.ts';
+import { alone, Member, Order, thrownBy } from '../../../kit/executor.ts';
+import { DEEP, TOO_DEEP } from '../../../kit/nesting.ts';
+import { callOf, EVALUATING, loaded, NO_STATE } from '../../../kit/sandbox.ts';
 
 const limits = { commandFuel: 1_000_000, tickFuel: 100_000, queryFuel: 200_000, memoryMiB: 8 };
 const rules = loaded(EVALUATING, { limits });

@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { RULES_BYTES_MAX } from '../../../src/machine/executor/model/engine-version.ts';
-import { checkLoadedFields } from '../../../src/machine/sandbox/check-fields.ts';
-import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
+import { RULES_BYTES_MAX } from '../../../../src/clusters/machine/executor/model/engine-version.ts';
+import { checkLoadedFields } from '../../../../src/clusters/machine/sandbox/check-fields.ts';
+import { loadRulesNow } from '../../../../src/clusters/machine/sandbox/load.ts';
 import {
   DEFAULT_LIMITS,
   decodeRulesFile,
   encodeRulesFile,
   isRulesFile,
   rulesDigest,
-} from '../../../src/machine/sandbox/rules-file.ts';
-import { alone, thrownBy } from '../../kit/executor.ts';
-import { fileOf, loaded, rulesIn } from '../../kit/sandbox.ts';
+} from '../../../../src/clusters/machine/sandbox/rules-file.ts';
+import { alone, thrownBy } from '../../../kit/executor.ts';
+import { fileOf, loaded, rulesIn } from '../../../kit/sandbox.ts';
 
 const sha256 = (text: string | Uint8Array) => createHash('sha256').update(text).digest('hex');
 const withBody = (body: string) => Buffer.from(`quorumcast-rules 1\n${sha256(body)}\n${body}`);

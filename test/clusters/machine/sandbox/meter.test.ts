@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { helpersAmong } from '../../../scripts/build/rules-engine/helpers.mjs';
-import { coveredStores, NEAR } from '../../../scripts/build/rules-engine/marks.mjs';
-import { OP } from '../../../scripts/build/rules-engine/wasm.mjs';
+import { helpersAmong } from '../../../../scripts/build/rules-engine/helpers.mjs';
+import { coveredStores, NEAR } from '../../../../scripts/build/rules-engine/marks.mjs';
+import { OP } from '../../../../scripts/build/rules-engine/wasm.mjs';
 
 const STORE = 'get:0 i32 store8';
 

@@ -3,12 +3,12 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { engineBytes } from '#rules-engine';
-import { loadRulesNow } from '../../../dist/machine/sandbox/load.js';
-import { PRELUDE } from '../../../dist/machine/sandbox/prelude.js';
-import { prepare } from '../../../dist/machine/sandbox/program.js';
-import { compileEngine } from '../../../dist/machine/sandbox/quickjs.js';
-import { decodeRulesFile } from '../../../dist/machine/sandbox/rules-file.js';
-import { encodeKey } from '../../../dist/proof/trie/key.js';
+import { loadRulesNow } from '../../../../dist/clusters/machine/sandbox/load.js';
+import { PRELUDE } from '../../../../dist/clusters/machine/sandbox/prelude.js';
+import { prepare } from '../../../../dist/clusters/machine/sandbox/program.js';
+import { compileEngine } from '../../../../dist/clusters/machine/sandbox/quickjs.js';
+import { decodeRulesFile } from '../../../../dist/clusters/machine/sandbox/rules-file.js';
+import { encodeKey } from '../../../../dist/proof/trie/key.js';
 
 /** A state with the keys [0] to [count - 1]. Each has the JSON `head`, then `times` times `body`, and then `tail`. */
 function stateOf({ count = 0, head = '', body = '', times = 0, tail = '' } = {}) {

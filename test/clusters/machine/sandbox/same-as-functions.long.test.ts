@@ -1,9 +1,9 @@
 // The same source runs as functions and in the engine. Entries, roots and answers must be equal.
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { Member, Order, thrownBy } from '../../kit/executor.ts';
-import { loaded } from '../../kit/sandbox.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { Member, Order, thrownBy } from '../../../kit/executor.ts';
+import { loaded } from '../../../kit/sandbox.ts';
 
 const functionsOf = (source: string) => new Function('Refusal', `'use strict'; return ${source}`)(Refusal);
 
@@ -257,7 +257,7 @@ test('the fingerprint of a version covers the function of each type', () => {
 });
 
 test('the index of the guide lists the newest lots of a holder in pages, and follows a handover', async () => {
-  const guide = readFileSync(new URL('../../../docs/guides/state.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../../../docs/clusters/guides/state.md', import.meta.url), 'utf8');
   const [recipe] = guide.match(/const indexKey[\s\S]*?(?=```)/);
   const order = pair(`(() => { ${recipe}
     return { transact: (tx, [id, holder], { index }) => saveLot(tx, id, { holder, since: index }), queries: { newest } };

@@ -1,15 +1,15 @@
 // A member in real time repeats long calls in a thread. That must not show in any outcome.
 import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { NODE_PLATFORM } from '../../../src/host/ports/platform.ts';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
-import { loadRulesBeside, loadRulesNow } from '../../../src/machine/sandbox/load.ts';
-import { prepare } from '../../../src/machine/sandbox/program.ts';
-import { encodeKey } from '../../../src/proof/trie/key.ts';
-import { alone, ID, Member, Order } from '../../kit/executor.ts';
-import { TOO_DEEP } from '../../kit/nesting.ts';
-import { callOf, EVALUATING, fileOf, NO_STATE, rulesIn } from '../../kit/sandbox.ts';
+import { NODE_PLATFORM } from '../../../../src/clusters/host/ports/platform.ts';
+import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
+import { loadRulesBeside, loadRulesNow } from '../../../../src/clusters/machine/sandbox/load.ts';
+import { prepare } from '../../../../src/clusters/machine/sandbox/program.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { encodeKey } from '../../../../src/proof/trie/key.ts';
+import { alone, ID, Member, Order } from '../../../kit/executor.ts';
+import { TOO_DEEP } from '../../../kit/nesting.ts';
+import { callOf, EVALUATING, fileOf, NO_STATE, rulesIn } from '../../../kit/sandbox.ts';
 import { PROGRAMS } from './programs.ts';
 
 /** More fuel than the main thread spends on a call, in little time. */

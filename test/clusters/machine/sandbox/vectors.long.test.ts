@@ -5,11 +5,11 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { SandboxExecutor } from '../../../src/machine/executor/kinds/sandbox-executor.ts';
-import { ownKey } from '../../../src/machine/executor/state/own-keys.ts';
-import { PendingState } from '../../../src/machine/executor/state/pending.ts';
-import { alone } from '../../kit/executor.ts';
-import { loaded, NO_STATE } from '../../kit/sandbox.ts';
+import { SandboxExecutor } from '../../../../src/clusters/machine/executor/kinds/sandbox-executor.ts';
+import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
+import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
+import { alone } from '../../../kit/executor.ts';
+import { loaded, NO_STATE } from '../../../kit/sandbox.ts';
 import { PROGRAMS } from './programs.ts';
 import { outcomesOf } from './run-vectors.mjs';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bank, Scene } from '../../kit/scene.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
 
 test('no member signs a seal before the record up to its index, so a quorum that dies leaves a usable state', async () => {
   const scene = await Scene.open();

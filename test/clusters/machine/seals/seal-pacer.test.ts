@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { SealPacer } from '../../../src/machine/seals/seal-pacer.ts';
+import { SealPacer } from '../../../../src/clusters/machine/seals/seal-pacer.ts';
 
 /** Returns when a member first asks for a seal, if it has `workAt(nowMs)` bytes of work. */
 function firstAskMs(workAt, more = {}) {

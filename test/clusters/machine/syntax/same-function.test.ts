@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { compareFunctions } from '../../../src/machine/syntax/same-function.ts';
+import { compareFunctions } from '../../../../src/clusters/machine/syntax/same-function.ts';
 
 const bundle = (code) => `var quorumcastRules = (() => { ${code} })();`;
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { nativeHashBytes as hash } from '../../../src/host/platform/sha256.ts';
-import { LackingPieces } from '../../../src/machine/seals/last-seal.ts';
-import { MemoryBackend } from '../../../src/proof/trie/memory.ts';
-import { makePiece } from '../../../src/proof/trie/piece.ts';
-import { TrieStore } from '../../../src/proof/trie/store.ts';
+import { LackingPieces } from '../../../../src/clusters/machine/seals/last-seal.ts';
+import { nativeHashBytes as hash } from '../../../../src/host/platform/sha256.ts';
+import { MemoryBackend } from '../../../../src/proof/trie/memory.ts';
+import { makePiece } from '../../../../src/proof/trie/piece.ts';
+import { TrieStore } from '../../../../src/proof/trie/store.ts';
 
 test('commits between the steps make no piece be read twice, and leave none out', async () => {
   const store = new TrieStore(new MemoryBackend({ place: 'memory', hash, records: new Map() }), hash);

@@ -1,10 +1,13 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { decodePeerMessage, encodePeerMessage } from '../../../src/machine/messaging/peer-messages.ts';
-import { headOf } from '../../../src/machine/seals/seal-proof.ts';
-import { cosign } from '../../../src/proof/checkpoint.ts';
-import { bank, Scene } from '../../kit/scene.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import {
+  decodePeerMessage,
+  encodePeerMessage,
+} from '../../../../src/clusters/machine/messaging/peer-messages.ts';
+import { headOf } from '../../../../src/clusters/machine/seals/seal-proof.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { cosign } from '../../../../src/proof/checkpoint.ts';
+import { bank, Scene } from '../../../kit/scene.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const keeping = (bytes: number) => ({

@@ -1,11 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
-import { FRAME_HEADER_BYTES } from '../../../dist/base/codec/frame.js';
-import { nativeHashBytes, nativeSha256 } from '../../../dist/host/platform/sha256.js';
-import { decodeMessage, encodeMessage } from '../../../dist/machine/transfer/messages.js';
-import { StateTransfer } from '../../../dist/machine/transfer/transfer.js';
-import { Channels } from '../../../dist/node/channels.js';
-import { encodeKey } from '../../../dist/proof/trie/key.js';
-import { MemoryStates } from '../../../dist/proof/trie/memory.js';
+import { FRAME_HEADER_BYTES } from '../../../../dist/base/codec/frame.js';
+import { decodeMessage, encodeMessage } from '../../../../dist/clusters/machine/transfer/messages.js';
+import { StateTransfer } from '../../../../dist/clusters/machine/transfer/transfer.js';
+import { nativeHashBytes, nativeSha256 } from '../../../../dist/host/platform/sha256.js';
+import { Channels } from '../../../../dist/node/channels.js';
+import { encodeKey } from '../../../../dist/proof/trie/key.js';
+import { MemoryStates } from '../../../../dist/proof/trie/memory.js';
 
 const LATENCY_MS = 2;
 

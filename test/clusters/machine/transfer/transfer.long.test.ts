@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { fromByteString, toByteString } from '../../../dist/base/bytes.js';
-import { nativeHashBytes } from '../../../dist/host/platform/sha256.js';
-import { partsOf } from '../../../dist/machine/transfer/messages.js';
-import { u16, u32 } from '../../../dist/proof/trie/byte-string.js';
-import { encodeKey } from '../../../dist/proof/trie/key.js';
-import { PIECE_BYTES_MAX } from '../../../dist/proof/trie/piece.js';
-import { runs } from '../../kit/runs.ts';
-import { applyTo, expectContents, histories } from '../../kit/state-model.ts';
+import { fromByteString, toByteString } from '../../../../dist/base/bytes.js';
+import { partsOf } from '../../../../dist/clusters/machine/transfer/messages.js';
+import { nativeHashBytes } from '../../../../dist/host/platform/sha256.js';
+import { u16, u32 } from '../../../../dist/proof/trie/byte-string.js';
+import { encodeKey } from '../../../../dist/proof/trie/key.js';
+import { PIECE_BYTES_MAX } from '../../../../dist/proof/trie/piece.js';
+import { runs } from '../../../kit/runs.ts';
+import { applyTo, expectContents, histories } from '../../../kit/state-model.ts';
 import { account, accounts, stateOf, TransferWorld } from './transfer-kit.ts';
 
 const contentsOf = (history) =>

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { machinesOf } from '../../../src/cluster/replicate.ts';
-import { buildRules } from '../../../src/index.ts';
-import { auditor } from '../../cli/replay/kit.ts';
-import { AgreedBank } from '../../kit/deployment.ts';
-import { newClient } from '../../kit/signing.ts';
-import { ROOT } from '../../kit/tree.ts';
+import { machinesOf } from '../../../../src/clusters/member/replicate.ts';
+import { buildRules } from '../../../../src/index.ts';
+import { auditor } from '../../../cli/replay/kit.ts';
+import { AgreedBank } from '../../../kit/deployment.ts';
+import { newClient } from '../../../kit/signing.ts';
+import { ROOT } from '../../../kit/tree.ts';
 
 const [ANNA, BEN] = ['a'.repeat(32), 'b'.repeat(32)];
 const SESSION_MS = 30_000;
@@ -25,7 +25,7 @@ class Notes extends AgreedBank {
 }
 
 test("sessions, revocations and a member's fingerprint outlast a recovery, and are replayed", async () => {
-  const { file } = await buildRules(join(ROOT, 'test/machine/users/notes.ts'));
+  const { file } = await buildRules(join(ROOT, 'test/clusters/machine/users/notes.ts'));
   let bank = await Notes.open(file);
   await bank.inVersion(1);
   const byMember = (command: object) => bank.settle(bank.machine('p1').submit(command));

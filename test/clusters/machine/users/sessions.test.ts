@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate } from '../../../src/index.ts';
-import { Sessions, sessionOf } from '../../../src/machine/users/sessions.ts';
-import { createTestCluster } from '../../../src/testing.ts';
+import { Sessions, sessionOf } from '../../../../src/clusters/machine/users/sessions.ts';
+import { replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
 
 const LIFE_MS = 60_000;
 const grant = (user: string, issuedAt = 1) => ({

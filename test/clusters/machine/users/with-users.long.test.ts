@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { buildRules, openMachine, replicate } from '../../../src/index.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { withUsers } from '../../../src/users.ts';
-import { ROOT } from '../../kit/tree.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { buildRules, openMachine, replicate } from '../../../../src/index.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { withUsers } from '../../../../src/users.ts';
+import { ROOT } from '../../../kit/tree.ts';
 import notes from './notes.ts';
 
 const MINUTE_MS = 60_000;
@@ -35,7 +35,7 @@ async function start(rules: unknown = notes) {
 }
 
 test('agreed rules know the user in commands and queries, on every device, until the session ends', async () => {
-  const { file, warnings } = await buildRules(join(ROOT, 'test/machine/users/notes.ts'));
+  const { file, warnings } = await buildRules(join(ROOT, 'test/clusters/machine/users/notes.ts'));
   expect(warnings).toEqual([]);
   const cluster = await createTestCluster({ rules: { notes: file } });
   onTestFinished(() => cluster.close());

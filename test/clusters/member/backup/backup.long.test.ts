@@ -1,17 +1,17 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { runningMember } from '../../../src/cli/commands/backup.ts';
-import { NodeClient } from '../../../src/cli/http/http-client.ts';
-import { openBackup } from '../../../src/cluster/backup/backup.ts';
-import { backupMessages, verifyBackup } from '../../../src/cluster/backup/contents.ts';
-import { restoreBackup } from '../../../src/cluster/backup/restore.ts';
-import { makeBackup } from '../../../src/cluster/export/make-backup.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { diskStorage } from '../../../src/host/ports/storage.ts';
-import { MerkleLog } from '../../../src/node/record/merkle-log.ts';
-import { until } from '../../kit/until.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { runningMember } from '../../../../src/cli/commands/backup.ts';
+import { NodeClient } from '../../../../src/cli/http/http-client.ts';
+import { diskStorage } from '../../../../src/clusters/host/ports/storage.ts';
+import { openBackup } from '../../../../src/clusters/member/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../../../src/clusters/member/backup/contents.ts';
+import { restoreBackup } from '../../../../src/clusters/member/backup/restore.ts';
+import { makeBackup } from '../../../../src/clusters/member/export/make-backup.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { MerkleLog } from '../../../../src/node/record/merkle-log.ts';
+import { until } from '../../../kit/until.ts';
 import { Office } from './kit.ts';
 
 const LONG = new Uint8Array(20_000).fill(7);

@@ -2,12 +2,12 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { FolderArchive } from '../../../src/cluster/backup/folder-archive.ts';
-import { decodePayloads, encodePayloads } from '../../../src/proof/layout.ts';
-import { begin, jsonLines, quorumcast, temporaryFolder } from '../../kit/cli.ts';
-import { serve } from '../../kit/http.ts';
-import { Bank } from '../../kit/recovery.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { FolderArchive } from '../../../../src/clusters/member/backup/folder-archive.ts';
+import { decodePayloads, encodePayloads } from '../../../../src/proof/layout.ts';
+import { begin, jsonLines, quorumcast, temporaryFolder } from '../../../kit/cli.ts';
+import { serve } from '../../../kit/http.ts';
+import { Bank } from '../../../kit/recovery.ts';
 
 const KEPT = 24;
 const isChannel = (frame) => frame[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel;

@@ -1,9 +1,9 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { begin, jsonLines, quorumcast } from '../../kit/cli.ts';
-import { freePorts } from '../../kit/epochs.ts';
-import { Operators } from '../../system/process/operators.ts';
+import { begin, jsonLines, quorumcast } from '../../../kit/cli.ts';
+import { freePorts } from '../../../kit/epochs.ts';
+import { Operators } from '../../../system/process/operators.ts';
 import { accounts } from './kit.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
@@ -11,7 +11,7 @@ const LEFT = ['p0', 'p2', 'p3'];
 /** No peer gives the past, so a member that has it has read it from a folder. */
 const FLAGS = ['--history-for', 'none'];
 
-const guide = readFileSync(new URL('../../../docs/guides/backup.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../../docs/clusters/guides/backup.md', import.meta.url), 'utf8');
 const recipe = guide.split('\n## Back up\n')[1].split('\n## ')[0];
 const [save, verify, saveStopped] = [...recipe.matchAll(/`quorumcast (backup [^`]+)`/g)].map(
   ([, line]) => line,

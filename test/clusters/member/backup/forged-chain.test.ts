@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { backupOf } from '../../../src/cluster/backup/backup.ts';
-import { formatManifest } from '../../../src/cluster/backup/layout.ts';
-import { parseClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard, serializeCard } from '../../../src/host/membership/identity/card.ts';
-import { formatContents } from '../../../src/proof/layout.ts';
-import { quorumcast, temporaryFolder } from '../../kit/cli.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { parseClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard, serializeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { backupOf } from '../../../../src/clusters/member/backup/backup.ts';
+import { formatManifest } from '../../../../src/clusters/member/backup/layout.ts';
+import { formatContents } from '../../../../src/proof/layout.ts';
+import { quorumcast, temporaryFolder } from '../../../kit/cli.ts';
 import {
   fetchFrom,
   firstEpoch,
@@ -18,7 +18,7 @@ import {
   textOf,
   verdict,
   writeFiles,
-} from '../../kit/proof.ts';
+} from '../../../kit/proof.ts';
 
 const STRANGERS = ['wayne', 'xanadu', 'yoyodyne', 'zorg'];
 const record = new SampleRecord(5);

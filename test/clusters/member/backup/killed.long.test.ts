@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { openBackup } from '../../../src/cluster/backup/backup.ts';
-import { backupMessages, verifyBackup } from '../../../src/cluster/backup/contents.ts';
-import { openStoppedMember } from '../../../src/cluster/backup/stopped-member.ts';
-import { makeBackup } from '../../../src/cluster/export/make-backup.ts';
-import { decodeNote } from '../../../src/node/record/record-note.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
-import { bank, counter, Scene } from '../../kit/scene.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { openBackup } from '../../../../src/clusters/member/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../../../src/clusters/member/backup/contents.ts';
+import { openStoppedMember } from '../../../../src/clusters/member/backup/stopped-member.ts';
+import { makeBackup } from '../../../../src/clusters/member/export/make-backup.ts';
+import { decodeNote } from '../../../../src/node/record/record-note.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
+import { bank, counter, Scene } from '../../../kit/scene.ts';
 
 /** Backs up the virtual disk of a member that is dead, and verifies that. */
 async function backUp(scene, id: number, dir = temporaryFolder()) {

@@ -1,11 +1,11 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatManifest } from '../../../src/cluster/backup/layout.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { jsonLines, quorumcast } from '../../kit/cli.ts';
-import { serve } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { formatManifest } from '../../../../src/clusters/member/backup/layout.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { jsonLines, quorumcast } from '../../../kit/cli.ts';
+import { serve } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 /** `{ from, count, value }` sets so many accounts. */
 export const accounts = {

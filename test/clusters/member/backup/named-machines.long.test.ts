@@ -1,14 +1,14 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { absentText } from '../../../src/cli/backup/report.ts';
-import { openStoppedMember } from '../../../src/cluster/backup/stopped-member.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { makeCard, serializeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { machineNamedIn } from '../../../src/machine/executor/describe.ts';
-import { allowReserved } from '../../../src/node/calls/reserved.ts';
-import { serve } from '../../kit/http.ts';
+import { absentText } from '../../../../src/cli/backup/report.ts';
+import { makeCard, serializeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { machineNamedIn } from '../../../../src/clusters/machine/executor/describe.ts';
+import { openStoppedMember } from '../../../../src/clusters/member/backup/stopped-member.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { allowReserved } from '../../../../src/node/calls/reserved.ts';
+import { serve } from '../../../kit/http.ts';
 import { accounts, Office } from './kit.ts';
 
 /** Removes the states and the payloads, which needs no key. */

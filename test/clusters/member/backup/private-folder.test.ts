@@ -1,8 +1,8 @@
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { closeToOthers } from '../../../src/cluster/export/private-folder.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
+import { closeToOthers } from '../../../../src/clusters/member/export/private-folder.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
 import { Office } from './kit.ts';
 
 const modeOf = (dir: string) => statSync(dir).mode & 0o777;

@@ -1,11 +1,11 @@
 // What a recovery keeps of `agree`.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { formatManifest, parseManifest } from '../../../src/cluster/backup/layout.ts';
-import { generateIdentity, makeCard, recoverCluster, signCluster } from '../../../src/index.ts';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { serve } from '../../kit/http.ts';
-import { until } from '../../kit/until.ts';
+import { formatManifest, parseManifest } from '../../../../src/clusters/member/backup/layout.ts';
+import { generateIdentity, makeCard, recoverCluster, signCluster } from '../../../../src/index.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { serve } from '../../../kit/http.ts';
+import { until } from '../../../kit/until.ts';
 import { Office } from './kit.ts';
 
 /** Recovers with four new members, of which only the first has the backup. */

@@ -2,10 +2,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { ExportFolder } from '../../../src/cluster/export/folder.ts';
-import { Unanswered } from '../../../src/cluster/export/unanswered.ts';
-import { longPayloadPath } from '../../../src/proof/layout.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
+import { ExportFolder } from '../../../../src/clusters/member/export/folder.ts';
+import { Unanswered } from '../../../../src/clusters/member/export/unanswered.ts';
+import { longPayloadPath } from '../../../../src/proof/layout.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
 
 /** An export whose first pass has missed leaf 7, which p0 may have. */
 async function following() {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { ChainStore } from '../../../src/cluster/sync/chain-store.ts';
-import { checksummedJson } from '../../../src/host/storage/json-checksum.ts';
-import { cursorOf, positionOf } from '../../../src/node/calls/cursors.ts';
-import { Bank } from '../../kit/recovery.ts';
-import { counter } from '../../kit/scene.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { checksummedJson } from '../../../../src/clusters/host/storage/json-checksum.ts';
+import { ChainStore } from '../../../../src/clusters/member/sync/chain-store.ts';
+import { cursorOf, positionOf } from '../../../../src/node/calls/cursors.ts';
+import { Bank } from '../../../kit/recovery.ts';
+import { counter } from '../../../kit/scene.ts';
 
 const first = async (bank: Bank, reader) => (await bank.settle(reader.next())).value;
 const send = (bank: Bank, text: string, waitFor = 'certified') =>

@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { noteVote } from '../../../src/host/membership/definition/approved.ts';
-import { loadClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { CHANGE_USUAL_MS, isServing } from '../../../src/node/calls/health.ts';
-import { quorumcast, temporaryFolder } from '../../kit/cli.ts';
-import { ask, serve } from '../../kit/http.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect, inForce, propose, vote } from '../../kit/votes.ts';
+import { noteVote } from '../../../../src/clusters/host/membership/definition/approved.ts';
+import { loadClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { CHANGE_USUAL_MS, isServing } from '../../../../src/node/calls/health.ts';
+import { quorumcast, temporaryFolder } from '../../../kit/cli.ts';
+import { ask, serve } from '../../../kit/http.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect, inForce, propose, vote } from '../../../kit/votes.ts';
 
 // What operators are told while a change blocks commands, and that the remedies work. Nodes run in virtual time, which
 // stands still while a test asks them over HTTP.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { NodeOptions } from '../../../src/host/options/api.ts';
-import { EpochCluster, moved, NAMES } from '../../kit/epochs.ts';
-import { take } from '../../kit/node.ts';
+import type { NodeOptions } from '../../../../src/clusters/host/options/api.ts';
+import { EpochCluster, moved, NAMES } from '../../../kit/epochs.ts';
+import { take } from '../../../kit/node.ts';
 
 /** A member whose change of epoch waits for the others. `resume` starts them, and returns the first deliveries. */
 async function paused(options: Partial<NodeOptions> = {}) {

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { examineRunningEpoch, examineStoppedEpoch } from '../../../src/cli/doctor/epochs.ts';
-import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { errorOf, take, until } from '../../kit/node.ts';
+import { examineRunningEpoch, examineStoppedEpoch } from '../../../../src/cli/doctor/epochs.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { readEpochsOnDisk } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { errorOf, take, until } from '../../../kit/node.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 

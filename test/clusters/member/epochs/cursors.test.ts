@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { cursorTags } from '../../../src/node/cursor-tags.ts';
-import { sha256 } from '../../group/invariants/kit.ts';
-import { addressesOf, EpochCluster } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import { cursorTags } from '../../../../src/node/cursor-tags.ts';
+import { sha256 } from '../../../group/invariants/kit.ts';
+import { addressesOf, EpochCluster } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 test('a cursor outlasts a change of epoch and a restart', async () => {
   const stage = await EpochCluster.make(['p0']);

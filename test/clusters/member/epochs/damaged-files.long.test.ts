@@ -1,14 +1,14 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { historyFolder } from '../../../src/cluster/epochs/past-epochs.ts';
-import { readStarts, saveStarts } from '../../../src/cluster/sync/history-download.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { DISK } from '../../../src/host/storage/disk.ts';
-import { EpochCluster, freePorts, NAMES } from '../../kit/epochs.ts';
-import { TestCluster } from '../../kit/node.ts';
-import { until } from '../../kit/until.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { historyFolder } from '../../../../src/clusters/member/epochs/past-epochs.ts';
+import { readStarts, saveStarts } from '../../../../src/clusters/member/sync/history-download.ts';
+import { DISK } from '../../../../src/host/storage/disk.ts';
+import { EpochCluster, freePorts, NAMES } from '../../../kit/epochs.ts';
+import { TestCluster } from '../../../kit/node.ts';
+import { until } from '../../../kit/until.ts';
 
 /** A stopped cluster in its second epoch, which p3 has left and p4 has joined with the history. */
 async function stopped() {

@@ -2,10 +2,10 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import { EpochCluster, moved, NAMES } from '../../kit/epochs.ts';
-import { variants } from '../../kit/runs.ts';
-import { until } from '../../kit/until.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { EpochCluster, moved, NAMES } from '../../../kit/epochs.ts';
+import { variants } from '../../../kit/runs.ts';
+import { until } from '../../../kit/until.ts';
 
 async function orderOf(node: ClusterNode, from: number, count: number): Promise<string[]> {
   const seen: string[] = [];

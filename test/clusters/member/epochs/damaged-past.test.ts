@@ -1,11 +1,11 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkLogs } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { addressesOf, EpochCluster } from '../../kit/epochs.ts';
-import { errorOf, until } from '../../kit/node.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { checkLogs } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { addressesOf, EpochCluster } from '../../../kit/epochs.ts';
+import { errorOf, until } from '../../../kit/node.ts';
 
 const LOG = 'log-0000000000000001.qcl';
 

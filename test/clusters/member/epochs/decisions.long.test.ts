@@ -2,16 +2,16 @@
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { openBackup } from '../../../src/cluster/backup/backup.ts';
-import { restoreBackup } from '../../../src/cluster/backup/restore.ts';
-import { checkLogs } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import { diskStorage } from '../../../src/host/ports/storage.ts';
-import { nodeBehind } from '../../../src/node/node.ts';
-import { PAGE, settle } from '../../host/storage/decisions.ts';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { ask, serve } from '../../kit/http.ts';
-import { until } from '../../kit/node.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { diskStorage } from '../../../../src/clusters/host/ports/storage.ts';
+import { openBackup } from '../../../../src/clusters/member/backup/backup.ts';
+import { restoreBackup } from '../../../../src/clusters/member/backup/restore.ts';
+import { checkLogs } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import { nodeBehind } from '../../../../src/node/node.ts';
+import { PAGE, settle } from '../../../host/storage/decisions.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { ask, serve } from '../../../kit/http.ts';
+import { until } from '../../../kit/node.ts';
 import { Office } from '../backup/kit.ts';
 
 const SMALL = { retention: { bytes: 8 * 2 ** 20 } };

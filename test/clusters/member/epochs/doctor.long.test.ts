@@ -2,19 +2,19 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { UsedNames } from '../../../src/cluster/epochs/used-names.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { DISK } from '../../../src/host/storage/disk.ts';
-import { serveHttp } from '../../../src/server/serve.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { addressesOf, type EpochCluster, freePorts, scene } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
-import { serveOpen } from '../../kit/open-http.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { UsedNames } from '../../../../src/clusters/member/epochs/used-names.ts';
+import { serveHttp } from '../../../../src/clusters/server/serve.ts';
+import { DISK } from '../../../../src/host/storage/disk.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { addressesOf, type EpochCluster, freePorts, scene } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
+import { serveOpen } from '../../../kit/open-http.ts';
 
 /** What `doctor` prints for a member. `http`: where its node answers, if it runs. */
 async function doctor(

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { moved, scene } from '../../kit/epochs.ts';
-import { errorOf, until } from '../../kit/node.ts';
+import { moved, scene } from '../../../kit/epochs.ts';
+import { errorOf, until } from '../../../kit/node.ts';
 
 test('a drained member changes its epoch like the others, and stays drained until it is resumed', async () => {
   const { stage, nodes } = await scene();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { countBatch, decodeBatch, messagesOf } from '../../../src/base/codec/batch.ts';
-import { encodeEnd, successorOf } from '../../../src/base/codec/end.ts';
-import { faultyMax } from '../../../src/base/committee/quorum.ts';
-import { UsageError } from '../../../src/base/quorumcast-error.ts';
-import { runs } from '../../kit/runs.ts';
+import { countBatch, decodeBatch, messagesOf } from '../../../../src/base/codec/batch.ts';
+import { encodeEnd, successorOf } from '../../../../src/base/codec/end.ts';
+import { faultyMax } from '../../../../src/base/committee/quorum.ts';
+import { UsageError } from '../../../../src/base/quorumcast-error.ts';
+import { runs } from '../../../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 
 const [GOOD, OTHER] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { EpochDirectory } from '../../../src/cluster/epochs/epoch-directory.ts';
-import { HOST } from '../../../src/cluster/epochs/internals.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
+import { EpochDirectory } from '../../../../src/clusters/member/epochs/epoch-directory.ts';
+import { HOST } from '../../../../src/clusters/member/epochs/internals.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
 
 test('a start rewrites the files of known epochs with the same bytes', async () => {
   const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3']);

@@ -1,16 +1,16 @@
-import { claimsOf, encodeEnd, type StreamClaim, successorOf } from '../../../src/base/codec/end.ts';
-import type { MemberMessage } from '../../../src/base/codec/message.ts';
-import { Committee, type NodeId } from '../../../src/base/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../../src/base/committee/limits.ts';
-import { faultyMax } from '../../../src/base/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { InFlightMessages } from '../../../src/lab/simulator/world/in-flight-messages.ts';
-import { Host, type Turn } from '../../../src/laboratory.ts';
-import { type BroadcastForm, rulesOf } from '../../../src/protocol/broadcast/rules.ts';
-import type { MemberEffect } from '../../../src/protocol/member/effect.ts';
-import type { Member, Participant } from '../../../src/protocol/member/member.ts';
-import { boundariesOf } from '../../../src/protocol/stream/boundary.ts';
+import { claimsOf, encodeEnd, type StreamClaim, successorOf } from '../../../../src/base/codec/end.ts';
+import type { MemberMessage } from '../../../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../../../src/base/committee/limits.ts';
+import { faultyMax } from '../../../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../../../src/base/crypto/digest.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { InFlightMessages } from '../../../../src/lab/simulator/world/in-flight-messages.ts';
+import { Host, type Turn } from '../../../../src/laboratory.ts';
+import { type BroadcastForm, rulesOf } from '../../../../src/protocol/broadcast/rules.ts';
+import type { MemberEffect } from '../../../../src/protocol/member/effect.ts';
+import type { Member, Participant } from '../../../../src/protocol/member/member.ts';
+import { boundariesOf } from '../../../../src/protocol/stream/boundary.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 8_192 };
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { DISK } from '../../../src/host/storage/disk.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
+import { DISK } from '../../../../src/host/storage/disk.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
 
 test('a member that cannot write the end of its epoch to the order stops, and switches after a restart', async () => {
   const stage = await EpochCluster.make(['p0'], true);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { messagesOf } from '../../../src/base/codec/batch.ts';
-import { successorOf } from '../../../src/base/codec/end.ts';
-import type { NodeId } from '../../../src/base/committee/committee.ts';
-import { runs } from '../../kit/runs.ts';
+import { messagesOf } from '../../../../src/base/codec/batch.ts';
+import { successorOf } from '../../../../src/base/codec/end.ts';
+import type { NodeId } from '../../../../src/base/committee/committee.ts';
+import { runs } from '../../../kit/runs.ts';
 import { type Change, EpochSimulation, LIMITS, type WorldOptions } from './epoch-simulation.ts';
 
 // Members that are given up: what all others deliver of them is the same, whatever was on its way and whoever lies.

@@ -1,11 +1,11 @@
 // No accepted change leaves a cluster unable to go on.
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_ORDER_8 } from '../../../src/base/codec/frame.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { replicate } from '../../../src/index.ts';
-import { withOrderVersion } from '../../kit/node.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect } from '../../kit/votes.ts';
+import { WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { replicate } from '../../../../src/index.ts';
+import { withOrderVersion } from '../../../kit/node.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect } from '../../../kit/votes.ts';
 
 const TOO_FEW = { code: 'ERR_CLUSTER_MISMATCH', message: expect.stringContaining('of the present members') };
 const BANK = { name: 'bank', transact: (tx, amount) => tx.put(['balance'], amount) };

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { HandoverSignatures } from '../../../src/cluster/change/quorum/handover-signatures.ts';
-import { handoverIn } from '../../../src/cluster/sync/chain-download.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { verifyBytes } from '../../../src/host/membership/identity/signature.ts';
-import { formatHandover, handoverCounts } from '../../../src/proof/handover.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { HandoverSignatures } from '../../../../src/clusters/member/change/quorum/handover-signatures.ts';
+import { handoverIn } from '../../../../src/clusters/member/sync/chain-download.ts';
+import { verifyBytes } from '../../../../src/host/signatures/signature.ts';
+import { formatHandover, handoverCounts } from '../../../../src/proof/handover.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
 
 const kit = new QuorumEpochs(4);
 const { cluster, names } = kit;

@@ -1,15 +1,15 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import type { Delivery } from '../../../src/host/options/api.ts';
-import { DISK, type Disk } from '../../../src/host/storage/disk.ts';
-import { Condition } from '../../../src/node/calls/wait.ts';
-import { cursorAt } from '../../kit/cursors.ts';
-import { EpochCluster, freePorts, moved, NAMES } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
-import { serveOpen } from '../../kit/open-http.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import type { Delivery } from '../../../../src/clusters/host/options/api.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { DISK, type Disk } from '../../../../src/host/storage/disk.ts';
+import { Condition } from '../../../../src/node/calls/wait.ts';
+import { cursorAt } from '../../../kit/cursors.ts';
+import { EpochCluster, freePorts, moved, NAMES } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
+import { serveOpen } from '../../../kit/open-http.ts';
 
 // What callers hold from one epoch, or ask between two. When p0 leaves, all others get another number.
 

@@ -1,16 +1,20 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { ClosedEpoch } from '../../../src/cluster/epochs/past-epochs.ts';
-import { historyFolder } from '../../../src/cluster/epochs/past-epochs.ts';
-import { type HistoryDownload, readStarts, saveStarts } from '../../../src/cluster/sync/history-download.ts';
-import type { HistoryAnswer } from '../../../src/cluster/sync/history-messages.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { DISK, type Disk } from '../../../src/host/storage/disk.ts';
-import { until } from '../../kit/node.ts';
-import { temporaryDirectory } from '../../kit/store.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import type { ClosedEpoch } from '../../../../src/clusters/member/epochs/past-epochs.ts';
+import { historyFolder } from '../../../../src/clusters/member/epochs/past-epochs.ts';
+import {
+  type HistoryDownload,
+  readStarts,
+  saveStarts,
+} from '../../../../src/clusters/member/sync/history-download.ts';
+import type { HistoryAnswer } from '../../../../src/clusters/member/sync/history-messages.ts';
+import { DISK, type Disk } from '../../../../src/host/storage/disk.ts';
+import { until } from '../../../kit/node.ts';
+import { temporaryDirectory } from '../../../kit/store.ts';
 import { Archive, type Bend, type Line, textOf } from './history-kit.ts';
 
 const FIRST: readonly Line[] = [

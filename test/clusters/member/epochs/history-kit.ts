@@ -1,19 +1,23 @@
 import { onTestFinished } from 'vitest';
-import type { NodeId } from '../../../src/base/committee/committee.ts';
-import { PayloadHasher } from '../../../src/base/crypto/digest.ts';
-import { HOST } from '../../../src/cluster/epochs/internals.ts';
-import type { ClosedEpoch } from '../../../src/cluster/epochs/past-epochs.ts';
-import { HistoryClient } from '../../../src/cluster/sync/history-client.ts';
-import { HistoryDownload } from '../../../src/cluster/sync/history-download.ts';
-import { answerFrame, answerIn, type HistoryAnswer } from '../../../src/cluster/sync/history-messages.ts';
-import { HistoryServer } from '../../../src/cluster/sync/history-server.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import type { Disk } from '../../../src/host/storage/disk.ts';
-import { openMemoryStore } from '../../../src/host/storage/memory-store.ts';
-import type { Store } from '../../../src/node/log/store.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
-import { temporaryDirectory } from '../../kit/store.ts';
+import type { NodeId } from '../../../../src/base/committee/committee.ts';
+import { PayloadHasher } from '../../../../src/base/crypto/digest.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { openMemoryStore } from '../../../../src/clusters/host/storage/memory-store.ts';
+import { HOST } from '../../../../src/clusters/member/epochs/internals.ts';
+import type { ClosedEpoch } from '../../../../src/clusters/member/epochs/past-epochs.ts';
+import { HistoryClient } from '../../../../src/clusters/member/sync/history-client.ts';
+import { HistoryDownload } from '../../../../src/clusters/member/sync/history-download.ts';
+import {
+  answerFrame,
+  answerIn,
+  type HistoryAnswer,
+} from '../../../../src/clusters/member/sync/history-messages.ts';
+import { HistoryServer } from '../../../../src/clusters/member/sync/history-server.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import type { Disk } from '../../../../src/host/storage/disk.ts';
+import type { Store } from '../../../../src/node/log/store.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
+import { temporaryDirectory } from '../../../kit/store.ts';
 
 const FRAME_HEADER_BYTES = 6;
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES } from '../../../../src/base/codec/frame.ts';
 import {
   type HistoryQuestion,
   PAYLOADS_MAX,
   questionFrame,
   questionIn,
-} from '../../../src/cluster/sync/history-messages.ts';
+} from '../../../../src/clusters/member/sync/history-messages.ts';
 
 /** A request for so many payloads, with the longest numbers that there can be. */
 function longest(payloads: number): HistoryQuestion {

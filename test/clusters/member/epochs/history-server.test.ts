@@ -1,9 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Committee } from '../../../src/base/committee/committee.ts';
-import { HOST } from '../../../src/cluster/epochs/internals.ts';
-import { PAYLOADS_MAX, questionFrame } from '../../../src/cluster/sync/history-messages.ts';
-import { HistoryServer } from '../../../src/cluster/sync/history-server.ts';
+import { Committee } from '../../../../src/base/committee/committee.ts';
+import { HOST } from '../../../../src/clusters/member/epochs/internals.ts';
+import { PAYLOADS_MAX, questionFrame } from '../../../../src/clusters/member/sync/history-messages.ts';
+import { HistoryServer } from '../../../../src/clusters/member/sync/history-server.ts';
 
 test('an answer of many short payloads does not take a turn of the event loop for each', async () => {
   const payloads = Array.from({ length: PAYLOADS_MAX }, (_, i) => Uint8Array.of(i >> 8, i & 0xff));

@@ -1,13 +1,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import type { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import type { NodeOptions } from '../../../src/host/options/api.ts';
-import { cursorAt, positionIn } from '../../kit/cursors.ts';
-import { addressesOf, EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import type { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import type { NodeOptions } from '../../../../src/clusters/host/options/api.ts';
+import { readEpochsOnDisk } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { cursorAt, positionIn } from '../../../kit/cursors.ts';
+import { addressesOf, EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../../src/base/codec/frame.ts';
-import { EpochHolders } from '../../../src/cluster/sync/epoch-holders.ts';
-import { HistoryClient } from '../../../src/cluster/sync/history-client.ts';
-import { answerFrame, questionIn } from '../../../src/cluster/sync/history-messages.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { FRAME_HEADER_BYTES } from '../../../../src/base/codec/frame.ts';
+import { EpochHolders } from '../../../../src/clusters/member/sync/epoch-holders.ts';
+import { HistoryClient } from '../../../../src/clusters/member/sync/history-client.ts';
+import { answerFrame, questionIn } from '../../../../src/clusters/member/sync/history-messages.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 /** A client whose peers 0 to 2 answer every request with `textOf(peer)`. */
 function clientOf(stage: VirtualEpochs, textOf: (peer: number) => string, distrustMs: number) {

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { EpochCluster, freePorts, NAMES } from '../../kit/epochs.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster, freePorts, NAMES } from '../../../kit/epochs.ts';
 
 test.each(['p0', 'p4'])('%s cannot start in a later epoch without a data directory', async (name) => {
   const stage = await EpochCluster.make(NAMES, true);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { DeliveryGap } from '../../../src/host/options/api.ts';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import type { DeliveryGap } from '../../../../src/clusters/host/options/api.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 const PAYLOAD = Buffer.alloc(900_000, 'x');

@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
-import { FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { decodeMessages } from '../../../src/base/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../../src/base/codec/message.ts';
-import { encodeFrame, frameBytesMax } from '../../../src/base/codec/message-codec.ts';
-import type { NodeId } from '../../../src/base/committee/committee.ts';
-import { startNode } from '../../../src/cluster/create-node/create-node.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
+import { FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../../../src/base/codec/message.ts';
+import { encodeFrame, frameBytesMax } from '../../../../src/base/codec/message-codec.ts';
+import type { NodeId } from '../../../../src/base/committee/committee.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import type { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { Links } from '../../../src/host/transport/links.ts';
-import { startHttp } from '../../../src/server/http/server.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { EpochCluster, freePorts, LINK_TIMES } from '../../kit/epochs.ts';
-import { afterwards, errorOf, until } from '../../kit/node.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import type { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { Links } from '../../../../src/clusters/host/transport/links.ts';
+import { startNode } from '../../../../src/clusters/member/create-node/create-node.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { startHttp } from '../../../../src/clusters/server/http/server.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { EpochCluster, freePorts, LINK_TIMES } from '../../../kit/epochs.ts';
+import { afterwards, errorOf, until } from '../../../kit/node.ts';
 
 // Others are played: links with their keys, that say of the beginning of the epoch what the test wants.
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Bank } from '../../kit/recovery.ts';
-import { counter } from '../../kit/scene.ts';
-import { elect, propose, vote } from '../../kit/votes.ts';
+import { Bank } from '../../../kit/recovery.ts';
+import { counter } from '../../../kit/scene.ts';
+import { elect, propose, vote } from '../../../kit/votes.ts';
 
 const REFUSED = { code: 'ERR_CLUSTER_MISMATCH', hint: expect.stringContaining('--without-machine state') };
 

@@ -1,9 +1,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { startNode } from '../../../src/cluster/create-node/create-node.ts';
-import { EpochCluster, freePorts, LINK_TIMES, moved, NAMES } from '../../kit/epochs.ts';
-import { errorOf, turns, until, watchProcess } from '../../kit/node.ts';
+import { startNode } from '../../../../src/clusters/member/create-node/create-node.ts';
+import { EpochCluster, freePorts, LINK_TIMES, moved, NAMES } from '../../../kit/epochs.ts';
+import { errorOf, turns, until, watchProcess } from '../../../kit/node.ts';
 
 // A program that starts and closes members many times in one process: each start finds port and folder free.
 

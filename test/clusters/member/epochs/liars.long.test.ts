@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { encodeBatch, signatureOf, unsignedBatch } from '../../../src/base/codec/batch.ts';
-import { ByteWriter } from '../../../src/base/codec/byte-writer.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../../src/base/codec/frame.ts';
-import { encodeFrame, frameBytesMax } from '../../../src/base/codec/message-codec.ts';
-import { PayloadHasher } from '../../../src/base/crypto/digest.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { checkProof, memberVerify } from '../../../src/host/membership/document.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { batchSigner, equivocationProof } from '../../../src/protocol/member/proof.ts';
-import { endAlone } from '../../kit/closing-lies.ts';
-import { EpochCluster, freePorts, moved, scene } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { encodeBatch, signatureOf, unsignedBatch } from '../../../../src/base/codec/batch.ts';
+import { ByteWriter } from '../../../../src/base/codec/byte-writer.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../../../src/base/codec/frame.ts';
+import { encodeFrame, frameBytesMax } from '../../../../src/base/codec/message-codec.ts';
+import { PayloadHasher } from '../../../../src/base/crypto/digest.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { checkProof, memberVerify } from '../../../../src/clusters/host/membership/document.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { batchSigner, equivocationProof } from '../../../../src/protocol/member/proof.ts';
+import { endAlone } from '../../../kit/closing-lies.ts';
+import { EpochCluster, freePorts, moved, scene } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 // One member of four lies about the change of epochs. It is an honest one whose hands are led.
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { serveOpen } from '../../kit/open-http.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { serveOpen } from '../../../kit/open-http.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const counter = {
   transact: (tx, text) => {

@@ -1,20 +1,23 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../../src/base/codec/batch.ts';
-import { encodeEnd } from '../../../src/base/codec/end.ts';
-import { encodeFrame, frameBytesMax } from '../../../src/base/codec/message-codec.ts';
-import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import { requireSuccessor } from '../../../src/host/membership/definition/approvals.ts';
-import { parseClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nextCluster, supersedes } from '../../../src/host/membership/definition/next.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../../src/host/membership/identity/identity.ts';
-import { Links } from '../../../src/host/transport/links.ts';
-import { hearClosing } from '../../kit/closing-lies.ts';
-import { addressesOf, EpochCluster, LINK_TIMES, moved, NAMES, scene } from '../../kit/epochs.ts';
-import { errorOf, until } from '../../kit/node.ts';
+import { encodeBatch } from '../../../../src/base/codec/batch.ts';
+import { encodeEnd } from '../../../../src/base/codec/end.ts';
+import { encodeFrame, frameBytesMax } from '../../../../src/base/codec/message-codec.ts';
+import { requireSuccessor } from '../../../../src/clusters/host/membership/definition/approvals.ts';
+import { parseClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { nextCluster, supersedes } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import {
+  generateIdentity,
+  type Identity,
+} from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { Links } from '../../../../src/clusters/host/transport/links.ts';
+import { readEpochsOnDisk } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { hearClosing } from '../../../kit/closing-lies.ts';
+import { addressesOf, EpochCluster, LINK_TIMES, moved, NAMES, scene } from '../../../kit/epochs.ts';
+import { errorOf, until } from '../../../kit/node.ts';
 
 // Members that are gone, and a change that does without them.
 

@@ -1,12 +1,12 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
-import { Prng } from '../../../src/base/prng.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { ClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { FileStore } from '../../../src/host/storage/file-store.ts';
-import { RunningEpoch } from '../../../src/node/running-epoch.ts';
-import { runs } from '../../kit/runs.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { ClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { FileStore } from '../../../../src/host/storage/file-store.ts';
+import { RunningEpoch } from '../../../../src/node/running-epoch.ts';
+import { runs } from '../../../kit/runs.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 import { logsOf, readAll, SHORT, turn } from './past-kit.ts';
 
 /** Counts the calls of each later process of a member to its disk. */

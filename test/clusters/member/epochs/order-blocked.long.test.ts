@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Member } from '../../../src/protocol/member/member.ts';
-import { hearClosing } from '../../kit/closing-lies.ts';
-import { EpochCluster, moved } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import type { Member } from '../../../../src/protocol/member/member.ts';
+import { hearClosing } from '../../../kit/closing-lies.ts';
+import { EpochCluster, moved } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 test('in version 2 the messages of a member that marks a far round get their places when the epoch ends', async () => {
   const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3'], true, 2);

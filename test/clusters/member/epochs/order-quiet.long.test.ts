@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
-import { variants } from '../../kit/runs.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
+import { variants } from '../../../kit/runs.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 

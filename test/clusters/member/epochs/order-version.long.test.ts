@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_MIN, WIRE_VERSION_ORDER_8 } from '../../../src/base/codec/frame.ts';
-import { examineRunningEpoch } from '../../../src/cli/doctor/epochs.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { bankRules } from '../../kit/deployment.ts';
-import { withOrderVersion } from '../../kit/node.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect } from '../../kit/votes.ts';
+import { WIRE_VERSION_MIN, WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { examineRunningEpoch } from '../../../../src/cli/doctor/epochs.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { bankRules } from '../../../kit/deployment.ts';
+import { withOrderVersion } from '../../../kit/node.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect } from '../../../kit/votes.ts';
 
 const allConnected = (stage) =>
   stage.until(() =>

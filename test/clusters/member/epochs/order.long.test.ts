@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { EpochCluster, freePorts, moved } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { EpochCluster, freePorts, moved } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 

@@ -1,14 +1,14 @@
 // The topics of `agree` reach members that were not there.
 import { expect, test } from 'vitest';
-import { concatBytes } from '../../../src/base/bytes.ts';
-import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_ORDER_8 } from '../../../src/base/codec/frame.ts';
-import { SAYS } from '../../../src/cluster/sync/topic-verdict.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { withOrderVersion } from '../../kit/node.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect, inForce, knock, vote } from '../../kit/votes.ts';
+import { concatBytes } from '../../../../src/base/bytes.ts';
+import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { SAYS } from '../../../../src/clusters/member/sync/topic-verdict.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { withOrderVersion } from '../../../kit/node.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect, inForce, knock, vote } from '../../../kit/votes.ts';
 
 const HEAD_BYTES = 18;
 const hashOf = (topic: string) => nativeSha256(Buffer.from(topic));

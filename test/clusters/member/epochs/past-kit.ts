@@ -1,4 +1,4 @@
-import type { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import type { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 /** Smaller logs than operators may choose. */
 export const SHORT = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { examineRunningEpoch } from '../../../src/cli/doctor/epochs.ts';
-import { overwrite, VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { examineRunningEpoch } from '../../../../src/cli/doctor/epochs.ts';
+import { overwrite, VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 import { logsOf, readAll, SHORT, turn } from './past-kit.ts';
 
 /** One member that has ordered `in N` under the key `kN` in each of so many epochs, and is in the next. */

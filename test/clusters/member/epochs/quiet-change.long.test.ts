@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect } from '../../kit/votes.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect } from '../../../kit/votes.ts';
 
 const ignore = () => undefined;
 

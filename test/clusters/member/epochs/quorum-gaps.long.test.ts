@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {

@@ -1,20 +1,20 @@
 // What faulty members, holders of retired keys and strangers can try during and after a change with a quorum.
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { encodeChangeVisit } from '../../../src/cluster/change/quorum/visit-messages.ts';
-import { admit } from '../../../src/cluster/votes/admission.ts';
-import { proposalText } from '../../../src/cluster/votes/stance.ts';
-import { encodeVisit } from '../../../src/cluster/votes/visit.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { QuorumcastError } from '../../../src/host/platform/errors.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { pause } from '../../../src/node/clock.ts';
-import { votedBytes } from '../../../src/proof/definition.ts';
-import { AgreedBank, bankRules } from '../../kit/deployment.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
-import { propose, vote } from '../../kit/votes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { encodeChangeVisit } from '../../../../src/clusters/member/change/quorum/visit-messages.ts';
+import { admit } from '../../../../src/clusters/member/votes/admission.ts';
+import { proposalText } from '../../../../src/clusters/member/votes/stance.ts';
+import { encodeVisit } from '../../../../src/clusters/member/votes/visit.ts';
+import { QuorumcastError } from '../../../../src/host/platform/errors.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { pause } from '../../../../src/node/clock.ts';
+import { votedBytes } from '../../../../src/proof/definition.ts';
+import { AgreedBank, bankRules } from '../../../kit/deployment.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
+import { propose, vote } from '../../../kit/votes.ts';
 
 const THREE = ['p0', 'p1', 'p2'];
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { channelFrame } from '../../../src/base/codec/channel-frame.ts';
-import { knownMachines } from '../../../src/cluster/votes/machine-list.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { obstacleToBeginning } from '../../../src/machine/beginning/first-start.ts';
-import { AgreedBank, bankRules } from '../../kit/deployment.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
-import { Bank } from '../../kit/recovery.ts';
-import { counter } from '../../kit/scene.ts';
-import { elect, inForce, knock, propose, vote } from '../../kit/votes.ts';
+import { channelFrame } from '../../../../src/base/codec/channel-frame.ts';
+import { obstacleToBeginning } from '../../../../src/clusters/machine/beginning/first-start.ts';
+import { knownMachines } from '../../../../src/clusters/member/votes/machine-list.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { AgreedBank, bankRules } from '../../../kit/deployment.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
+import { Bank } from '../../../kit/recovery.ts';
+import { counter } from '../../../kit/scene.ts';
+import { elect, inForce, knock, propose, vote } from '../../../kit/votes.ts';
 
 const THREE = ['p0', 'p1', 'p2'];
 

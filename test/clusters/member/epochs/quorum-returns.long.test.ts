@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { approveCluster } from '../../../src/host/membership/definition/approvals.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { cardOf } from '../../../src/lab/campaigns/cluster.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
-import { overwrite } from '../../kit/virtual-epochs.ts';
-import { inForce, knock, vote } from '../../kit/votes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { cardOf } from '../../../../src/campaigns/cluster.ts';
+import { approveCluster } from '../../../../src/clusters/host/membership/definition/approvals.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
+import { overwrite } from '../../../kit/virtual-epochs.ts';
+import { inForce, knock, vote } from '../../../kit/votes.ts';
 
 const THREE = ['p0', 'p1', 'p2'];
 

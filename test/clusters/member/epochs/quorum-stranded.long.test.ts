@@ -1,10 +1,10 @@
 // No change with a quorum strands a member, or lets it show something false.
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { proposalText } from '../../../src/cluster/votes/stance.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
-import { bendStances, inForce, knock, propose, vote } from '../../kit/votes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { proposalText } from '../../../../src/clusters/member/votes/stance.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
+import { bendStances, inForce, knock, propose, vote } from '../../../kit/votes.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { HandoverSignatures } from '../../../src/cluster/change/quorum/handover-signatures.ts';
-import { handoverIn } from '../../../src/cluster/sync/chain-download.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { FAULTS } from '../../../src/lab/campaigns/server.ts';
-import { formatHandover } from '../../../src/proof/handover.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
-import { inForce, propose, shown, vote } from '../../kit/votes.ts';
+import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { FAULTS } from '../../../../src/campaigns/server.ts';
+import { HandoverSignatures } from '../../../../src/clusters/member/change/quorum/handover-signatures.ts';
+import { handoverIn } from '../../../../src/clusters/member/sync/chain-download.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { formatHandover } from '../../../../src/proof/handover.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
+import { inForce, propose, shown, vote } from '../../../kit/votes.ts';
 
 const THREE = ['p0', 'p1', 'p2'];
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { obstacleOf } from '../../../src/cluster/change/all/obstacle.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { obstacleOf } from '../../../../src/clusters/member/change/all/obstacle.ts';
 
 const names = ['p0', 'p1', 'p2', 'p3'];
 const cards = names.map((name, i) => makeCard(generateIdentity(name), [`127.0.0.1:${7_000 + i}`]));

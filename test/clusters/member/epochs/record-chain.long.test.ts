@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { REFUSED } from '../../../src/cluster/sync/history-messages.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { CRASH_WAYS } from '../../../src/lab/virtual/disk.ts';
-import { epochEndBytes, formatHandover, parseHandover } from '../../../src/proof/handover.ts';
-import { variants } from '../../kit/runs.ts';
-import { overwrite, VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { REFUSED } from '../../../../src/clusters/member/sync/history-messages.ts';
+import { CRASH_WAYS } from '../../../../src/lab/virtual/disk.ts';
+import { epochEndBytes, formatHandover, parseHandover } from '../../../../src/proof/handover.ts';
+import { variants } from '../../../kit/runs.ts';
+import { overwrite, VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const whole = (part, text: string) => ({ ...part, total: text.length, bytes: Buffer.from(text) });
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { channelFrame } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { questionFrame, REFUSED } from '../../../src/cluster/sync/history-messages.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { formatCheckpoint } from '../../../src/proof/checkpoint.ts';
-import { encodePayloads, longPayloadPath, payloadsPath } from '../../../src/proof/layout.ts';
-import { tileLevels, tilePath, tilesAdded } from '../../../src/proof/tile.ts';
-import { overwrite, VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { channelFrame } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { questionFrame, REFUSED } from '../../../../src/clusters/member/sync/history-messages.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { formatCheckpoint } from '../../../../src/proof/checkpoint.ts';
+import { encodePayloads, longPayloadPath, payloadsPath } from '../../../../src/proof/layout.ts';
+import { tileLevels, tilePath, tilesAdded } from '../../../../src/proof/tile.ts';
+import { overwrite, VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SHORT = {

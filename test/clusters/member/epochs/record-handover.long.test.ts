@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseHandover } from '../../../src/proof/handover.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { parseHandover } from '../../../../src/proof/handover.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 test('a member that joins begins at the handover, cosigns, and gives receipts for the time before it', async () => {
   const stage = new VirtualEpochs(4);

@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { channelFrame } from '../../../src/base/codec/channel-frame.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { signRecordKey } from '../../../src/host/membership/identity/record-key.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { jsonLines, quorumcast } from '../../kit/cli.ts';
-import { EpochCluster, NAMES } from '../../kit/epochs.ts';
-import { until } from '../../kit/until.ts';
-import { overwrite, VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { channelFrame } from '../../../../src/base/codec/channel-frame.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { signRecordKey } from '../../../../src/clusters/host/membership/identity/record-key.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { jsonLines, quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster, NAMES } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/until.ts';
+import { overwrite, VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 
 const namesAt = (node) => node.recordKeys().map(({ name }) => name);
 

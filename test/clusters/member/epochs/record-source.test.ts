@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { RecordSource } from '../../../src/cluster/change/quorum/record-source.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { RecordSource } from '../../../../src/clusters/member/change/quorum/record-source.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 test('a peer that lacked earlier messages, and is busy now, is waited for', async () => {
   const { cluster: newest } = new TestCluster({ members: 7, ordered: true });

@@ -2,11 +2,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { runCli } from '../../../src/cli/program.ts';
-import { recordNode } from '../../../src/cli/sim/recorder.ts';
-import type { ClusterNode } from '../../../src/cluster/epochs/internals.ts';
-import { EpochCluster, moved, NAMES } from '../../kit/epochs.ts';
-import { until } from '../../kit/node.ts';
+import { runCli } from '../../../../src/cli/program.ts';
+import { recordNode } from '../../../../src/cli/sim/recorder.ts';
+import type { ClusterNode } from '../../../../src/clusters/member/epochs/internals.ts';
+import { EpochCluster, moved, NAMES } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/node.ts';
 
 class Sink extends Writable {
   text = '';

@@ -1,19 +1,19 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { channelFrame, channelMessageIn } from '../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { formatManifest } from '../../../src/cluster/backup/layout.ts';
-import { recoverCluster } from '../../../src/cluster/backup/recover.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { decodePayloads, encodePayloads } from '../../../src/proof/layout.ts';
-import { followEpochs, verifyOutcome, verifyReceipt } from '../../../src/verify.ts';
-import { verdict } from '../../kit/proof.ts';
-import { Bank } from '../../kit/recovery.ts';
-import { runs } from '../../kit/runs.ts';
-import { counter } from '../../kit/scene.ts';
+import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { formatManifest } from '../../../../src/clusters/member/backup/layout.ts';
+import { recoverCluster } from '../../../../src/clusters/member/backup/recover.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { decodePayloads, encodePayloads } from '../../../../src/proof/layout.ts';
+import { followEpochs, verifyOutcome, verifyReceipt } from '../../../../src/verify.ts';
+import { verdict } from '../../../kit/proof.ts';
+import { Bank } from '../../../kit/recovery.ts';
+import { runs } from '../../../kit/runs.ts';
+import { counter } from '../../../kit/scene.ts';
 
 /** A cluster whose backup has a signed state, and after it commands in two epochs. One more command is in no backup. */
 async function lostCluster(n = 4) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { addressesOf, EpochCluster } from '../../kit/epochs.ts';
-import { errorOf, until } from '../../kit/node.ts';
-import { serveOpen } from '../../kit/open-http.ts';
+import { addressesOf, EpochCluster } from '../../../kit/epochs.ts';
+import { errorOf, until } from '../../../kit/node.ts';
+import { serveOpen } from '../../../kit/open-http.ts';
 
 test('where an epoch has dropped its beginning, reading begins after it, although earlier epochs are kept', async () => {
   const stage = await EpochCluster.make(['p0']);

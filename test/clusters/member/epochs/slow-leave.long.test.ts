@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import { DISK } from '../../../src/host/storage/disk.ts';
-import { EpochCluster, NAMES } from '../../kit/epochs.ts';
-import { until } from '../../kit/until.ts';
+import { readEpochsOnDisk } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import { DISK } from '../../../../src/host/storage/disk.ts';
+import { EpochCluster, NAMES } from '../../../kit/epochs.ts';
+import { until } from '../../../kit/until.ts';
 
 test('a member that leaves learns that nobody needs it, also from a peer with a slow disk', async () => {
   // The member with the highest number dials nobody, so no refusal tells it that the others have switched.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { awaitedCopy } from '../../../src/cluster/change/quorum/state-copies.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { QuorumEpochs } from '../../kit/quorum.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { awaitedCopy } from '../../../../src/clusters/member/change/quorum/state-copies.ts';
+import { QuorumEpochs } from '../../../kit/quorum.ts';
 
 const kit = new QuorumEpochs(4);
 const HAS = { running: ['bank'], kept: ['bank'] };

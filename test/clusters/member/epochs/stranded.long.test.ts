@@ -1,10 +1,10 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { examineRunningEpoch, examineStoppedEpoch } from '../../../src/cli/doctor/epochs.ts';
-import { readEpochsOnDisk } from '../../../src/cluster/epochs/epochs-on-disk.ts';
-import { EpochCluster, freePorts } from '../../kit/epochs.ts';
-import { errorOf, until } from '../../kit/node.ts';
+import { examineRunningEpoch, examineStoppedEpoch } from '../../../../src/cli/doctor/epochs.ts';
+import { readEpochsOnDisk } from '../../../../src/clusters/member/epochs/epochs-on-disk.ts';
+import { EpochCluster, freePorts } from '../../../kit/epochs.ts';
+import { errorOf, until } from '../../../kit/node.ts';
 
 // What members and their operators are told where a change of epoch leaves somebody behind.
 

@@ -1,16 +1,22 @@
 import { describe, expect, test } from 'vitest';
-import { approveCluster, requireSuccessor } from '../../../src/host/membership/definition/approvals.ts';
+import {
+  approveCluster,
+  requireSuccessor,
+} from '../../../../src/clusters/host/membership/definition/approvals.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../../src/host/membership/identity/identity.ts';
-import { errorOf } from '../../kit/node.ts';
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import {
+  generateIdentity,
+  type Identity,
+} from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { errorOf } from '../../../kit/node.ts';
 
 interface Setting {
   readonly identities: readonly Identity[];

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { createServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { tlsVisits } from '../../../src/cluster/create-node/tls-visits.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { tlsOptions } from '../../../src/host/transport/tls.ts';
-import { ALPN_VISIT, answerVisit } from '../../../src/host/transport/visit.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { tlsOptions } from '../../../../src/clusters/host/transport/tls.ts';
+import { ALPN_VISIT, answerVisit } from '../../../../src/clusters/host/transport/visit.ts';
+import { tlsVisits } from '../../../../src/clusters/member/create-node/tls-visits.ts';
 
 test("the answer to a visit is marked unless the responder proves the member's key", async () => {
   const [responder, other, visitor] = ['ann', 'ann', 'bob'].map((name) => generateIdentity(name));

@@ -1,9 +1,9 @@
 // The way out of a change that an earlier release has accepted, and that kept too few members.
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { EpochManager } from '../../../src/cluster/change/epoch-manager.ts';
-import { replicate } from '../../../src/index.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect } from '../../kit/votes.ts';
+import { EpochManager } from '../../../../src/clusters/member/change/epoch-manager.ts';
+import { replicate } from '../../../../src/index.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect } from '../../../kit/votes.ts';
 
 const BANK = { name: 'bank', transact: (tx, amount) => tx.put(['balance'], amount) };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { denial, SAYS, verdictOf } from '../../../src/cluster/sync/topic-verdict.ts';
+import { denial, SAYS, verdictOf } from '../../../../src/clusters/member/sync/topic-verdict.ts';
 
 const { holds, fresh, unsure } = SAYS;
 const [read, unread, listed] = [denial(0, false), denial(1, false), denial(1, true)];

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../../src/base/committee/committee.ts';
+import type { NodeId } from '../../../../src/base/committee/committee.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+} from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { initCluster } from '../../../../src/clusters/host/membership/definition/init.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { makeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
 import {
   dueOf,
   EpochTransition,
   type TransitionView,
-} from '../../../src/cluster/change/all/epoch-transition.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-} from '../../../src/host/membership/definition/definition.ts';
-import { initCluster } from '../../../src/host/membership/definition/init.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { makeCard } from '../../../src/host/membership/identity/card.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { runs } from '../../kit/runs.ts';
+} from '../../../../src/clusters/member/change/all/epoch-transition.ts';
+import { runs } from '../../../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 
 // Members die one after the other while all go over, and each time the others are handed a definition that gives up one more.

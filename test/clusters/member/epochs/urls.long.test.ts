@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { generateIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { inForce, knock, vote } from '../../kit/votes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { inForce, knock, vote } from '../../../kit/votes.ts';
 
 const urls = new Map([['p3', 'https://p3.example']]);
 

@@ -1,10 +1,14 @@
 // What a member still knows of its broadcasts and agreements once its logs have dropped them.
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../src/base/codec/frame.ts';
-import { NO_PAST_INDEX, readPastIndex, writePastIndex } from '../../../src/cluster/epochs/past-index.ts';
-import { nativeSha256 } from '../../../src/host/platform/sha256.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
+import {
+  NO_PAST_INDEX,
+  readPastIndex,
+  writePastIndex,
+} from '../../../../src/clusters/member/epochs/past-index.ts';
+import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 import { logsOf, SHORT, turn } from './past-kit.ts';
 
 async function restart(stage: VirtualEpochs, name = 'p0') {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { fromHex, toHex } from '../../../src/base/bytes.ts';
-import { Prng } from '../../../src/base/prng.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { allowReserved, decisionMessage } from '../../../src/node/calls/reserved.ts';
-import { runs } from '../../kit/runs.ts';
-import { overwrite, VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { bendStances, elect, inForce, knock, propose, shown, stanceFrame, vote } from '../../kit/votes.ts';
+import { fromHex, toHex } from '../../../../src/base/bytes.ts';
+import { Prng } from '../../../../src/base/prng.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { allowReserved, decisionMessage } from '../../../../src/node/calls/reserved.ts';
+import { runs } from '../../../kit/runs.ts';
+import { overwrite, VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { bendStances, elect, inForce, knock, propose, shown, stanceFrame, vote } from '../../../kit/votes.ts';
 
 const windowOf = (window: number) => ({ limits: { window } });
 const keyOf = (name: string, byte: number) => new Identity(name, new Uint8Array(32).fill(byte));

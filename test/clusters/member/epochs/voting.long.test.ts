@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { FairRate } from '../../../src/cluster/epochs/fair-rate.ts';
-import { Claims } from '../../../src/cluster/votes/claims.ts';
-import { proposalNamed, ShownDigests } from '../../../src/cluster/votes/short-digests.ts';
-import { noteApproval, noteVote } from '../../../src/host/membership/definition/approved.ts';
-import { signBallot } from '../../../src/host/membership/definition/ballot.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { Identity } from '../../../src/host/membership/identity/identity.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { elect, inForce, knock, propose, shown, vote } from '../../kit/votes.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { noteApproval, noteVote } from '../../../../src/clusters/host/membership/definition/approved.ts';
+import { signBallot } from '../../../../src/clusters/host/membership/definition/ballot.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { Identity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { FairRate } from '../../../../src/clusters/member/epochs/fair-rate.ts';
+import { Claims } from '../../../../src/clusters/member/votes/claims.ts';
+import { proposalNamed, ShownDigests } from '../../../../src/clusters/member/votes/short-digests.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { elect, inForce, knock, propose, shown, vote } from '../../../kit/votes.ts';
 
 const windowOf = (window: number) => ({ limits: { window } });
 

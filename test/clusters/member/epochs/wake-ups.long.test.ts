@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { Alarm } from '../../../src/cluster/epochs/alarm.ts';
-import { approveCluster } from '../../../src/host/membership/definition/approvals.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { signCluster } from '../../../src/host/membership/definition/signatures.ts';
-import { VirtualTimers } from '../../../src/lab/virtual-ports/timers.ts';
-import { VirtualEpochs } from '../../kit/virtual-epochs.ts';
-import { inForce, propose, shown, vote } from '../../kit/votes.ts';
+import { approveCluster } from '../../../../src/clusters/host/membership/definition/approvals.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { VirtualTimers } from '../../../../src/clusters/lab/virtual-ports/timers.ts';
+import { Alarm } from '../../../../src/clusters/member/epochs/alarm.ts';
+import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
+import { inForce, propose, shown, vote } from '../../../kit/votes.ts';
 
 const windowOf = (window: number) => ({ limits: { window } });
 

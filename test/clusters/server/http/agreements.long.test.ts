@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { ask, serve } from '../../kit/http.ts';
-import { four } from '../../kit/http-cluster.ts';
+import { ask, serve } from '../../../kit/http.ts';
+import { four } from '../../../kit/http-cluster.ts';
 
 const JSON_TYPE = { 'content-type': 'application/json' };
 

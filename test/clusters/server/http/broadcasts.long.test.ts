@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { SCHEMAS } from '../../../src/server/http/schemas.ts';
-import { ask, dial, expectProblem, type Reply, stand, until } from '../../kit/http.ts';
+import { SCHEMAS } from '../../../../src/clusters/server/http/schemas.ts';
+import { ask, dial, expectProblem, type Reply, stand, until } from '../../../kit/http.ts';
 
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { jsonLines, quorumcast } from '../../kit/cli.ts';
-import { cursorAt } from '../../kit/cursors.ts';
-import { ask, expectProblem, openEvents, serve, until } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { jsonLines, quorumcast } from '../../../kit/cli.ts';
+import { cursorAt } from '../../../kit/cursors.ts';
+import { ask, expectProblem, openEvents, serve, until } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 const REFUSED = expect.objectContaining({ code: 'ERR_CURSOR' });
 

@@ -1,8 +1,8 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
-import { Trigger } from '../../../src/base/signal.ts';
-import { withSignal } from '../../../src/node/calls/wait.ts';
-import { Deadline } from '../../../src/server/http/deadline.ts';
+import { Trigger } from '../../../../src/base/signal.ts';
+import { Deadline } from '../../../../src/clusters/server/http/deadline.ts';
+import { withSignal } from '../../../../src/node/calls/wait.ts';
 
 const never = new Promise(() => undefined);
 

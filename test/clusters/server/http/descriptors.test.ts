@@ -3,18 +3,18 @@ import { execFileSync } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { examineLimits } from '../../../src/cli/doctor/host.ts';
-import { cannotWrite } from '../../../src/host/platform/durable-file.ts';
-import { FairPool } from '../../../src/server/http/fair-pool.ts';
-import { Connections } from '../../../src/server/http/public/connections.ts';
-import { startPublic } from '../../../src/server/http/public/server.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { publicCountsOf } from '../../../src/server/metrics/public.ts';
-import { serve } from '../../kit/http.ts';
-import { until } from '../../kit/node.ts';
-import { COMMANDS, members, PAY } from '../../kit/public-http.ts';
-import { newClient } from '../../kit/signing.ts';
-import { ROOT } from '../../kit/tree.ts';
+import { examineLimits } from '../../../../src/cli/doctor/host.ts';
+import { FairPool } from '../../../../src/clusters/server/http/fair-pool.ts';
+import { Connections } from '../../../../src/clusters/server/http/public/connections.ts';
+import { startPublic } from '../../../../src/clusters/server/http/public/server.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { publicCountsOf } from '../../../../src/clusters/server/metrics/public.ts';
+import { cannotWrite } from '../../../../src/host/platform/durable-file.ts';
+import { serve } from '../../../kit/http.ts';
+import { until } from '../../../kit/node.ts';
+import { COMMANDS, members, PAY } from '../../../kit/public-http.ts';
+import { newClient } from '../../../kit/signing.ts';
+import { ROOT } from '../../../kit/tree.ts';
 
 function socket() {
   const made = Object.assign(new EventEmitter(), { destroyed: false });
@@ -24,7 +24,7 @@ function socket() {
 test.runIf(process.platform === 'linux')(
   'the shares follow the limit of the process, and whether a public listener is open',
   () => {
-    const program = `const { descriptorsOf, reservePublicShare } = await import('./dist/server/http/descriptors.js');
+    const program = `const { descriptorsOf, reservePublicShare } = await import('./dist/clusters/server/http/descriptors.js');
     const show = () => console.log(descriptorsOf('public').max, descriptorsOf('operator').max);
     const listener = new (await import('node:events')).EventEmitter();
     show();

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../../src/host/options/api.ts';
-import { ROUTES } from '../../../src/server/http/routes/all.ts';
-import { ask, openEvents, type Reply, serve, until } from '../../kit/http.ts';
-import { four } from '../../kit/http-cluster.ts';
+import type { QuorumcastNode } from '../../../../src/clusters/host/options/api.ts';
+import { ROUTES } from '../../../../src/clusters/server/http/routes/all.ts';
+import { ask, openEvents, type Reply, serve, until } from '../../../kit/http.ts';
+import { four } from '../../../kit/http-cluster.ts';
 
-const page = await readFile(new URL('../../../docs/reference/http.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../../../docs/clusters/reference/http.md', import.meta.url), 'utf8');
 /** The part about the operator's interface. */
 const [document = ''] = page.split('\n## The public listener\n');
 
@@ -171,7 +171,7 @@ async function expectEvents(
   await stopped;
 }
 
-describe('docs/reference/http.md', () => {
+describe('docs/clusters/reference/http.md', () => {
   test('shows the real output of its curl commands', async () => {
     const nodes = await four();
     // The first round trip is known a moment after a link is up.

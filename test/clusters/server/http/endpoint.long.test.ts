@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { nodeFetch } from '../../../src/cli/http/node-fetch.ts';
-import { StreamingEndpoint } from '../../../src/client/requests/endpoint.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { stand } from '../../kit/http.ts';
+import { nodeFetch } from '../../../../src/cli/http/node-fetch.ts';
+import { StreamingEndpoint } from '../../../../src/clusters/client/requests/endpoint.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { stand } from '../../../kit/http.ts';
 
 async function urlOf(handler): Promise<string> {
   const server = createServer(handler);

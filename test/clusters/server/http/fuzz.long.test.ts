@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { afterwards, ask, openEvents, stand, until } from '../../kit/http.ts';
-import { runs } from '../../kit/runs.ts';
+import { afterwards, ask, openEvents, stand, until } from '../../../kit/http.ts';
+import { runs } from '../../../kit/runs.ts';
 
 /** Everything that the server says to these bytes, until it or the client ends. */
 function say(port: number, bytes: Buffer): Promise<string> {

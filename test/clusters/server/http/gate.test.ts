@@ -1,9 +1,9 @@
 // What the bodies of read requests cost their address. The debts here take minutes to refill, so the clock plays no part.
 import { EventEmitter } from 'node:events';
 import { expect, test } from 'vitest';
-import { FairPool } from '../../../src/server/http/fair-pool.ts';
-import { Gate } from '../../../src/server/http/public/gate.ts';
-import { publicSettings } from '../../../src/server/http/public/settings.ts';
+import { FairPool } from '../../../../src/clusters/server/http/fair-pool.ts';
+import { Gate } from '../../../../src/clusters/server/http/public/gate.ts';
+import { publicSettings } from '../../../../src/clusters/server/http/public/settings.ts';
 
 const emitter = (fields) => Object.assign(new EventEmitter(), fields);
 const ignore = () => undefined;

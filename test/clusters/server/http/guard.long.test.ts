@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { startHttp } from '../../../src/server/http/server.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { ask, dial, expectProblem, oneOf, serve, stand, until } from '../../kit/http.ts';
+import { startHttp } from '../../../../src/clusters/server/http/server.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { ask, dial, expectProblem, oneOf, serve, stand, until } from '../../../kit/http.ts';
 
 const TOKEN = 'correct-horse-battery-staple';
 

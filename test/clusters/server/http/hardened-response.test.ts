@@ -1,7 +1,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { HardenedResponse, SECURITY_HEADERS, writeJson } from '../../../src/server/http/hardened-response.ts';
+import {
+  HardenedResponse,
+  SECURITY_HEADERS,
+  writeJson,
+} from '../../../../src/clusters/server/http/hardened-response.ts';
 
 const JSON_HEADERS = { 'Content-Type': 'application/json', 'Content-Length': '2' };
 

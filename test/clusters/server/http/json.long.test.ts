@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { createClient, generateKey } from '../../../src/client.ts';
-import { replicate, servePublic } from '../../../src/index.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { patientFetch } from '../../kit/client.ts';
-import { afterwards, ask, serve } from '../../kit/http.ts';
-import { JSON_TEXTS, JSON_VALUES, nested, REFUSED } from '../../kit/json-inputs.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { createClient, generateKey } from '../../../../src/client.ts';
+import { replicate, servePublic } from '../../../../src/index.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { patientFetch } from '../../../kit/client.ts';
+import { afterwards, ask, serve } from '../../../kit/http.ts';
+import { JSON_TEXTS, JSON_VALUES, nested, REFUSED } from '../../../kit/json-inputs.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 const ECHO = {
   name: 'echo',

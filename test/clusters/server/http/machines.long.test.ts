@@ -1,17 +1,17 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import bank from '../../../examples/clusters/bank.mjs';
-import { machineFinding } from '../../../src/cli/doctor/machines.ts';
-import { hostMachine, replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { NoTimeRefusal, Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { problemOfRules } from '../../../src/server/http/machine-access.ts';
-import { verifyOutcome, verifyValue } from '../../../src/verify.ts';
-import { jsonLines, quorumcast, temporaryFolder } from '../../kit/cli.ts';
-import { ask, expectProblem, openEvents, serve, until } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import bank from '../../../../examples/clusters/bank.mjs';
+import { machineFinding } from '../../../../src/cli/doctor/machines.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { NoTimeRefusal, Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { hostMachine, replicate } from '../../../../src/clusters/member/replicate.ts';
+import { problemOfRules } from '../../../../src/clusters/server/http/machine-access.ts';
+import { verifyOutcome, verifyValue } from '../../../../src/verify.ts';
+import { jsonLines, quorumcast, temporaryFolder } from '../../../kit/cli.ts';
+import { ask, expectProblem, openEvents, serve, until } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 const HOSTILE = 'a\nb\u001b[2J\u202e';
 

@@ -2,9 +2,9 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { ROUTES } from '../../../src/server/http/routes/all.ts';
-import { ask, serve, stand } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { ROUTES } from '../../../../src/clusters/server/http/routes/all.ts';
+import { ask, serve, stand } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 const operation = v.object({
   operationId: v.string(),
@@ -169,13 +169,13 @@ describe('the OpenAPI document', () => {
       for (const [method, { operationId: operation, responses }] of Object.entries(methods)) {
         // It takes a whole cluster elsewhere: test/system/process/epochs.long.test.ts.
         if (method === 'post' && path === '/v1/epochs') continue;
-        // It takes the member's key: test/server/http/proposals.long.test.ts.
+        // It takes the member's key: test/clusters/server/http/proposals.long.test.ts.
         if (operation === 'castBallot') continue;
         // The same of a member that was away for long: test/node/beyond.long.test.ts.
         if (operation === 'skip') continue;
         // It needs a vote: test/cli/rules.long.test.ts.
         if (operation === 'getRules' || operation === 'getProposalEffects') continue;
-        // These need rules and a second member: test/server/http/machines.long.test.ts.
+        // These need rules and a second member: test/clusters/server/http/machines.long.test.ts.
         if (path.startsWith('/v1/machines/')) continue;
         const real = path.replace(
           /\{([a-z]+)\}/g,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { cursorAt } from '../../kit/cursors.ts';
-import { ask, expectProblem, openEvents, serve, stand } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { cursorAt } from '../../../kit/cursors.ts';
+import { ask, expectProblem, openEvents, serve, stand } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 const linesOf = (text: string): { index: number; cursor: string; text: string }[] =>
   text

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ask, expectProblem, stand } from '../../kit/http.ts';
+import { ask, expectProblem, stand } from '../../../kit/http.ts';
 
 const TOKEN = 'correct-horse-battery-staple';
 /** What browsers send when somebody opens an address. */

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { noteApproval } from '../../../src/host/membership/definition/approved.ts';
-import { signBallot } from '../../../src/host/membership/definition/ballot.ts';
-import { nextCluster } from '../../../src/host/membership/definition/next.ts';
-import { writeCard } from '../../../src/host/membership/identity/card.ts';
-import { writeIdentity } from '../../../src/host/membership/identity/identity.ts';
-import { visit } from '../../../src/host/transport/visit.ts';
-import { quorumcast } from '../../kit/cli.ts';
-import { EpochCluster } from '../../kit/epochs.ts';
-import { ask, serve } from '../../kit/http.ts';
-import { until } from '../../kit/until.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { noteApproval } from '../../../../src/clusters/host/membership/definition/approved.ts';
+import { signBallot } from '../../../../src/clusters/host/membership/definition/ballot.ts';
+import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { writeCard } from '../../../../src/clusters/host/membership/identity/card.ts';
+import { writeIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
+import { visit } from '../../../../src/clusters/host/transport/visit.ts';
+import { quorumcast } from '../../../kit/cli.ts';
+import { EpochCluster } from '../../../kit/epochs.ts';
+import { ask, serve } from '../../../kit/http.ts';
+import { until } from '../../../kit/until.ts';
 
 test('the token alone changes nothing: a ballot needs the key of the member', async () => {
   const stage = await EpochCluster.make(['p0', 'p1'], true);

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../../src/cli/member/ports.ts';
-import { startCluster, user } from '../../kit/client.ts';
-import { afterwards, ask, openEvents, stand, until } from '../../kit/http.ts';
+import { freePorts } from '../../../../src/cli/member/ports.ts';
+import { startCluster, user } from '../../../kit/client.ts';
+import { afterwards, ask, openEvents, stand, until } from '../../../kit/http.ts';
 
 /** Starts nginx with these locations, and returns its port. */
 async function startNginx(locations: string): Promise<number> {
@@ -54,7 +54,7 @@ withNginx('events arrive at once behind nginx with its defaults', async () => {
 withNginx("a watch works behind nginx with the guide's settings", async () => {
   const stage = await startCluster();
   afterwards(() => stage.close());
-  const guide = readFileSync(new URL('../../../docs/guides/clients.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../../../docs/clusters/guides/clients.md', import.meta.url), 'utf8');
   const [, location] = /```nginx\n([^`]*)```/.exec(guide);
   const members = Object.entries(stage.urls);
   const locations = members.map(([name, url]) =>

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { createClient, generateKey } from '../../../src/client.ts';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { startPublic } from '../../../src/server/http/public/server.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { createTestCluster } from '../../../src/testing.ts';
-import { TestCluster } from '../../kit/node.ts';
-import { listen } from '../../kit/public-http.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { createClient, generateKey } from '../../../../src/client.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { startPublic } from '../../../../src/clusters/server/http/public/server.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { createTestCluster } from '../../../../src/testing.ts';
+import { TestCluster } from '../../../kit/node.ts';
+import { listen } from '../../../kit/public-http.ts';
 
 const DECLARED = { values: ['open'], topics: ['news'], commandBytes: 20_002 };
 

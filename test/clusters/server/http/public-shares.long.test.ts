@@ -2,18 +2,18 @@
 import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { FairPool } from '../../../src/server/http/fair-pool.ts';
-import { SharedAllowance } from '../../../src/server/http/public/allowance.ts';
-import { idPrice } from '../../../src/server/http/public/commands.ts';
-import { Connections } from '../../../src/server/http/public/connections.ts';
-import { MemoryQueue } from '../../../src/server/http/public/memory-queue.ts';
-import { startPublic } from '../../../src/server/http/public/server.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { publicCountsOf } from '../../../src/server/metrics/public.ts';
-import { serveHttp } from '../../../src/server/serve.ts';
-import { until } from '../../kit/node.ts';
-import { COMMANDS, listen, members, PAY } from '../../kit/public-http.ts';
-import { newClient } from '../../kit/signing.ts';
+import { FairPool } from '../../../../src/clusters/server/http/fair-pool.ts';
+import { SharedAllowance } from '../../../../src/clusters/server/http/public/allowance.ts';
+import { idPrice } from '../../../../src/clusters/server/http/public/commands.ts';
+import { Connections } from '../../../../src/clusters/server/http/public/connections.ts';
+import { MemoryQueue } from '../../../../src/clusters/server/http/public/memory-queue.ts';
+import { startPublic } from '../../../../src/clusters/server/http/public/server.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { publicCountsOf } from '../../../../src/clusters/server/metrics/public.ts';
+import { serveHttp } from '../../../../src/clusters/server/serve.ts';
+import { until } from '../../../kit/node.ts';
+import { COMMANDS, listen, members, PAY } from '../../../kit/public-http.ts';
+import { newClient } from '../../../kit/signing.ts';
 
 const BEHIND_PROXY = { proxies: ['127.0.0.1'] };
 

@@ -1,16 +1,16 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { hostMachine, replicate } from '../../../src/cluster/replicate.ts';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { checkRules } from '../../../src/machine/executor/rules/check-rules.ts';
-import { Allowance } from '../../../src/server/http/public/allowance.ts';
-import { ClientAddresses } from '../../../src/server/http/public/client-address.ts';
-import { servePublic } from '../../../src/server/serve.ts';
-import { audit, verifyOutcome, verifySeal, verifyValue } from '../../../src/verify.ts';
-import { TestCluster, until } from '../../kit/node.ts';
-import { serveOpen } from '../../kit/open-http.ts';
-import { COMMANDS, listen, members, PAY, proofOf } from '../../kit/public-http.ts';
-import { ledger, newClient } from '../../kit/signing.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
+import { hostMachine, replicate } from '../../../../src/clusters/member/replicate.ts';
+import { Allowance } from '../../../../src/clusters/server/http/public/allowance.ts';
+import { servePublic } from '../../../../src/clusters/server/serve.ts';
+import { ClientAddresses } from '../../../../src/host/access/client-address.ts';
+import { audit, verifyOutcome, verifySeal, verifyValue } from '../../../../src/verify.ts';
+import { TestCluster, until } from '../../../kit/node.ts';
+import { serveOpen } from '../../../kit/open-http.ts';
+import { COMMANDS, listen, members, PAY, proofOf } from '../../../kit/public-http.ts';
+import { ledger, newClient } from '../../../kit/signing.ts';
 
 test('a client pays through one member, repeats through another, and verifies all that it is told', async () => {
   const { nodes, trust } = await members(4);

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../../src/host/membership/definition/definition.ts';
-import { verifyReceipt } from '../../../src/verify.ts';
-import { jsonLines, quorumcast, temporaryFolder } from '../../kit/cli.ts';
-import { ask, expectProblem, serve, stand, until } from '../../kit/http.ts';
-import { TestCluster } from '../../kit/node.ts';
+import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
+import { verifyReceipt } from '../../../../src/verify.ts';
+import { jsonLines, quorumcast, temporaryFolder } from '../../../kit/cli.ts';
+import { ask, expectProblem, serve, stand, until } from '../../../kit/http.ts';
+import { TestCluster } from '../../../kit/node.ts';
 
 /** Four real members, the first with HTTP, and commands that run beside their definition. */
 async function running(dataDir = false, options = {}) {

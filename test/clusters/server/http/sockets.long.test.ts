@@ -3,10 +3,10 @@ import { createServer as createHttpServer, type ServerResponse } from 'node:http
 import { createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { HTTP_LIMITS_DEFAULT } from '../../../src/server/http/limits.ts';
-import { ResponseBudget } from '../../../src/server/http/response-budget.ts';
-import { StuckReaders } from '../../../src/server/http/server.ts';
-import { afterwards, ask, dial, oneOf, openEvents, serve, stand, until } from '../../kit/http.ts';
+import { HTTP_LIMITS_DEFAULT } from '../../../../src/clusters/server/http/limits.ts';
+import { ResponseBudget } from '../../../../src/clusters/server/http/response-budget.ts';
+import { StuckReaders } from '../../../../src/clusters/server/http/server.ts';
+import { afterwards, ask, dial, oneOf, openEvents, serve, stand, until } from '../../../kit/http.ts';
 
 /** No test lasts until these deadlines. So if a test shortens one of them, only that one can close a connection. */
 const PATIENT = {

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { SCHEMAS } from '../../../src/server/http/schemas.ts';
-import { cursorAt } from '../../kit/cursors.ts';
+import { SCHEMAS } from '../../../../src/clusters/server/http/schemas.ts';
+import { cursorAt } from '../../../kit/cursors.ts';
 import {
   afterwards,
   ask,
@@ -13,7 +13,7 @@ import {
   type Stand,
   stand,
   until,
-} from '../../kit/http.ts';
+} from '../../../kit/http.ts';
 
 async function broadcastAll(node: Stand['node'], texts: readonly string[]): Promise<void> {
   for (const text of texts) await node.broadcast(text, { waitFor: 'delivered' });

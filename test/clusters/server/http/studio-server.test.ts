@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { startStudio } from '../../../src/server/http/studio-server.ts';
-import { afterwards, ask, expectProblem } from '../../kit/http.ts';
+import { startStudio } from '../../../../src/clusters/server/http/studio-server.ts';
+import { afterwards, ask, expectProblem } from '../../../kit/http.ts';
 
 test('serves the studio and traces only to this machine, and to no page of another origin', async () => {
   const { url, close } = await startStudio([() => Promise.resolve('first'), () => Promise.resolve('second')]);

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import type { Evidence, NodeStatus, PeerView } from '../../../src/host/options/api.ts';
-import { createMetrics } from '../../../src/server/metrics/metrics.ts';
-import { ask, oneOf, stand, until } from '../../kit/http.ts';
+import type { Evidence, NodeStatus, PeerView } from '../../../../src/clusters/host/options/api.ts';
+import { createMetrics } from '../../../../src/clusters/server/metrics/metrics.ts';
+import { ask, oneOf, stand, until } from '../../../kit/http.ts';
 
 /** The values of one metric by the text of its labels. */
 function samples(text: string, name: string): Record<string, number> {
@@ -124,11 +124,14 @@ describe('metrics', () => {
   });
 });
 
-describe('docs/reference/metrics.md', () => {
+describe('docs/clusters/reference/metrics.md', () => {
   test('uses only existing metrics in queries and alerts', async () => {
     const node = await oneOf(1);
     const known = new Set(createMetrics(node).names());
-    const document = await readFile(new URL('../../../docs/reference/metrics.md', import.meta.url), 'utf8');
+    const document = await readFile(
+      new URL('../../../../docs/clusters/reference/metrics.md', import.meta.url),
+      'utf8',
+    );
     for (const [name] of document.matchAll(/\bquorumcast_[a-z_]+[a-z]/g)) {
       expect(known, name).toContain(name.replace(/_(bucket|sum|count)$/, ''));
     }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Samples } from '../../../src/server/metrics/samples.ts';
-import { ask, stand, until } from '../../kit/http.ts';
+import { Samples } from '../../../../src/clusters/server/metrics/samples.ts';
+import { ask, stand, until } from '../../../kit/http.ts';
 
 const NONE = { accepted: 0, refused: 0, rejected: 0, latencyMs: 0 };
 const IDLE = { commands: NONE, queries: NONE, readers: 0 };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../../src/cluster/replicate.ts';
-import { Refusal } from '../../../src/machine/executor/model/refusal.ts';
-import { ask, serve, until } from '../../kit/http.ts';
-import { COMMANDS, listen, members, PAY } from '../../kit/public-http.ts';
-import { ledger, newClient } from '../../kit/signing.ts';
+import { Refusal } from '../../../../src/clusters/machine/executor/model/refusal.ts';
+import { replicate } from '../../../../src/clusters/member/replicate.ts';
+import { ask, serve, until } from '../../../kit/http.ts';
+import { COMMANDS, listen, members, PAY } from '../../../kit/public-http.ts';
+import { ledger, newClient } from '../../../kit/signing.ts';
 
 /** A member with both listeners. `counted` resolves to the series of a metric that are above zero. */
 async function member(limits = {}) {

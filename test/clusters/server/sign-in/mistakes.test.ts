@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { examineSignIn } from '../../../src/cli/doctor/sign-in.ts';
-import { OwnMember } from '../../../src/client/sign-in/own-member.ts';
-import { signIn } from '../../../src/client/sign-in/session.ts';
-import { loadConfig } from '../../../src/server/config/load.ts';
-import { temporaryFolder } from '../../kit/cli.ts';
+import { examineSignIn } from '../../../../src/cli/doctor/sign-in.ts';
+import { OwnMember } from '../../../../src/clusters/client/sign-in/own-member.ts';
+import { signIn } from '../../../../src/clusters/client/sign-in/session.ts';
+import { loadConfig } from '../../../../src/clusters/server/config/load.ts';
+import { temporaryFolder } from '../../../kit/cli.ts';
 import { startProvider } from './provider.ts';
 
 const SECRET = 'a'.repeat(64);

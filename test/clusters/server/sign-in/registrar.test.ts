@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { replicate } from '../../../src/index.ts';
-import { keyNamed } from '../../../src/keys/key.ts';
-import { signInBytes, signInNonce } from '../../../src/proof/sign-in.ts';
-import { Registrar } from '../../../src/server/sign-in/registrar.ts';
-import { withUsers } from '../../../src/users.ts';
-import { TestCluster, temporaryFolder } from '../../kit/node.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { portableSha256 } from '../../../../src/base/crypto/digest.ts';
+import { Registrar } from '../../../../src/clusters/server/sign-in/registrar.ts';
+import { replicate } from '../../../../src/index.ts';
+import { keyNamed } from '../../../../src/keys/key.ts';
+import { signInBytes, signInNonce } from '../../../../src/proof/sign-in.ts';
+import { withUsers } from '../../../../src/users.ts';
+import { TestCluster, temporaryFolder } from '../../../kit/node.ts';
 import { startProvider } from './provider.ts';
 
 test('a claim enters the record only if the rules ask for it and the operator shares it', async () => {

@@ -1,8 +1,8 @@
 import { generateKeyPair, UnsecuredJWT } from 'jose';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { downloadPublished, ProviderKeys } from '../../../src/server/sign-in/provider.ts';
-import { checkSignIn } from '../../../src/server/sign-in/settings.ts';
-import { verifyToken } from '../../../src/server/sign-in/token.ts';
+import { downloadPublished, ProviderKeys } from '../../../../src/clusters/server/sign-in/provider.ts';
+import { checkSignIn } from '../../../../src/clusters/server/sign-in/settings.ts';
+import { verifyToken } from '../../../../src/clusters/server/sign-in/token.ts';
 import { startProvider } from './provider.ts';
 
 const SETTINGS = {

@@ -2,14 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/bytes.ts';
-import { portableSha256 } from '../../../src/base/crypto/digest.ts';
-import { keyNamed } from '../../../src/keys/key.ts';
-import { pseudonymOfName } from '../../../src/machine/users/named-user.ts';
-import { signInBytes, signInNonce } from '../../../src/proof/sign-in.ts';
-import { loadUserIds } from '../../../src/server/sign-in/ids.ts';
-import { checkSignIn } from '../../../src/server/sign-in/settings.ts';
-import { temporaryFolder } from '../../kit/folder.ts';
+import { toHex } from '../../../../src/base/bytes.ts';
+import { portableSha256 } from '../../../../src/base/crypto/digest.ts';
+import { pseudonymOfName } from '../../../../src/clusters/machine/users/named-user.ts';
+import { loadUserIds } from '../../../../src/clusters/server/sign-in/ids.ts';
+import { checkSignIn } from '../../../../src/clusters/server/sign-in/settings.ts';
+import { keyNamed } from '../../../../src/keys/key.ts';
+import { signInBytes, signInNonce } from '../../../../src/proof/sign-in.ts';
+import { temporaryFolder } from '../../../kit/folder.ts';
 
 const SECRET = '000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f';
 const ISSUER = 'https://login.acme.example';
@@ -53,7 +53,7 @@ test('a named user of tests and of `dev` keeps its key and its id', () => {
 });
 
 test('the page on the format has these vectors', () => {
-  const page = readFileSync(new URL('../../../docs/reference/formats/users.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/clusters/formats/users.md', import.meta.url), 'utf8');
   for (const value of [SECRET, ...Object.values(ANNA), CLIENT, NONCE, SIGNATURE])
     expect(page).toContain(value);
 });

@@ -1,5 +1,7 @@
 // What people and liars do at a table in virtual time.
 import { expect } from 'vitest';
+import { Device } from '../../../../src/campaigns/tables/device.ts';
+import { Evening, onePoint } from '../../../../src/campaigns/tables/evening.ts';
 import { deferred } from '../../../../src/group/books/round-calls.ts';
 import { parseInvitation } from '../../../../src/group/lobby/invitation.ts';
 import { groupOptionsOf } from '../../../../src/group/lobby/options.ts';
@@ -12,8 +14,6 @@ import { successorOf } from '../../../../src/group/lobby/table/seating.ts';
 import { groupRosterOf, roomsFor } from '../../../../src/group/lobby/table/sitting.ts';
 import { Tally } from '../../../../src/group/lobby/table/tally.ts';
 import { startGroup } from '../../../../src/group/start.ts';
-import { Device } from '../../../../src/lab/campaigns/tables/device.ts';
-import { Evening, onePoint } from '../../../../src/lab/campaigns/tables/evening.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../../../src/node/calls/reserved.ts';
 
 export { onePoint };

@@ -15,7 +15,7 @@ const holderOfBen = ({ status }) => status.seats.find(({ name }) => name === 'Be
 
 /** Three of four members show a knock of Mal. His other device is ready to ask for Ben's seat. */
 async function meet() {
-  const { Evening } = await copy.load('lab/campaigns/tables/evening.js');
+  const { Evening } = await copy.load('campaigns/tables/evening.js');
   const evening = new Evening({ isIdle: true });
   const [anna, , cleo, dan] = await evening.begin(4);
   const voters = [anna, cleo, dan];

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { loadPatched } from '../../../campaigns/patched.ts';
 import { runs, variants } from '../../../kit/runs.ts';
-import { loadPatched } from '../../../lab/virtual/patched.ts';
 import { CHAINED, searchLatePhases } from './late-search.ts';
 
 const CONSENSUS = 'protocol/agreement/bracha87/consensus.js';

@@ -3,7 +3,7 @@ import {
   type LockstepOptions as Options,
   type PhaseHistogram,
   runLockstep as play,
-} from '../../../../src/lab/campaigns/lockstep.ts';
+} from '../../../../src/campaigns/lockstep.ts';
 import { type Code, type Inputs, randomBit } from './subject.ts';
 
 /** The mean phase of a histogram. */

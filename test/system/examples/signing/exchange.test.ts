@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
 import { exchange, keygenSeed } from '../../../../examples/signing/exchange.ts';
-import { throttle } from '../../../../src/lab/campaigns/groups/lines.ts';
+import { throttle } from '../../../../src/campaigns/groups/lines.ts';
 import { NODE_CODE } from '../../../../src/lab/virtual/group-world.ts';
 import { bytes, DELAY_MS, framed, MODE, NAMES, virtualParties } from './parties.ts';
 

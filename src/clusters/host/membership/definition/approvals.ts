@@ -1,14 +1,14 @@
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
 import {
   type ApprovalReport,
   approvedBytes,
   checkApprovals,
   follows,
   whyNotNext,
-} from '../../../proof/definition.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
+} from '../../../../proof/definition.ts';
 import type { Identity } from '../identity/identity.ts';
-import { verifyBytes } from '../identity/signature.ts';
 import { type ClusterDefinition, parseClusterDefinition } from './definition.ts';
 import { whyNotTheseRules } from './machines.ts';
 import { whyNotWithout } from './next.ts';
@@ -129,7 +129,7 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   const without = whyNotWithout(before, next);
   if (without !== undefined) return `${about} is invalid: ${without.why}`;
   if (before.ordered && !next.ordered)
-    return `${about} removes the order of all messages, which needs a pause: docs/guides/every-member.md`;
+    return `${about} removes the order of all messages, which needs a pause: docs/clusters/guides/every-member.md`;
   const broken = whyNotNext(before, next) ?? whyNotTheseRules(before, next);
   return broken && `${about} ${broken}`;
 }

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { codeOf } from '../../../base/realm.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { replaceUserFile } from '../../platform/durable-file.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
+import { codeOf } from '../../../../base/realm.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import { replaceUserFile } from '../../../../host/platform/durable-file.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import { type ClusterDefinition, shortDigest } from './definition.ts';
 
 /**

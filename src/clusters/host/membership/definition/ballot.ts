@@ -1,6 +1,6 @@
-import { toHex } from '../../../base/bytes.ts';
-import { encodeUtf8 } from '../../../base/utf8.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { encodeUtf8 } from '../../../../base/utf8.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import type { Identity } from '../identity/identity.ts';
 import { shortDigest } from './definition.ts';
 

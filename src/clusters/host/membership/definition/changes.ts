@@ -1,5 +1,5 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { agreedRulesOf } from '../../../../proof/agreed-rules.ts';
 import type { ClusterDefinition } from './definition.ts';
 import { newRulesIn } from './machines.ts';
 import { canGiveUp } from './next.ts';

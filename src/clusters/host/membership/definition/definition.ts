@@ -6,19 +6,20 @@
 
 import { closestMatch } from 'leven';
 import * as v from 'valibot';
-import { toBase32 } from '../../../base/base32.ts';
-import { fromBase64 } from '../../../base/base64.ts';
-import { fromHex, toHex } from '../../../base/bytes.ts';
-import { markBytes, namingMarkBytes } from '../../../base/codec/mark.ts';
-import { Committee, MEMBERS_MAX, type NodeId } from '../../../base/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
-import { quorums } from '../../../base/committee/quorum.ts';
-import { reasonOf, remedyOf } from '../../../base/reason.ts';
-import { encodeUtf8 } from '../../../base/utf8.ts';
-import { ENGINE_VERSION, RULES_BYTES_MAX } from '../../../machine/executor/model/engine-version.ts';
-import { payloadBytesFor } from '../../../machine/executor/model/messages.ts';
-import { rulesDigest } from '../../../machine/sandbox/rules-file.ts';
-import { type AgreedRules, agreedRulesIn } from '../../../proof/agreed-rules.ts';
+import { toBase32 } from '../../../../base/base32.ts';
+import { fromBase64 } from '../../../../base/base64.ts';
+import { fromHex, toHex } from '../../../../base/bytes.ts';
+import { markBytes, namingMarkBytes } from '../../../../base/codec/mark.ts';
+import { Committee, MEMBERS_MAX, type NodeId } from '../../../../base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../../../base/committee/limits.ts';
+import { quorums } from '../../../../base/committee/quorum.ts';
+import { reasonOf, remedyOf } from '../../../../base/reason.ts';
+import { encodeUtf8 } from '../../../../base/utf8.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { readTextFile } from '../../../../host/platform/file-kind.ts';
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { type JsonPath, parseStrictJson } from '../../../../host/platform/strict-json.ts';
+import { type AgreedRules, agreedRulesIn } from '../../../../proof/agreed-rules.ts';
 import {
   CLUSTER_BYTES_MAX,
   canonicalDefinition,
@@ -26,14 +27,13 @@ import {
   isOriginOf,
   type RecordDefinition,
   recordOf,
-} from '../../../proof/definition.ts';
-import { asRead, asWritten, isListInPlace } from '../../../proof/machine-list.ts';
-import { type Recovery, recoveredRecordOf } from '../../../proof/recovery.ts';
-import { TreeEdge } from '../../../proof/tree.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
-import { readTextFile } from '../../platform/file-kind.ts';
-import { nativeSha256 } from '../../platform/sha256.ts';
-import { type JsonPath, parseStrictJson } from '../../platform/strict-json.ts';
+} from '../../../../proof/definition.ts';
+import { asRead, asWritten, isListInPlace } from '../../../../proof/machine-list.ts';
+import { type Recovery, recoveredRecordOf } from '../../../../proof/recovery.ts';
+import { TreeEdge } from '../../../../proof/tree.ts';
+import { ENGINE_VERSION, RULES_BYTES_MAX } from '../../../machine/executor/model/engine-version.ts';
+import { payloadBytesFor } from '../../../machine/executor/model/messages.ts';
+import { rulesDigest } from '../../../machine/sandbox/rules-file.ts';
 import {
   addressesField,
   digestField,
@@ -84,7 +84,7 @@ export class ClusterDefinition {
   readonly orderVersion: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9;
   /**
    * Which members must take part in the change to the next epoch. With `quorum`, the change succeeds while f members
-   * are down, and a message is delivered only once it is ordered. See `src/cluster/change/README.md`.
+   * are down, and a message is delivered only once it is ordered. See `src/clusters/member/change/README.md`.
    */
   readonly changes: 'quorum' | 'all';
   /**
@@ -123,7 +123,7 @@ export class ClusterDefinition {
   readonly committee: Committee;
   /** Indexed by NodeId, which is a member's position in the file. */
   readonly members: readonly ClusterMember[];
-  /** SHA-256, 32 bytes, over everything except the signatures: `docs/reference/formats/cluster.md#digest`. */
+  /** SHA-256, 32 bytes, over everything except the signatures: `docs/clusters/formats/cluster.md#digest`. */
   readonly digest: Uint8Array;
   /** The first 60 bits of `digest`, for people: 7Q4K-M2XD-9TVA. */
   readonly shortDigest: string;
@@ -269,7 +269,7 @@ export function shortDigest(digest: Uint8Array): string {
 
 const MEBIBYTE = 1_048_576;
 
-/** The limits that all members share. `docs/reference/limits.md` explains how much memory they imply. */
+/** The limits that all members share. `docs/clusters/reference/limits.md` explains how much memory they imply. */
 const limitsSchema = v.object({
   payloadBytes: v.optional(integer(1, 64 * MEBIBYTE), LIMITS_DEFAULT.payloadBytes),
   window: v.optional(integer(4, 65_536), LIMITS_DEFAULT.window),
@@ -293,7 +293,7 @@ const MACHINES_MAX = 256;
 
 const epochField = integer(1, 0xffff_ffff);
 
-/** A state machine, and its rules if the members have agreed on them: `src/machine/deployment/README.md`. */
+/** A state machine, and its rules if the members have agreed on them: `src/clusters/machine/deployment/README.md`. */
 const machineSchema = v.object({
   name: nameField,
   since: v.optional(epochField),
@@ -313,7 +313,7 @@ const machineSchema = v.object({
 /** Leaves a returning member more numbers than it can use, whoever proposes where they continue. */
 const LAST_SEQ_MAX = 2 ** 47;
 
-/** What a disaster recovery keeps of the record, the streams and the machines: `src/cluster/epochs/README.md`. */
+/** What a disaster recovery keeps of the record, the streams and the machines: `src/clusters/member/epochs/README.md`. */
 const recoveredSchema = v.object({
   size: countField,
   ordered: countField,
@@ -342,7 +342,7 @@ const machinesSchema = v.pipe(
   v.maxLength(MACHINES_MAX, `must name at most ${MACHINES_MAX} machines`),
 );
 
-/** The form of `cluster.json`; `docs/reference/formats/cluster.md#cluster-definition` describes it. */
+/** The form of `cluster.json`; `docs/clusters/formats/cluster.md#cluster-definition` describes it. */
 const clusterSchema = v.object({
   ...fileKind('cluster'),
   name: nameField,

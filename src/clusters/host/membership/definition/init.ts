@@ -1,9 +1,9 @@
-import type { Limits } from '../../../base/committee/limits.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
+import type { Limits } from '../../../../base/committee/limits.ts';
+import { faultyMax } from '../../../../base/committee/quorum.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { asWritten } from '../../../../proof/machine-list.ts';
+import { ORDER_VERSION } from '../../../../protocol/order/versions.ts';
 import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
-import { asWritten } from '../../../proof/machine-list.ts';
-import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, requireValidCard } from '../identity/card.ts';
 import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
 import { withRules } from './machines.ts';
@@ -27,7 +27,7 @@ export interface InitClusterOptions {
   readonly rules?: RulesFiles;
   /**
    * Which members must take part in a change of the cluster. With `quorum`, a change succeeds while f members are away,
-   * and a message is delivered only once it is ordered: `src/cluster/change/README.md`. `quorum` needs a record.
+   * and a message is delivered only once it is ordered: `src/clusters/member/change/README.md`. `quorum` needs a record.
    * Default: `quorum` for a cluster with `rules` and a record, and otherwise `all`.
    */
   readonly changes?: 'quorum' | 'all';

@@ -1,10 +1,10 @@
-// The entries of `machines` in a cluster file, and how they may change: src/machine/deployment/README.md, "Deployment".
-import { decodeUtf8 } from '../../../base/utf8.ts';
+// The entries of `machines` in a cluster file, and how they may change: src/clusters/machine/deployment/README.md, "Deployment".
+import { decodeUtf8 } from '../../../../base/utf8.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { type AgreedRules, agreedRulesOf, type MachineEntry } from '../../../../proof/agreed-rules.ts';
+import { canonicalDocument } from '../../../../proof/definition.ts';
 import { givenRules, type RulesFiles } from '../../../machine/deployment/rules-option.ts';
-import { type AgreedRules, agreedRulesOf, type MachineEntry } from '../../../proof/agreed-rules.ts';
-import { canonicalDocument } from '../../../proof/definition.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
-import { nativeSha256 } from '../../platform/sha256.ts';
 import type { ClusterDefinition } from './definition.ts';
 
 /**

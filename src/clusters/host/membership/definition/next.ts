@@ -1,15 +1,15 @@
-import { bytesEqual, toHex } from '../../../base/bytes.ts';
-import { batchBytesMax } from '../../../base/codec/batch.ts';
-import { endBytesMax } from '../../../base/codec/end.ts';
-import type { Limits } from '../../../base/committee/limits.ts';
-import { faultyMax } from '../../../base/committee/quorum.ts';
+import { bytesEqual, toHex } from '../../../../base/bytes.ts';
+import { batchBytesMax } from '../../../../base/codec/batch.ts';
+import { endBytesMax } from '../../../../base/codec/end.ts';
+import type { Limits } from '../../../../base/committee/limits.ts';
+import { faultyMax } from '../../../../base/committee/quorum.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { withoutPositions } from '../../../../host/platform/strict-json.ts';
+import type { SignedRecordKey } from '../../../../node/calls/epochs.ts';
+import { canonicalDocument, newKeysIn } from '../../../../proof/definition.ts';
+import { asRead, asWritten } from '../../../../proof/machine-list.ts';
+import { ORDER_VERSION } from '../../../../protocol/order/versions.ts';
 import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
-import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
-import { canonicalDocument, newKeysIn } from '../../../proof/definition.ts';
-import { asRead, asWritten } from '../../../proof/machine-list.ts';
-import { ORDER_VERSION } from '../../../protocol/order/versions.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
-import { withoutPositions } from '../../platform/strict-json.ts';
 import type { Card } from '../identity/card.ts';
 import { publicUrl } from '../identity/public-url.ts';
 import { verifyRecordKey } from '../identity/record-key.ts';
@@ -53,7 +53,7 @@ export interface NextClusterOptions {
   readonly ordered?: boolean;
   /**
    * With `quorum`, later epoch changes succeed even while f members are offline, and messages are delivered only once
-   * they are ordered: `src/cluster/change/README.md`. `quorum` needs a cluster that has a record, and cannot be undone.
+   * they are ordered: `src/clusters/member/change/README.md`. `quorum` needs a cluster that has a record, and cannot be undone.
    * Default: the present setting.
    */
   readonly changes?: 'quorum' | 'all';
@@ -97,7 +97,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
   const isOrdered = options.ordered ?? current.ordered;
   if (current.ordered && !isOrdered) {
     throw new QuorumcastError('ERR_USAGE', 'a cluster loses its order of all messages only in a pause', {
-      hint: 'docs/guides/every-member.md explains how under "A change with a pause"; its definition is made with `cluster init`',
+      hint: 'docs/clusters/guides/every-member.md explains how under "A change with a pause"; its definition is made with `cluster init`',
     });
   }
   requireChanges(current, options);
@@ -301,7 +301,7 @@ export function whyNotWithout(
   if (givenUp.length > f) {
     return {
       why: `${givenUp.length} members are given up (${names}); at most ${f} of ${before.committee.n} may be, since they count as faulty`,
-      hint: `bring one of them back; if that is impossible, ${before.record ? 'use `quorumcast cluster recover`' : 'change the epoch with a pause'}: docs/guides/backup.md`,
+      hint: `bring one of them back; if that is impossible, ${before.record ? 'use `quorumcast cluster recover`' : 'change the epoch with a pause'}: docs/clusters/guides/backup.md`,
     };
   }
   for (const name of givenUp) {
@@ -318,7 +318,7 @@ export function whyNotWithout(
     return undefined;
   return {
     why: `giving up ${givenUp.length} members requires payloads of ${bytes} bytes with a window of ${before.limits.window}; limits.payloadBytes is ${before.limits.payloadBytes}`,
-    hint: 'bring the member back and raise payloadBytes first; else only a change with a pause helps: docs/guides/every-member.md',
+    hint: 'bring the member back and raise payloadBytes first; else only a change with a pause helps: docs/clusters/guides/every-member.md',
   };
 }
 

@@ -1,9 +1,9 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import { isWeakKey, isWeakSignature } from '../../../base/crypto/ed25519.ts';
-import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/definition.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { isWeakKey, isWeakSignature } from '../../../../base/crypto/ed25519.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import { checkSignatures, type SignatureReport, signedBytes } from '../../../../proof/definition.ts';
 import { aboutKey, type Identity } from '../identity/identity.ts';
-import { verifyBytes } from '../identity/signature.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
 /**

@@ -1,12 +1,13 @@
 import * as v from 'valibot';
-import { fromHex, toHex } from '../../../base/bytes.ts';
-import { checkCall } from '../../../base/call-options.ts';
-import { isWeakKey } from '../../../base/crypto/ed25519.ts';
-import { reasonOf, remedyOf } from '../../../base/reason.ts';
-import { canonicalDocument } from '../../../proof/definition.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
-import { readTextFile } from '../../platform/file-kind.ts';
-import { parseStrictJson } from '../../platform/strict-json.ts';
+import { fromHex, toHex } from '../../../../base/bytes.ts';
+import { checkCall } from '../../../../base/call-options.ts';
+import { isWeakKey } from '../../../../base/crypto/ed25519.ts';
+import { reasonOf, remedyOf } from '../../../../base/reason.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { readTextFile } from '../../../../host/platform/file-kind.ts';
+import { parseStrictJson } from '../../../../host/platform/strict-json.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import { canonicalDocument } from '../../../../proof/definition.ts';
 import {
   addressesField,
   fileKind,
@@ -18,7 +19,6 @@ import {
 } from './identity.ts';
 import { publicUrl, urlField } from './public-url.ts';
 import { signRecordKey, verifyRecordKey } from './record-key.ts';
-import { verifyBytes } from './signature.ts';
 
 /**
  * A member's public data, which it sends to the others to form a cluster. The card is self-signed, which detects

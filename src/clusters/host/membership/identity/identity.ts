@@ -2,19 +2,19 @@ import { createPublicKey, hkdfSync, type KeyObject, randomBytes, sign } from 'no
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
-import { copyBytes, fromHex, toHex } from '../../../base/bytes.ts';
-import { SIGNATURE_BYTES, type Sign } from '../../../base/crypto/digest.ts';
-import { KEY_BYTES } from '../../../base/crypto/ed25519.ts';
-import { NAME_PATTERN } from '../../../base/name.ts';
-import { codeOf } from '../../../base/realm.ts';
-import { reasonOf, remedyOf } from '../../../base/reason.ts';
-import { shellWord } from '../../../base/shell-word.ts';
-import { formatAddress, parseAddress } from '../../platform/address.ts';
-import { syncFile } from '../../platform/durable-file.ts';
-import { QuorumcastError } from '../../platform/errors.ts';
-import { readTextFile } from '../../platform/file-kind.ts';
-import { parseStrictJson } from '../../platform/strict-json.ts';
-import { keyPairOf, secretKeyOf } from './signature.ts';
+import { copyBytes, fromHex, toHex } from '../../../../base/bytes.ts';
+import { SIGNATURE_BYTES, type Sign } from '../../../../base/crypto/digest.ts';
+import { KEY_BYTES } from '../../../../base/crypto/ed25519.ts';
+import { NAME_PATTERN } from '../../../../base/name.ts';
+import { codeOf } from '../../../../base/realm.ts';
+import { reasonOf, remedyOf } from '../../../../base/reason.ts';
+import { shellWord } from '../../../../base/shell-word.ts';
+import { formatAddress, parseAddress } from '../../../../host/platform/address.ts';
+import { syncFile } from '../../../../host/platform/durable-file.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { readTextFile } from '../../../../host/platform/file-kind.ts';
+import { parseStrictJson } from '../../../../host/platform/strict-json.ts';
+import { keyPairOf, secretKeyOf } from '../../../../host/signatures/signature.ts';
 
 // RFC 8410: the bytes before the 32-byte key in SubjectPublicKeyInfo.
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
@@ -205,7 +205,7 @@ export async function readSecretFile<Value>(
   if (process.platform !== 'win32' && !isPrivate(file)) {
     const octal = (file.mode & 0o777).toString(8).padStart(4, '0');
     throw new QuorumcastError('ERR_IDENTITY', `${path} has mode ${octal}: others may read this secret key`, {
-      hint: `run \`chmod 600 ${shellWord(path)}\`; if others did read it, change the key: docs/guides/operations.md`,
+      hint: `run \`chmod 600 ${shellWord(path)}\`; if others did read it, change the key: docs/clusters/guides/operations.md`,
     });
   }
   return value;

@@ -2,7 +2,7 @@
 //
 // All members must agree on whether a definition is valid, so a pattern decides that, and not the platform's URL parser.
 import * as v from 'valibot';
-import { QuorumcastError } from '../../platform/errors.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 
 const LENGTH_MAX = 200;
 const ANY_HOST = String.raw`[a-z0-9_-]+(\.[a-z0-9_-]+)*|\[[0-9a-f:]+\]`;

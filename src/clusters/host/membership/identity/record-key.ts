@@ -1,8 +1,8 @@
-import { fromHex, toHex } from '../../../base/bytes.ts';
-import { isWeakKey } from '../../../base/crypto/ed25519.ts';
-import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
+import { fromHex, toHex } from '../../../../base/bytes.ts';
+import { isWeakKey } from '../../../../base/crypto/ed25519.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import type { SignedRecordKey } from '../../../../node/calls/epochs.ts';
 import type { Identity } from './identity.ts';
-import { verifyBytes } from './signature.ts';
 
 const DOMAIN = 'quorumcast/record-key/1\0';
 

@@ -1,8 +1,8 @@
 // The message with which a `VerifierPool` hands signatures to one of its threads. The parts are copied into one array,
 // because posting a view would copy the whole buffer behind it.
-import { ByteReader } from '../../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../../base/codec/byte-writer.ts';
-import type { VerifyBytes } from '../../../base/crypto/ed25519.ts';
+import { ByteReader } from '../../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../../base/codec/byte-writer.ts';
+import type { VerifyBytes } from '../../../../base/crypto/ed25519.ts';
 
 /** A public key, a message and a signature. */
 export type Signed = Parameters<VerifyBytes>;

@@ -3,10 +3,10 @@ import { verify } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers';
 import { Worker } from 'node:worker_threads';
-import { isWeakSignature, type VerifyBytes } from '../../../base/crypto/ed25519.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import { importedKey, verifyBytes } from './signature.ts';
-import { findSodium } from './sodium.ts';
+import { isWeakSignature, type VerifyBytes } from '../../../../base/crypto/ed25519.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import { importedKey, verifyBytes } from '../../../../host/signatures/signature.ts';
+import { findSodium } from '../../../../host/signatures/sodium.ts';
 import { packBatch, type Signed } from './verifier-batch.ts';
 
 /** The most signatures that one turn of the event loop verifies. That takes a few milliseconds. */

@@ -1,7 +1,7 @@
-import { assert } from '../../../base/assert.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { LoadedRules, Loading, MigrationPlan } from '../../../node/loaded-rules.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { assert } from '../../../../base/assert.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import type { LoadedRules, Loading, MigrationPlan } from '../../../../node/loaded-rules.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import { SandboxExecutor } from '../kinds/sandbox-executor.ts';
 import { ENGINE_VERSION, LaterRulesError } from '../model/engine-version.ts';
 import type { Call, Verdict } from '../model/leaves.ts';

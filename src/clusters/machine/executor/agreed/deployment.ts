@@ -1,6 +1,6 @@
-import { assert } from '../../../base/assert.ts';
-import { type AgreedRules, agreedRulesOf } from '../../../proof/agreed-rules.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { assert } from '../../../../base/assert.ts';
+import { type AgreedRules, agreedRulesOf } from '../../../../proof/agreed-rules.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import type { RulesPart } from '../model/messages.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 import type { EpochMembers, OrderedMessage } from '../model/steps.ts';
@@ -73,7 +73,7 @@ export type DeploymentStatus =
 
 /**
  * The persistent record of a machine's agreed rules: the current file, and the attempt to deploy the next file. See
- * src/machine/deployment/README.md, "Deployment".
+ * src/clusters/machine/deployment/README.md, "Deployment".
  *
  * `Deployer` passes each part of a file to `addPart`. Once the file is complete and loaded, it calls `begin`, passes
  * the values that each migration step has overwritten to `remember`, and calls `end` with the result. It then calls

@@ -1,7 +1,7 @@
-// Decides whether the migration of agreed rules runs: src/machine/deployment/README.md#migrations. The decisions are part of
+// Decides whether the migration of agreed rules runs: src/clusters/machine/deployment/README.md#migrations. The decisions are part of
 // revisions 3 and 4, and only their texts may change.
-import { parseJson } from '../../../base/parse-json.ts';
-import type { LoadedRules, MigrationPlan } from '../../../node/loaded-rules.ts';
+import { parseJson } from '../../../../base/parse-json.ts';
+import type { LoadedRules, MigrationPlan } from '../../../../node/loaded-rules.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 
 const OUTLINE_FUEL = 50_000_000;

@@ -1,4 +1,4 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import { deletePieces, ownKey, readPieces, writePieces } from '../state/own-keys.ts';
 import type { PendingState } from '../state/pending.ts';
 

@@ -1,6 +1,6 @@
-import { fromBase64, toBase64 } from '../../../base/base64.ts';
-import type { AgreedRules } from '../../../proof/agreed-rules.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { fromBase64, toBase64 } from '../../../../base/base64.ts';
+import type { AgreedRules } from '../../../../proof/agreed-rules.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import { RULES_BYTES_MAX } from '../model/engine-version.ts';
 import type { RulesPart } from '../model/messages.ts';
 import type { MachinePlatform } from '../model/platform.ts';

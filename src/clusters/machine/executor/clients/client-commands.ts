@@ -2,10 +2,10 @@
 // if that outcome is final. Otherwise a relaying member could show the client a refusal and have the command applied
 // later.
 
-import { QuorumcastError, type QuorumcastErrorCode } from '../../../base/quorumcast-error.ts';
-import type { CommandSigner } from '../../../proof/outcome.ts';
-import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX } from '../../../proof/signed-command.ts';
-import { quirksOf } from '../../../protocol/order/versions.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../../../../base/quorumcast-error.ts';
+import type { CommandSigner } from '../../../../proof/outcome.ts';
+import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX } from '../../../../proof/signed-command.ts';
+import { quirksOf } from '../../../../protocol/order/versions.ts';
 import type { Call } from '../model/leaves.ts';
 import type { ListedCommand } from '../model/messages.ts';
 import { REFUSED, Refusal } from '../model/refusal.ts';
@@ -61,7 +61,7 @@ const OBSTACLES = {
   forged: [
     'ERR_USAGE',
     'the signature does not match this client and this command',
-    'sign the bytes that docs/reference/http.md gives under "Signing a command"',
+    'sign the bytes that docs/clusters/reference/http.md gives under "Signing a command"',
   ],
   timeless: ['ERR_NOT_READY', 'the members have not agreed on a time yet', 'send it again'],
   forgotten: [

@@ -1,7 +1,7 @@
 // Runs one function of `clientQueries` on the state at a recent index, and encodes its answer.
-import { utf8Bytes } from '../../../base/utf8.ts';
-import type { QueryCall } from '../../../proof/query.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import { utf8Bytes } from '../../../../base/utf8.ts';
+import type { QueryCall } from '../../../../proof/query.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import { isRefusal, REFUSED, Refusal } from '../model/refusal.ts';
 import type { PendingState } from '../state/pending.ts';
 import { ReadSet } from '../state/read-set.ts';

@@ -1,7 +1,7 @@
-import { assert } from '../../../base/assert.ts';
-import { COMMAND_GRACE_MS } from '../../../proof/signed-command.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { decodeKey } from '../../../proof/trie/key.ts';
+import { assert } from '../../../../base/assert.ts';
+import { COMMAND_GRACE_MS } from '../../../../proof/signed-command.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { decodeKey } from '../../../../proof/trie/key.ts';
 import type { Guard, MachinePlatform } from '../model/platform.ts';
 import { ownKey } from '../state/own-keys.ts';
 import type { PendingState } from '../state/pending.ts';

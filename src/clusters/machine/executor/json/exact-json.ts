@@ -1,4 +1,4 @@
-// The JSON of a query's arguments and results. The sandbox has the same check: src/machine/sandbox/query-scripts.ts.
+// The JSON of a query's arguments and results. The sandbox has the same check: src/clusters/machine/sandbox/query-scripts.ts.
 
 const KEPT: ReadonlySet<string> = new Set(['Object', 'Array', 'Null']);
 

@@ -1,4 +1,4 @@
-import { parseJson } from '../../../base/parse-json.ts';
+import { parseJson } from '../../../../base/parse-json.ts';
 import { isExact, readExact } from './exact-rows.ts';
 import { classOf, isHeir, partsOfHeir } from './json-losses.ts';
 

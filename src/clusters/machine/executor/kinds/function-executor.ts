@@ -1,9 +1,9 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { isError } from '../../../base/realm.ts';
-import { reasonOf } from '../../../base/reason.ts';
-import type { QueryCall } from '../../../proof/query.ts';
-import type { Key } from '../../../proof/trie/key.ts';
-import { encodeValue } from '../../../proof/trie/value.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { isError } from '../../../../base/realm.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import type { QueryCall } from '../../../../proof/query.ts';
+import type { Key } from '../../../../proof/trie/key.ts';
+import { encodeValue } from '../../../../proof/trie/value.ts';
 import { UNKNOWN_QUERY } from '../clients/client-queries.ts';
 import { exactJson } from '../json/exact-json.ts';
 import { readText } from '../json/flat-json.ts';
@@ -322,6 +322,7 @@ function placeIn(stack: string): string | undefined {
     .map((line) => line.slice(Math.max(line.indexOf('(') + 1, '    at '.length)).replace(/\)$/, ''))
     .find(
       (place) =>
-        /:\d+$/.test(place) && !/^node:|node_modules|dist.(?:command|machine|proof|base)\b/.test(place),
+        /:\d+$/.test(place) &&
+        !/^node:|node_modules|dist.(?:command|clusters.machine|proof|base)\b/.test(place),
     );
 }

@@ -1,8 +1,8 @@
-import { parseJson } from '../../../base/parse-json.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { isError } from '../../../base/realm.ts';
-import { sortedJson } from '../../../proof/outcome.ts';
-import { quirksOf } from '../../../protocol/order/versions.ts';
+import { parseJson } from '../../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { isError } from '../../../../base/realm.ts';
+import { sortedJson } from '../../../../proof/outcome.ts';
+import { quirksOf } from '../../../../protocol/order/versions.ts';
 import { isFlat, readText } from '../json/flat-json.ts';
 import { ID_DIGITS, type PlainCommand } from '../model/messages.ts';
 import { REFUSED, textOf } from '../model/refusal.ts';

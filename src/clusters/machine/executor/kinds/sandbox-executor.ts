@@ -1,15 +1,15 @@
-import { assert } from '../../../base/assert.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { assert } from '../../../../base/assert.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../../base/reason.ts';
 import type {
   CommandFacts,
   Execution,
   LoadedRules,
   RulesCall,
   RulesState,
-} from '../../../node/loaded-rules.ts';
-import type { QueryCall } from '../../../proof/query.ts';
-import type { Key } from '../../../proof/trie/key.ts';
+} from '../../../../node/loaded-rules.ts';
+import type { QueryCall } from '../../../../proof/query.ts';
+import type { Key } from '../../../../proof/trie/key.ts';
 import { exactJson } from '../json/exact-json.ts';
 import { readText } from '../json/flat-json.ts';
 import { FREE_FUEL, FUEL_PER_WORK } from '../model/debts.ts';

@@ -1,4 +1,4 @@
-// Limits the work that one member's commands can cause the others. See src/machine/executor/README.md#work-is-paid-in-bytes.
+// Limits the work that one member's commands can cause the others. See src/clusters/machine/executor/README.md#work-is-paid-in-bytes.
 import { SEAL_NUMBERS } from './messages.ts';
 import type { EpochMembers } from './steps.ts';
 

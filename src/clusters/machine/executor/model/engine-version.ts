@@ -1,6 +1,6 @@
 // The size limit and the engine version of the rules files that this release supports. Deployment and the sandbox both
 // use them.
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
 
 /** The maximum size of a rules file. */
 export const RULES_BYTES_MAX = 4_194_304;

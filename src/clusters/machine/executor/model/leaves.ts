@@ -1,7 +1,7 @@
-import { DIGEST_BYTES } from '../../../base/crypto/digest.ts';
-import type { EntryDraft } from '../../../node/record/entry-drafts.ts';
-import type { Emitted } from '../../../proof/events.ts';
-import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../../proof/outcome.ts';
+import { DIGEST_BYTES } from '../../../../base/crypto/digest.ts';
+import type { EntryDraft } from '../../../../node/record/entry-drafts.ts';
+import type { Emitted } from '../../../../proof/events.ts';
+import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../../../proof/outcome.ts';
 import type { MachinePlatform } from './platform.ts';
 import type { Signed } from './signed-list.ts';
 

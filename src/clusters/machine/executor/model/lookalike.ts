@@ -1,8 +1,8 @@
 // The messages of a plain object are JSON, and have no reserved prefix. So a broadcast is refused by its shape.
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { isBytes } from '../../../base/realm.ts';
-import { decodeUtf8 } from '../../../base/utf8.ts';
-import { isOfMachine } from '../../../node/calls/reserved.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { isBytes } from '../../../../base/realm.ts';
+import { decodeUtf8 } from '../../../../base/utf8.ts';
+import { isOfMachine } from '../../../../node/calls/reserved.ts';
 import { isJsonMessage, OBJECT_BEGINS } from './messages.ts';
 
 /** Keeps an application from relaying its users' text as a command of this member. @throws QuorumcastError ERR_USAGE */

@@ -1,12 +1,12 @@
-import { assert } from '../../../base/assert.ts';
-import { bytesEqualAt, concatBytes, fromHex, toHex } from '../../../base/bytes.ts';
-import { ByteReader } from '../../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../../base/codec/byte-writer.ts';
-import { NAME_PATTERN } from '../../../base/name.ts';
-import { parseJson } from '../../../base/parse-json.ts';
-import { allowReserved, RESERVED_PREFIX } from '../../../node/calls/reserved.ts';
-import { SIGNER_BYTES } from '../../../proof/outcome.ts';
-import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
+import { assert } from '../../../../base/assert.ts';
+import { bytesEqualAt, concatBytes, fromHex, toHex } from '../../../../base/bytes.ts';
+import { ByteReader } from '../../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../../base/codec/byte-writer.ts';
+import { NAME_PATTERN } from '../../../../base/name.ts';
+import { parseJson } from '../../../../base/parse-json.ts';
+import { allowReserved, RESERVED_PREFIX } from '../../../../node/calls/reserved.ts';
+import { SIGNER_BYTES } from '../../../../proof/outcome.ts';
+import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../../../proof/trie/value.ts';
 import { isJsonWithin } from '../json/json-limits.ts';
 import type { MachinePlatform } from './platform.ts';
 import { readSignedParts, type Signed, type SignedPart, signedOf } from './signed-list.ts';
@@ -128,7 +128,7 @@ export function payloadBytesFor(fileBytes: number): number {
 type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
 
 /**
- * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. src/machine/executor/README.md#messages lists
+ * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. src/clusters/machine/executor/README.md#messages lists
  * the fields.
  */
 export class BinaryMessages {

@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { isError } from '../../../base/realm.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { isError } from '../../../../base/realm.ts';
+import { reasonOf } from '../../../../base/reason.ts';
 
 /**
  * Signals that a command had no effect. Rules throw a `Refusal`, and `submit` rejects with it. The members agree on

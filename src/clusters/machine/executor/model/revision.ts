@@ -1,6 +1,6 @@
-// A revision is a version of the machine's own behaviour, as opposed to that of the rules: src/machine/executor/README.md#revisions.
+// A revision is a version of the machine's own behaviour, as opposed to that of the rules: src/clusters/machine/executor/README.md#revisions.
 
-import { quirksOf } from '../../../protocol/order/versions.ts';
+import { quirksOf } from '../../../../protocol/order/versions.ts';
 
 /** Limits on what one call of the rules reads. Lengths count the characters of keys and values. */
 export interface ReadLimits {

@@ -1,9 +1,9 @@
 // The encoding of signed client commands inside the message of the member that relays them.
-import { ByteReader } from '../../../base/codec/byte-reader.ts';
-import { ByteWriter } from '../../../base/codec/byte-writer.ts';
-import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
-import { type CommandSigner, readSigner, SIGNER_BYTES } from '../../../proof/outcome.ts';
-import { VALUE_BYTES_MAX } from '../../../proof/trie/value.ts';
+import { ByteReader } from '../../../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../../../base/codec/byte-writer.ts';
+import { SIGNATURE_BYTES } from '../../../../base/crypto/digest.ts';
+import { type CommandSigner, readSigner, SIGNER_BYTES } from '../../../../proof/outcome.ts';
+import { VALUE_BYTES_MAX } from '../../../../proof/trie/value.ts';
 
 /** One signed command in its wire form. The arrays are views into the message. */
 export interface SignedPart {

@@ -1,7 +1,7 @@
-import type { EntryDraft } from '../../../node/record/entry-drafts.ts';
-import type { AgreedRules } from '../../../proof/agreed-rules.ts';
-import type { CommittedEvents } from '../../../proof/events.ts';
-import type { Writes } from '../../../proof/trie/store.ts';
+import type { EntryDraft } from '../../../../node/record/entry-drafts.ts';
+import type { AgreedRules } from '../../../../proof/agreed-rules.ts';
+import type { CommittedEvents } from '../../../../proof/events.ts';
+import type { Writes } from '../../../../proof/trie/store.ts';
 
 /** The members of the epoch in which a message was ordered. */
 export interface EpochMembers {

@@ -1,6 +1,6 @@
-import { NAME_PATTERN } from '../../../base/name.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { LoadedRules } from '../../../node/loaded-rules.ts';
+import { NAME_PATTERN } from '../../../../base/name.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import type { LoadedRules } from '../../../../node/loaded-rules.ts';
 import type { RulesWarning } from '../model/steps.ts';
 import type { FunctionRules } from './handlers.ts';
 import type { StateMachine } from './rules.ts';
@@ -203,7 +203,7 @@ export const SYNCHRONOUS_HINT =
 
 function checkFunction(what: string, value: unknown): void {
   if (typeof value !== 'function')
-    throw usage(`${what} is not a function`, 'docs/guides/state.md shows complete rules');
+    throw usage(`${what} is not a function`, 'docs/clusters/guides/state.md shows complete rules');
   if (Object.prototype.toString.call(value) !== '[object Function]')
     throw usage(`${what} is asynchronous or a generator`, SYNCHRONOUS_HINT);
 }

@@ -1,6 +1,6 @@
-// Checks that a plain object comes back from its text without a visible loss: src/machine/executor/README.md#undoing-a-throw.
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
+// Checks that a plain object comes back from its text without a visible loss: src/clusters/machine/executor/README.md#undoing-a-throw.
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../../base/reason.ts';
 import { readText } from '../json/flat-json.ts';
 import { type Inspection, inspect, isAlike, lossOf } from '../json/json-losses.ts';
 import type { PlainRules } from './check-rules.ts';

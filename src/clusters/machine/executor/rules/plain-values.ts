@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../../base/reason.ts';
 import { writeExact } from '../json/exact-rows.ts';
 import { readText, writeFlat } from '../json/flat-json.ts';
 import { isJsonWithin } from '../json/json-limits.ts';
@@ -144,7 +144,7 @@ function restores(rules: PlainRules, state: unknown, text: string): boolean {
 }
 
 const MOVE_HINT =
-  'move over to `transact`, whose state is on disk: docs/guides/functions.md#from-a-plain-object-to-transact';
+  'move over to `transact`, whose state is on disk: docs/clusters/guides/functions.md#from-a-plain-object-to-transact';
 
 function sizeWarning(name: string, length: number): RulesWarning {
   return {

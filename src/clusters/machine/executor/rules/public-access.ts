@@ -1,9 +1,9 @@
 // The field `publicAccess` of rules. The public listener and the test cluster both take from here what clients may do.
-import { suggestName } from '../../../node/calls/events.ts';
-import type { PublicAccess } from '../../../node/loaded-rules.ts';
-import { isShown, SHOWN_TOPIC_PATTERN } from '../../../proof/events.ts';
-import { COMMAND_LIMIT } from '../../../proof/signed-command.ts';
-import { encodeKey, USER_SPACE } from '../../../proof/trie/key.ts';
+import { suggestName } from '../../../../node/calls/events.ts';
+import type { PublicAccess } from '../../../../node/loaded-rules.ts';
+import { isShown, SHOWN_TOPIC_PATTERN } from '../../../../proof/events.ts';
+import { COMMAND_LIMIT } from '../../../../proof/signed-command.ts';
+import { encodeKey, USER_SPACE } from '../../../../proof/trie/key.ts';
 
 /** What clients may read and send, with all defaults applied. */
 export type Access = Required<PublicAccess>;

@@ -1,5 +1,5 @@
-import type { PublicAccess } from '../../../node/loaded-rules.ts';
-import type { Key } from '../../../proof/trie/key.ts';
+import type { PublicAccess } from '../../../../node/loaded-rules.ts';
+import type { Key } from '../../../../proof/trie/key.ts';
 
 /** The origin of a command. The same at every member. */
 export interface CommandContext {

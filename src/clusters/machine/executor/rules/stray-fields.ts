@@ -1,6 +1,6 @@
 // Finds fields of an application's rules object that have no effect, such as misspelt ones. A clear mistake is refused. Others
 // cause only a warning, because rules may carry their own helpers and data.
-import { nearName } from '../../../node/calls/events.ts';
+import { nearName } from '../../../../node/calls/events.ts';
 import { usesField } from '../../syntax/field-use.ts';
 import { publicAccessProblem } from './public-access.ts';
 

@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { decodeKey, encodeKey, KEY_BYTES_MAX, type Key } from '../../../proof/trie/key.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { decodeKey, encodeKey, KEY_BYTES_MAX, type Key } from '../../../../proof/trie/key.ts';
 import { CLOCK_MS_MAX } from '../model/messages.ts';
 import { ownKey } from './own-keys.ts';
 import type { PendingState } from './pending.ts';

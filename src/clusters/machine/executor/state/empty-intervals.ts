@@ -1,4 +1,4 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 
 /** No key strictly between `low` and `high` has a value. The two keys themselves may have one. */
 export interface EmptyInterval {

@@ -1,5 +1,5 @@
-import { type CommittedEvents, commitmentText, type Emitted, eventDigest } from '../../../proof/events.ts';
-import { type EventOrigin, encodeRecord, Topic, type TopicHead } from '../../../proof/trie/topic.ts';
+import { type CommittedEvents, commitmentText, type Emitted, eventDigest } from '../../../../proof/events.ts';
+import { type EventOrigin, encodeRecord, Topic, type TopicHead } from '../../../../proof/trie/topic.ts';
 import type { Verdict } from '../model/leaves.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 import type { PendingState, StoreReader } from './pending.ts';

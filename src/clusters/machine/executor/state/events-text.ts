@@ -1,5 +1,5 @@
 // The events of one call as the history keeps them: the digest of the writes, and a line "SALT TOPIC JSON" for each event.
-import { type CommittedEvents, eventDigest, type HexDigest } from '../../../proof/events.ts';
+import { type CommittedEvents, eventDigest, type HexDigest } from '../../../../proof/events.ts';
 
 /** Returns the empty text if there are no events. */
 export function eventsText(committed: CommittedEvents | undefined): string {

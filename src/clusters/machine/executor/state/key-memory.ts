@@ -1,4 +1,4 @@
-import { decodeKey } from '../../../proof/trie/key.ts';
+import { decodeKey } from '../../../../proof/trie/key.ts';
 import { ID_DIGITS } from '../model/messages.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 import { KeptKeys, type KeyUse } from './kept-keys.ts';

@@ -1,5 +1,5 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../../proof/trie/key.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../../../proof/trie/key.ts';
 import type { PendingState } from './pending.ts';
 
 /**

@@ -1,7 +1,7 @@
-import { assert } from '../../../base/assert.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { USER_SPACE } from '../../../proof/trie/key.ts';
-import type { KeyRange, StateReader } from '../../../proof/trie/store.ts';
+import { assert } from '../../../../base/assert.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { USER_SPACE } from '../../../../proof/trie/key.ts';
+import type { KeyRange, StateReader } from '../../../../proof/trie/store.ts';
 import type { Batch } from '../model/steps.ts';
 import { EmptyIntervals } from './empty-intervals.ts';
 import { firstAfter, isWithin, type Scanned, StoreScanner, upTo } from './store-scanner.ts';

@@ -1,4 +1,4 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
 import type { StoreReader } from './pending.ts';
 
 /**

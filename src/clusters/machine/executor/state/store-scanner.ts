@@ -1,5 +1,5 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { type KeyRange, restOf, type StateReader } from '../../../proof/trie/store.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { type KeyRange, restOf, type StateReader } from '../../../../proof/trie/store.ts';
 
 /** The maximum number of entries in one read from the store. */
 const PAGE_MAX = 1_024;

@@ -1,5 +1,5 @@
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { USER_SPACE } from '../../../proof/trie/key.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { USER_SPACE } from '../../../../proof/trie/key.ts';
 
 /** How long, and up to how many characters, overwritten values are kept. */
 const JOURNAL_MS = 5_000;

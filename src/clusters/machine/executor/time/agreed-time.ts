@@ -1,4 +1,4 @@
-import { visible } from '../../../base/visible.ts';
+import { visible } from '../../../../base/visible.ts';
 import { DEADLINES_ACCOUNT, type Debts } from '../model/debts.ts';
 import type { Call, Verdict } from '../model/leaves.ts';
 import { textOf } from '../model/refusal.ts';

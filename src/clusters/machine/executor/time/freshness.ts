@@ -28,7 +28,7 @@ type Interval = readonly [from: number, to: number];
 
 /**
  * Decides from the members' clock reports whether the agreed time is recent enough for commands. It is part of the
- * replicated state from revision 3 on. See src/machine/executor/README.md#time-on-demand.
+ * replicated state from revision 3 on. See src/clusters/machine/executor/README.md#time-on-demand.
  */
 export class Freshness {
   #epoch: number;

@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { Signal } from '../../../base/signal.ts';
-import { jsonInOrder } from '../../../proof/outcome.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import type { Signal } from '../../../../base/signal.ts';
+import { jsonInOrder } from '../../../../proof/outcome.ts';
 import { readText } from '../json/flat-json.ts';
 import type { Verdict } from '../model/leaves.ts';
 import type { MachinePlatform } from '../model/platform.ts';

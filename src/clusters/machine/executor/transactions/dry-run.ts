@@ -1,8 +1,8 @@
-import { aborter } from '../../../base/abort.ts';
-import { parseJson } from '../../../base/parse-json.ts';
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import type { ByteString } from '../../../proof/trie/byte-string.ts';
-import { USER_SPACE } from '../../../proof/trie/key.ts';
+import { aborter } from '../../../../base/abort.ts';
+import { parseJson } from '../../../../base/parse-json.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import type { ByteString } from '../../../../proof/trie/byte-string.ts';
+import { USER_SPACE } from '../../../../proof/trie/key.ts';
 import type { Call } from '../model/leaves.ts';
 import { PendingState } from '../state/pending.ts';
 import type { Applied, Parts } from './applied.ts';

@@ -1,5 +1,5 @@
-import type { QueryCall } from '../../../proof/query.ts';
-import type { Key } from '../../../proof/trie/key.ts';
+import type { QueryCall } from '../../../../proof/query.ts';
+import type { Key } from '../../../../proof/trie/key.ts';
 import type { Call, Verdict } from '../model/leaves.ts';
 import type { ListedCommand } from '../model/messages.ts';
 import type { Refusal } from '../model/refusal.ts';

@@ -1,7 +1,7 @@
 // Keeps the size of a member's stack from affecting the outcomes and costs of rules passed as functions. That size
 // differs between members, and the size of a frame changes whenever V8 optimises a function. See
-// src/machine/executor/README.md#the-stack.
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+// src/clusters/machine/executor/README.md#the-stack.
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 import type { Cost } from '../model/revision.ts';
 

@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../../../base/quorumcast-error.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { QuorumcastError } from '../../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../../base/reason.ts';
 import type { Guard } from '../model/platform.ts';
 import type { CheckedRules } from '../rules/check-rules.ts';
 import { silence } from './applied.ts';

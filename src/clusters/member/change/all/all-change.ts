@@ -1,15 +1,15 @@
-import { assert } from '../../../base/assert.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { isError } from '../../../base/realm.ts';
+import { assert } from '../../../../base/assert.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import { isError } from '../../../../base/realm.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import type { BlockingChange, EpochsView } from '../../../../node/calls/epochs.ts';
+import type { LogSummary } from '../../../../node/log/log-summary.ts';
+import type { RunningEpoch } from '../../../../node/running-epoch.ts';
+import { follows } from '../../../../proof/definition.ts';
 import { requireSuccessor } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { supersedes } from '../../../host/membership/definition/next.ts';
 import type { Logger } from '../../../host/options/api.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import type { BlockingChange, EpochsView } from '../../../node/calls/epochs.ts';
-import type { LogSummary } from '../../../node/log/log-summary.ts';
-import type { RunningEpoch } from '../../../node/running-epoch.ts';
-import { follows } from '../../../proof/definition.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import type { EpochDirectory, EpochRecord } from '../../epochs/epoch-directory.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
@@ -58,7 +58,7 @@ export interface AllChangeOptions extends ChangeContext {
 }
 
 /**
- * Changes epochs that end when every member has ended its stream: `src/cluster/epochs/README.md`.
+ * Changes epochs that end when every member has ended its stream: `src/clusters/member/epochs/README.md`.
  *
  * A change starts with `accept`, which stores the next definition and ends this member's stream. From then on `#step`
  * runs after each `onProgress`, and when one of its waits is over. Once all correct members have delivered the whole

@@ -1,8 +1,10 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import { FRAME_KIND } from '../../../base/codec/frame.ts';
-import { textFrame } from '../../../base/codec/message-codec.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import type { Limits } from '../../../base/committee/limits.ts';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { FRAME_KIND } from '../../../../base/codec/frame.ts';
+import { textFrame } from '../../../../base/codec/message-codec.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import type { Limits } from '../../../../base/committee/limits.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import type { NodeClock } from '../../../../node/clock.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
@@ -10,8 +12,6 @@ import {
   serializeClusterDefinition,
 } from '../../../host/membership/definition/definition.ts';
 import type { Logger } from '../../../host/options/api.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import type { NodeClock } from '../../../node/clock.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 
 /** The delay before a definition that could not be stored is accepted again. */

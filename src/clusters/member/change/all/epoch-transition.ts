@@ -1,11 +1,11 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import { CHANGE_USUAL_MS } from '../../../../node/calls/health.ts';
+import type { RunningEpoch } from '../../../../node/running-epoch.ts';
+import { rulesOf } from '../../../../protocol/broadcast/rules.ts';
+import type { StreamStatus } from '../../../../protocol/member/member.ts';
+import { type Boundary, boundariesOf } from '../../../../protocol/stream/boundary.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { CHANGE_USUAL_MS } from '../../../node/calls/health.ts';
-import type { RunningEpoch } from '../../../node/running-epoch.ts';
-import { rulesOf } from '../../../protocol/broadcast/rules.ts';
-import type { StreamStatus } from '../../../protocol/member/member.ts';
-import { type Boundary, boundariesOf } from '../../../protocol/stream/boundary.ts';
 import type { EpochMemberView, EpochsView } from '../../epochs/changing-node.ts';
 import type { EpochRecord } from '../../epochs/epoch-directory.ts';
 import { type Obstacle, obstacleOf } from './obstacle.ts';

@@ -1,7 +1,7 @@
-import type { NodeId } from '../../../base/committee/committee.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import type { BlockingChange } from '../../../../node/calls/epochs.ts';
+import type { RunningEpoch } from '../../../../node/running-epoch.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import type { BlockingChange } from '../../../node/calls/epochs.ts';
-import type { RunningEpoch } from '../../../node/running-epoch.ts';
 
 /**
  * Notices that this node has begun an epoch, but too few others have followed. Members that still wait in the previous

@@ -1,6 +1,6 @@
+import type { BlockingChange, EpochMemberView } from '../../../../node/calls/epochs.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { PeerView } from '../../../host/options/api.ts';
-import type { BlockingChange, EpochMemberView } from '../../../node/calls/epochs.ts';
 
 /** A connected member normally does its part of a change immediately. After this time it is reported. */
 const MUTE_MS = 10_000;
@@ -96,7 +96,7 @@ function lostAdvice(progress: ChangeProgress, lost: readonly string[], isDrained
   if (!cluster.ordered || !isDrained) return `${condition}: ${howToGiveUp(progress, names)}`;
   const why = switched.length > 0 ? `${switched.join(', ')} switched already` : 'members may have switched';
   return (
-    `${condition}: a vote cannot be relied on, since ${why}. Follow docs/guides/every-member.md, "A change that is stuck", ` +
+    `${condition}: a vote cannot be relied on, since ${why}. Follow docs/clusters/guides/every-member.md, "A change that is stuck", ` +
     `with quorumcast cluster next ${giveUpOptions(next, names)}`
   );
 }
@@ -106,7 +106,7 @@ function muteAdvice(progress: ChangeProgress, names: readonly string[]): string 
   const way =
     progress.next.givenUp.length + names.length <= f
       ? howToGiveUp(progress, names)
-      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/guides/backup.md`;
+      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/clusters/guides/backup.md`;
   // A restart with an empty directory would be refused, because the other members know the member's earlier log.
   return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;
 }

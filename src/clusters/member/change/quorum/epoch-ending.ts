@@ -12,27 +12,27 @@
  */
 
 import * as v from 'valibot';
-import { AssertionError, assert } from '../../../base/assert.ts';
-import { fromHex, toHex } from '../../../base/bytes.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
-import { isRemovedBy, parseSuccessor } from '../../../host/membership/definition/approvals.ts';
-import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { newRulesIn } from '../../../host/membership/definition/machines.ts';
-import { digestField, type Identity } from '../../../host/membership/identity/identity.ts';
-import { verifyBytes } from '../../../host/membership/identity/signature.ts';
-import type { Logger } from '../../../host/options/api.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { rulesStoreOf } from '../../../machine/deployment/rules-store.ts';
-import type { Channel } from '../../../node/channels.ts';
-import { TokenBucket } from '../../../node/engine/token-bucket.ts';
-import type { Files } from '../../../node/ports.ts';
-import { follows, votedBytes } from '../../../proof/definition.ts';
+import { AssertionError, assert } from '../../../../base/assert.ts';
+import { fromHex, toHex } from '../../../../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../../base/utf8.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import type { Channel } from '../../../../node/channels.ts';
+import { TokenBucket } from '../../../../node/engine/token-bucket.ts';
+import type { Files } from '../../../../node/ports.ts';
+import { follows, votedBytes } from '../../../../proof/definition.ts';
 import {
   type EpochEnd,
   formatHandover,
   HANDOVER_MACHINES_MAX,
   type Handover,
-} from '../../../proof/handover.ts';
+} from '../../../../proof/handover.ts';
+import { isRemovedBy, parseSuccessor } from '../../../host/membership/definition/approvals.ts';
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../../host/membership/definition/machines.ts';
+import { digestField, type Identity } from '../../../host/membership/identity/identity.ts';
+import type { Logger } from '../../../host/options/api.ts';
+import { rulesStoreOf } from '../../../machine/deployment/rules-store.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import type { AwaitedTopics } from '../../sync/earlier-topics.ts';
@@ -153,7 +153,7 @@ export interface EpochEndingOptions {
 }
 
 /**
- * Takes the present epoch from a carried definition to a complete handover: steps 1 to 7 of `src/cluster/change/README.md`.
+ * Takes the present epoch from a carried definition to a complete handover: steps 1 to 7 of `src/clusters/member/change/README.md`.
  *
  * `add` takes a carried definition. Each step then tells the peers where this member stands, chooses what its marks name, and
  * signs the end of the order. The owner reads `isHolding` and `handover` after each step, and calls `close` when the epoch is over.

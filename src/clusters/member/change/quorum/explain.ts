@@ -1,6 +1,7 @@
 // Status texts and errors for epoch changes that need only a quorum of the members (`changes: 'quorum'`).
+
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { AwaitedCopy } from './state-copies.ts';
 
 /** Explains why a change waits for these members of the next epoch. */
@@ -62,7 +63,7 @@ export function numberUsedBefore(epoch: number, seq: number): QuorumcastError {
     'ERR_STATE_LOST',
     `epoch ${epoch} has ordered another message of this member as number ${seq}: this data directory is not the one that it used last`,
     {
-      hint: 'the messages that were accepted with this directory are ordered nowhere. Start with the right directory, or see docs/guides/operations.md, "A member lost its disk"',
+      hint: 'the messages that were accepted with this directory are ordered nowhere. Start with the right directory, or see docs/clusters/guides/operations.md, "A member lost its disk"',
     },
   );
 }

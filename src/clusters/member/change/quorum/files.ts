@@ -1,16 +1,16 @@
 // Reads and writes the files that let a member resume an epoch change (`changes: 'quorum'`) after a restart. See
-// docs/reference/storage.md.
+// docs/clusters/reference/storage.md.
 import * as v from 'valibot';
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import type { EpochsView } from '../../../../node/calls/epochs.ts';
+import type { DeliveryOffset } from '../../../../node/engine/ordering/ordered-deliveries.ts';
+import type { Files } from '../../../../node/ports.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../../host/membership/definition/definition.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { JsonFormat } from '../../../host/storage/json-checksum.ts';
-import type { EpochsView } from '../../../node/calls/epochs.ts';
-import type { DeliveryOffset } from '../../../node/engine/ordering/ordered-deliveries.ts';
-import type { Files } from '../../../node/ports.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 

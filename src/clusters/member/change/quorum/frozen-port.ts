@@ -1,6 +1,6 @@
 // A frozen epoch has no links, and so no open port. Members that return together would then wait for each other's answers.
-import { within } from '../../../node/clock.ts';
-import type { LinkEvents } from '../../../node/ports.ts';
+import { within } from '../../../../node/clock.ts';
+import type { LinkEvents } from '../../../../node/ports.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import type { Lookout } from './lookout.ts';
 

@@ -1,6 +1,6 @@
+import { type EpochEnd, epochEndBytes, type Handover, sameEnd } from '../../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
-import { type EpochEnd, epochEndBytes, type Handover, sameEnd } from '../../../proof/handover.ts';
 import { handoverIn, withValidSignatures } from '../../sync/chain-download.ts';
 
 /**

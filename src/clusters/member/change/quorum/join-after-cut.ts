@@ -1,6 +1,6 @@
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import type { ClusterDefinition, ClusterMember } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { isSameDefinition, startsAfter } from '../../epochs/start-point.ts';
 import type { ChainStore } from '../../sync/chain-store.ts';
 import type { Visitor } from './visitor.ts';

@@ -1,7 +1,7 @@
+import { follows } from '../../../../proof/definition.ts';
 import { isRemovedBy } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition, ClusterMember } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
-import { follows } from '../../../proof/definition.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import { isSameDefinition } from '../../epochs/start-point.ts';
 import type { ChangeContext } from '../epoch-change.ts';

@@ -1,15 +1,15 @@
-// Completes the order of an epoch that has ended without this member: src/cluster/change/README.md#absent-new-and-removed-members.
-import { assert } from '../../../base/assert.ts';
-import { bytesEqual } from '../../../base/bytes.ts';
-import { encodeBatch } from '../../../base/codec/batch.ts';
-import type { NodeId } from '../../../base/committee/committee.ts';
-import { PayloadHasher } from '../../../base/crypto/digest.ts';
+// Completes the order of an epoch that has ended without this member: src/clusters/member/change/README.md#absent-new-and-removed-members.
+import { assert } from '../../../../base/assert.ts';
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { encodeBatch } from '../../../../base/codec/batch.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import { PayloadHasher } from '../../../../base/crypto/digest.ts';
+import { nativeSha256, nativeSha256Begin } from '../../../../host/platform/sha256.ts';
+import type { OrderEnding } from '../../../../node/engine/ordering/order-ending.ts';
+import type { LeafRange } from '../../../../node/record/ranges.ts';
+import { decodeEntry } from '../../../../proof/entry.ts';
+import type { Handover } from '../../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { nativeSha256, nativeSha256Begin } from '../../../host/platform/sha256.ts';
-import type { OrderEnding } from '../../../node/engine/ordering/order-ending.ts';
-import type { LeafRange } from '../../../node/record/ranges.ts';
-import { decodeEntry } from '../../../proof/entry.ts';
-import type { Handover } from '../../../proof/handover.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import { ANSWER_BYTES_MAX, PAYLOADS_MAX } from '../../sync/history-messages.ts';
 import { checkMessages, checkPiece, PIECE_BYTES_MAX } from '../../sync/record-pieces.ts';

@@ -1,7 +1,7 @@
 // Collects this member's messages that were not ordered before their epoch ended, so that the member can send them
-// again in the next epoch. See src/cluster/change/README.md#resending.
-import { deliveredMessages } from '../../../base/codec/batch.ts';
-import { isMark } from '../../../base/codec/mark.ts';
+// again in the next epoch. See src/clusters/member/change/README.md#resending.
+import { deliveredMessages } from '../../../../base/codec/batch.ts';
+import { isMark } from '../../../../base/codec/mark.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import type { Resend } from './files.ts';
 

@@ -1,16 +1,16 @@
-import { assert } from '../../../base/assert.ts';
-import { reasonOf } from '../../../base/reason.ts';
+import { assert } from '../../../../base/assert.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import type { BlockingChange, EpochsView } from '../../../../node/calls/epochs.ts';
+import { SKIPPED_HINT } from '../../../../node/calls/status.ts';
+import type { LogSummary } from '../../../../node/log/log-summary.ts';
+import type { Files } from '../../../../node/ports.ts';
+import type { EpochStart } from '../../../../node/running-epoch.ts';
+import { type Handover, handoverCounts } from '../../../../proof/handover.ts';
+import { sameHead } from '../../../../proof/tree.ts';
 import { isRemovedBy, requireSuccessor } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { verifyBytes } from '../../../host/membership/identity/signature.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import type { BlockingChange, EpochsView } from '../../../node/calls/epochs.ts';
-import { SKIPPED_HINT } from '../../../node/calls/status.ts';
-import type { LogSummary } from '../../../node/log/log-summary.ts';
-import type { Files } from '../../../node/ports.ts';
-import type { EpochStart } from '../../../node/running-epoch.ts';
-import { type Handover, handoverCounts } from '../../../proof/handover.ts';
-import { sameHead } from '../../../proof/tree.ts';
 import { Alarm } from '../../epochs/alarm.ts';
 import { storedHandover } from '../../epochs/chain-files.ts';
 import type { EpochRecord } from '../../epochs/epoch-directory.ts';
@@ -84,7 +84,7 @@ export interface QuorumChangeOptions extends ChangeContext, Pick<EpochEndingOpti
 }
 
 /**
- * Changes epochs that end at a cut of the order: `src/cluster/change/README.md`.
+ * Changes epochs that end at a cut of the order: `src/clusters/member/change/README.md`.
  *
  * The handover of the present epoch comes from `EpochEnding` if this member takes part in the change, and from `Lookout` if it has
  * missed the change. Either way `#switch` follows it, one epoch at a time, unless the member is removed.

@@ -1,4 +1,4 @@
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
 import { isRemovedBy } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 
@@ -16,7 +16,7 @@ export interface Statement {
 
 /**
  * Decides from the reports of connected peers when this member supports a next cluster definition, prepares for it, and
- * votes to end the epoch with it: steps 2 to 5 of `src/cluster/change/README.md`. Safety does not depend on the timing of
+ * votes to end the epoch with it: steps 2 to 5 of `src/clusters/member/change/README.md`. Safety does not depend on the timing of
  * these steps, so nothing here needs to be durable.
  */
 export class Readiness {

@@ -1,6 +1,6 @@
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { type NodeClock, pause, within } from '../../../../node/clock.ts';
 import type { ClusterMember } from '../../../host/membership/definition/definition.ts';
-import { type NodeClock, pause, within } from '../../../node/clock.ts';
 import { ANSWER_BYTES_MAX } from '../../sync/history-messages.ts';
 import { pieceEnd } from '../../sync/record-pieces.ts';
 import type { Lookout } from './lookout.ts';

@@ -1,10 +1,10 @@
 // Downloads the messages of past epochs for a new member, in a cluster whose epoch changes need only a quorum. See
-// src/cluster/change/README.md#absent-new-and-removed-members.
-import { bytesEqual } from '../../../base/bytes.ts';
+// src/clusters/member/change/README.md#absent-new-and-removed-members.
+import { bytesEqual } from '../../../../base/bytes.ts';
+import { type NodeClock, pause } from '../../../../node/clock.ts';
+import type { Store } from '../../../../node/log/store.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
-import { type NodeClock, pause } from '../../../node/clock.ts';
-import type { Store } from '../../../node/log/store.ts';
 import type { EndedEpoch, RecordedEpochs } from '../../sync/history-download.ts';
 import { fetchEntries, fetchPayloads, logAll } from './missed-messages.ts';
 import { RecordSource } from './record-source.ts';

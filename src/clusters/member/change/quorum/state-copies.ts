@@ -1,8 +1,9 @@
-// Keeps the members that hold a state in the cluster until those that stay have it: src/cluster/change/README.md#states-are-copied-first.
+// Keeps the members that hold a state in the cluster until those that stay have it: src/clusters/member/change/README.md#states-are-copied-first.
+
+import type { Holdings, Inventory } from '../../../../node/inventory.ts';
+import { agreedRulesOf } from '../../../../proof/agreed-rules.ts';
 import { isRemovedBy } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import type { Holdings, Inventory } from '../../../node/inventory.ts';
-import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 
 /** A state that is still being copied to members that stay. */
 export interface AwaitedCopy {

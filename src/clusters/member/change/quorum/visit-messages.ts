@@ -1,10 +1,10 @@
 // The messages of visits, with which a member that missed an epoch change
 // catches up. See docs/reference/formats/wire.md#visits-of-absent-members.
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../../base/utf8.ts';
+import type { Handover } from '../../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { digestField } from '../../../host/membership/identity/identity.ts';
-import type { Handover } from '../../../proof/handover.ts';
 
 /** A definition, and the complete handover that leads to it. */
 export interface Link {

@@ -1,7 +1,7 @@
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { TokenBucket } from '../../../../node/engine/token-bucket.ts';
+import { formatHandover } from '../../../../proof/handover.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { TokenBucket } from '../../../node/engine/token-bucket.ts';
-import { formatHandover } from '../../../proof/handover.ts';
 import { FairRate } from '../../epochs/fair-rate.ts';
 import type { ClusterNode } from '../../epochs/internals.ts';
 import type { ChainStore } from '../../sync/chain-store.ts';

@@ -1,11 +1,11 @@
-import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { bytesEqual, toHex } from '../../../../base/bytes.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { verifyBytes } from '../../../../host/signatures/signature.ts';
+import type { NodeClock } from '../../../../node/clock.ts';
+import { handoverCounts } from '../../../../proof/handover.ts';
 import { parseSuccessor } from '../../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition, ClusterMember } from '../../../host/membership/definition/definition.ts';
 import type { Identity } from '../../../host/membership/identity/identity.ts';
-import { verifyBytes } from '../../../host/membership/identity/signature.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import type { NodeClock } from '../../../node/clock.ts';
-import { handoverCounts } from '../../../proof/handover.ts';
 import type { VisitPort } from '../../epochs/internals.ts';
 import { handoverIn, withValidSignatures } from '../../sync/chain-download.ts';
 import { definitionIn } from '../../sync/history-messages.ts';

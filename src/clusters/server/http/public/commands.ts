@@ -1,18 +1,18 @@
 // The routes that relay client commands, dry-run them, and look up their outcomes.
 import * as v from 'valibot';
-import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
-import type { AnyMachine } from '../../../cluster/replicate.ts';
-import { CLOCK, monotonicMs } from '../../../host/platform/clock.ts';
-import type { ClientService } from '../../../machine/api/client-service.ts';
-import { shownKeys } from '../../../machine/executor/rules/public-access.ts';
-import { noRecord } from '../../../node/calls/record.ts';
+import { CLOCK, monotonicMs } from '../../../../host/platform/clock.ts';
+import { noRecord } from '../../../../node/calls/record.ts';
 import {
   COMMAND_GRACE_MS,
   hexField,
   outcomeRequestBytes,
   type SignedCommand,
-} from '../../../proof/signed-command.ts';
-import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
+} from '../../../../proof/signed-command.ts';
+import { VALUE_DEPTH_MAX } from '../../../../proof/trie/value.ts';
+import type { ClientService } from '../../../machine/api/client-service.ts';
+import { shownKeys } from '../../../machine/executor/rules/public-access.ts';
+import type { ClusterNode } from '../../../member/epochs/internals.ts';
+import type { AnyMachine } from '../../../member/replicate.ts';
 import { parseJson } from '../body.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem, problemOf } from '../problem.ts';
@@ -232,7 +232,7 @@ async function requireAsker(
   const bytes = outcomeRequestBytes(sha256, record.origin, machine, id);
   if (await verifyInPool(hexField('client', client, 32), bytes, hexField('signature', signature, 64))) return;
   throw new HttpProblem(400, 'the signature does not match this client and this id', {
-    hint: 'sign the bytes that docs/reference/http.md gives under "Signing a command"',
+    hint: 'sign the bytes that docs/clusters/reference/http.md gives under "Signing a command"',
   });
 }
 

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { Trigger } from '../../../base/signal.ts';
+import { Trigger } from '../../../../base/signal.ts';
 import { FairPool, takePlace } from '../fair-pool.ts';
 
 /** One open connection of a listener. */

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import { isOwn } from '../guard.ts';
 import type { HardenedResponse } from '../hardened-response.ts';
 import { HttpProblem } from '../problem.ts';

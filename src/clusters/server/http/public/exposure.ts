@@ -1,6 +1,6 @@
-import type { AnyMachine } from '../../../cluster/replicate.ts';
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import { type Access, CLOSED, OPEN } from '../../../machine/executor/rules/public-access.ts';
+import type { AnyMachine } from '../../../member/replicate.ts';
 import type { PublicSettings } from './settings.ts';
 
 /**

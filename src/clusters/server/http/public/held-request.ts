@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { onAbort, type Signal, Trigger } from '../../../base/signal.ts';
+import { onAbort, type Signal, Trigger } from '../../../../base/signal.ts';
 import { readBody } from '../body.ts';
 import type { FairPool, PoolShare } from '../fair-pool.ts';
 import { HttpProblem } from '../problem.ts';

@@ -1,4 +1,4 @@
-import { onAbort, type Signal } from '../../../base/signal.ts';
+import { onAbort, type Signal } from '../../../../base/signal.ts';
 
 interface Place {
   readonly bytes: number;

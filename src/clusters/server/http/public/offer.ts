@@ -1,7 +1,8 @@
 // Shared by the routes of the public listener: the machines on offer, and errors that reveal no internals of the member.
-import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
+
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import type { Access } from '../../../machine/executor/rules/public-access.ts';
+import { type AnyMachine, machinesOf } from '../../../member/replicate.ts';
 import type { PublicCounts } from '../../metrics/metric.ts';
 import type { Registrar } from '../../sign-in/registrar.ts';
 import { HttpProblem, problemOf } from '../problem.ts';

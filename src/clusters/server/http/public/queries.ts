@@ -1,10 +1,10 @@
 // The routes that answer the queries of clients, and that tell clients of changes.
 import type { IncomingMessage } from 'node:http';
-import { monotonicMs } from '../../../host/platform/clock.ts';
+import { monotonicMs } from '../../../../host/platform/clock.ts';
+import { isShown } from '../../../../proof/events.ts';
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import type { QueryPayer } from '../../../machine/api/query-service.ts';
 import { READ_SET_BYTES } from '../../../machine/executor/state/read-set.ts';
-import { isShown } from '../../../proof/events.ts';
 import { duration } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { jsonResponse, type Route, route } from '../route.ts';

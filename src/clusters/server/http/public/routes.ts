@@ -1,9 +1,9 @@
-import type { AnyMachine } from '../../../cluster/replicate.ts';
+import { isServing } from '../../../../node/calls/health.ts';
+import { abortError } from '../../../../node/calls/wait.ts';
+import { isShown } from '../../../../proof/events.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../../proof/tile.ts';
 import { shownKeys } from '../../../machine/executor/rules/public-access.ts';
-import { isServing } from '../../../node/calls/health.ts';
-import { abortError } from '../../../node/calls/wait.ts';
-import { isShown } from '../../../proof/events.ts';
-import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
+import type { AnyMachine } from '../../../member/replicate.ts';
 import { Deadline } from '../deadline.ts';
 import { flag, whole } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';

@@ -1,9 +1,14 @@
 import * as v from 'valibot';
-import { utf8Bytes } from '../../../base/utf8.ts';
-import { TOPIC_PATTERN } from '../../../proof/events.ts';
-import { QUERY_ARGS_BYTES_MAX, QUERY_NAME_PATTERN, TOPICS_MAX, WATCHES_MAX } from '../../../proof/query.ts';
-import { TOKEN_LENGTH_MAX } from '../../../proof/sign-in.ts';
-import { FROM_PATTERN } from '../../../proof/trie/topic.ts';
+import { utf8Bytes } from '../../../../base/utf8.ts';
+import { TOPIC_PATTERN } from '../../../../proof/events.ts';
+import {
+  QUERY_ARGS_BYTES_MAX,
+  QUERY_NAME_PATTERN,
+  TOPICS_MAX,
+  WATCHES_MAX,
+} from '../../../../proof/query.ts';
+import { TOKEN_LENGTH_MAX } from '../../../../proof/sign-in.ts';
+import { FROM_PATTERN } from '../../../../proof/trie/topic.ts';
 import { dryRunAnswer, eventPage, outcomeEvents } from '../machine-schemas.ts';
 
 /** The maximum number of commands per request, which equals the capacity of one machine message. */
@@ -34,7 +39,7 @@ const unsigned = {
 
 const signed = v.strictObject({
   ...unsigned,
-  signature: hex(128, 'over the bytes that docs/reference/http.md#signing-a-command describes'),
+  signature: hex(128, 'over the bytes that docs/clusters/reference/http.md#signing-a-command describes'),
 });
 
 const outcome = v.object({
@@ -74,7 +79,7 @@ const query = {
   ),
   client: v.optional(unsigned.client),
   expires: v.optional(described(count, "with `client`: at most five minutes ahead of the member's clock")),
-  signature: v.optional(hex(128, 'with `client`: see docs/reference/http.md#queries-and-watches')),
+  signature: v.optional(hex(128, 'with `client`: see docs/clusters/reference/http.md#queries-and-watches')),
 };
 
 /** The JSON values of the public listener. `problem`: the schema of every error. */
@@ -186,7 +191,7 @@ export function publicSchemas<Problem extends v.GenericSchema>(problem: Problem)
       ),
       client: unsigned.client,
       salt: hex(32, 'the random part of the nonce'),
-      signature: hex(128, 'of the token: see docs/reference/formats/users.md#signing-in'),
+      signature: hex(128, 'of the token: see docs/clusters/formats/users.md#signing-in'),
     }),
     Vouched: v.object({ user: hex(32, "the user's id without the member's name") }),
     Seal: v.object(seal),

@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { SHOWN_TOPIC_PATTERN } from '../../../proof/events.ts';
-import { COMMAND_LIMIT } from '../../../proof/signed-command.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { SHOWN_TOPIC_PATTERN } from '../../../../proof/events.ts';
+import { COMMAND_LIMIT } from '../../../../proof/signed-command.ts';
 
 /** What a public listener shows, to whom, and how much. */
 export interface PublicSettings {
@@ -59,7 +59,7 @@ export function publicSettings(given: Partial<PublicSettings>): Required<PublicS
     const value = given[name] ?? defaults[name];
     if (fits(value)) return value as Required<PublicSettings>[Name];
     throw new QuorumcastError('ERR_CONFIG', `\`${name}\` of the public listener must be ${what}`, {
-      hint: 'docs/reference/http.md#the-public-listener has its settings',
+      hint: 'docs/clusters/reference/http.md#the-public-listener has its settings',
     });
   };
   return {

@@ -1,6 +1,7 @@
 // The routes at which this member's own staff sign in.
+
+import { TOKEN_LENGTH_MAX } from '../../../../proof/sign-in.ts';
 import type { Logger } from '../../../host/options/api.ts';
-import { TOKEN_LENGTH_MAX } from '../../../proof/sign-in.ts';
 import { SignInRefusal } from '../../sign-in/refusal.ts';
 import type { Registrar } from '../../sign-in/registrar.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
-import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../base/codec/agreement-frame.ts';
+import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../base/codec/agreement-frame.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { withSignal } from '../../../../node/calls/wait.ts';
+import { nodeBehind } from '../../../../node/node.ts';
 import { agreementViewJson } from '../../../host/options/agreement-json.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { withSignal } from '../../../node/calls/wait.ts';
-import { nodeBehind } from '../../../node/node.ts';
 import { parseJson, readJson } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, optional, whole } from '../fields.ts';

@@ -1,10 +1,10 @@
-import { fromHex } from '../../../base/bytes.ts';
-import { FILE_TOPICS } from '../../../cluster/backup/topics.ts';
-import { isLack } from '../../../cluster/sync/record-download.ts';
+import { fromHex } from '../../../../base/bytes.ts';
+import { PIECE_BYTES_MAX } from '../../../../proof/trie/piece.ts';
 import { takeSnapshot } from '../../../machine/api/take-snapshot.ts';
 import type { Replica } from '../../../machine/replica/replica.ts';
 import { snapshotPiece } from '../../../machine/seals/snapshot.ts';
-import { PIECE_BYTES_MAX } from '../../../proof/trie/piece.ts';
+import { FILE_TOPICS } from '../../../member/backup/topics.ts';
+import { isLack } from '../../../member/sync/record-download.ts';
 import { optional, required, whole } from '../fields.ts';
 import { MACHINE, statusOf, TIMEOUT, within } from '../machine-access.ts';
 import { type Api, jsonResponse, respond, route } from '../route.ts';
@@ -42,7 +42,7 @@ const piece = route({
     path: { machine: MACHINE, root: required('the root of the snapshot', /^[0-9a-f]{64}$/, '0'.repeat(64)) },
     query: { path: optional('the digits that its keys begin with', /^[0-9a-f.]{1,1025}$/, '01') },
   },
-  answers: { 200: bytesAnswer('As in a backup: docs/reference/formats/backup.md') },
+  answers: { 200: bytesAnswer('As in a backup: docs/clusters/formats/backup.md') },
   problems: [404],
   handle: async (call) => {
     const { machine, root } = call.path;
@@ -64,7 +64,7 @@ const outcomes = route({
       until: whole('they end before the entry with this number', 1, Number.MAX_SAFE_INTEGER),
     },
   },
-  answers: { 200: bytesAnswer('As in a backup: docs/reference/formats/backup.md') },
+  answers: { 200: bytesAnswer('As in a backup: docs/clusters/formats/backup.md') },
   problems: [404],
   handle: async (call) => {
     const { machine, until } = call.path;

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
+import { monotonicMs } from '../../../../host/platform/clock.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { messageDigest } from '../../../../host/platform/sha256.ts';
+import { noOrder } from '../../../../node/calls/publisher.ts';
 import type { Broadcast, BroadcastRange, Delivery } from '../../../host/options/api.ts';
-import { monotonicMs } from '../../../host/platform/clock.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { messageDigest } from '../../../host/platform/sha256.ts';
-import { noOrder } from '../../../node/calls/publisher.ts';
 import { INVALID_BODY, parseJson, readBody, readJson } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { choice, duration, headerText, requireUtf8, text } from '../fields.ts';

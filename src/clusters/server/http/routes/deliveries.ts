@@ -1,5 +1,9 @@
-import { assert } from '../../../base/assert.ts';
-import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
+import { assert } from '../../../../base/assert.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import type { Consumers } from '../../../../node/calls/consumers.ts';
+import { numberInOwn, numberOf, positionOf } from '../../../../node/calls/cursors.ts';
+import { passesEarlier, readerState } from '../../../../node/calls/deliveries.ts';
+import { noOrder } from '../../../../node/calls/publisher.ts';
 import type {
   DeliveriesOptions,
   Delivery,
@@ -8,11 +12,7 @@ import type {
   OrderView,
   QuorumcastNode,
 } from '../../../host/options/api.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import type { Consumers } from '../../../node/calls/consumers.ts';
-import { numberInOwn, numberOf, positionOf } from '../../../node/calls/cursors.ts';
-import { passesEarlier, readerState } from '../../../node/calls/deliveries.ts';
-import { noOrder } from '../../../node/calls/publisher.ts';
+import type { ClusterNode } from '../../../member/epochs/internals.ts';
 import { Deadline } from '../deadline.ts';
 import { serverSentEvent } from '../event-hub.ts';
 import { duration, optional, required, whole } from '../fields.ts';

@@ -1,8 +1,8 @@
-import type { ChangingNode, EpochsView } from '../../../cluster/epochs/changing-node.ts';
+import { QuorumcastError } from '../../../../host/platform/errors.ts';
+import { CLUSTER_WITH_RULES_BYTES_MAX } from '../../../../proof/definition.ts';
 import { parseClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { QuorumcastNode } from '../../../host/options/api.ts';
-import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { CLUSTER_WITH_RULES_BYTES_MAX } from '../../../proof/definition.ts';
+import type { ChangingNode, EpochsView } from '../../../member/epochs/changing-node.ts';
 import { readJson } from '../body.ts';
 import { requireUtf8 } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';

@@ -1,4 +1,4 @@
-import { EVENT_KINDS } from '../../../node/calls/events.ts';
+import { EVENT_KINDS } from '../../../../node/calls/events.ts';
 import { choices } from '../fields.ts';
 import { route } from '../route.ts';
 import { EVENT_STREAM, streamed } from '../stream.ts';

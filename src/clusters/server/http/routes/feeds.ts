@@ -1,18 +1,18 @@
 // The routes for programs that keep a copy of the order or of a state, such as the sink for PostgreSQL.
 
 import { createHash } from 'node:crypto';
-import { toHex } from '../../../base/bytes.ts';
-import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
-import { isLack } from '../../../cluster/sync/record-download.ts';
-import { notBegun } from '../../../host/platform/errors.ts';
-import type { MachineHandle } from '../../../machine/api/handle.ts';
-import { sharedPayloads } from '../../../node/calls/deliveries.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { notBegun } from '../../../../host/platform/errors.ts';
+import { sharedPayloads } from '../../../../node/calls/deliveries.ts';
 import {
   FEED_FORMAT,
   type FeedHead,
   type OrderPageHead,
   type StateChanges,
-} from '../../../node/calls/feed.ts';
+} from '../../../../node/calls/feed.ts';
+import type { MachineHandle } from '../../../machine/api/handle.ts';
+import type { ClusterNode } from '../../../member/epochs/internals.ts';
+import { isLack } from '../../../member/sync/record-download.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, flag, optional, whole } from '../fields.ts';
 import { MACHINE, machineOf, within } from '../machine-access.ts';
@@ -39,7 +39,10 @@ const NOTHING: Page = { runs: [], payloads: [] };
 const WAIT = duration('how long to wait while there is nothing new', 30_000, '0s');
 
 const JSON_PAGE = {
-  200: { description: 'One page: docs/reference/http.md', content: { 'application/json': 'object' } },
+  200: {
+    description: 'One page: docs/clusters/reference/http.md',
+    content: { 'application/json': 'object' },
+  },
 } as const;
 
 const orderFeed = route({
@@ -63,7 +66,7 @@ const orderFeed = route({
   },
   answers: {
     200: {
-      description: 'A line of JSON, and the payloads: docs/reference/http.md',
+      description: 'A line of JSON, and the payloads: docs/clusters/reference/http.md',
       content: { [BYTES]: 'bytes' },
     },
   },

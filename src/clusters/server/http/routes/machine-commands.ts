@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { TEMPORARY_KEY_PREFIX } from '../../../base/temporary-key.ts';
-import { type AnyMachine, releaseKeyOf } from '../../../cluster/replicate.ts';
+import { TEMPORARY_KEY_PREFIX } from '../../../../base/temporary-key.ts';
 import { PLAIN_DEPTH_MAX } from '../../../machine/executor/model/messages.ts';
+import { type AnyMachine, releaseKeyOf } from '../../../member/replicate.ts';
 import { parseJson, readJson } from '../body.ts';
 import { flag, headerText, text } from '../fields.ts';
 import { MACHINE, machineOf, problemOfRules, refusal, TIMEOUT, within } from '../machine-access.ts';

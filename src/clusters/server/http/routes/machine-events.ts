@@ -1,8 +1,9 @@
 // The events of a state machine, in pages and as a stream.
+
+import { TOPIC_PATTERN } from '../../../../proof/events.ts';
+import { type EventPage, FROM_PATTERN } from '../../../../proof/trie/topic.ts';
 import type { MachineHandle } from '../../../machine/api/handle.ts';
 import type { Subscription } from '../../../machine/api/subscription.ts';
-import { TOPIC_PATTERN } from '../../../proof/events.ts';
-import { type EventPage, FROM_PATTERN } from '../../../proof/trie/topic.ts';
 import { serverSentEvent } from '../event-hub.ts';
 import { duration, optional, required } from '../fields.ts';
 import { MACHINE, machineOf, TIMEOUT, within } from '../machine-access.ts';

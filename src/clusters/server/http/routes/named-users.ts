@@ -2,19 +2,19 @@
 // are not part of the HTTP API: `dev` and the commands that call them are the same program.
 import { readFile } from 'node:fs/promises';
 import * as v from 'valibot';
-import { toHex } from '../../../base/bytes.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import { nativeSha256 } from '../../../../host/platform/sha256.ts';
+import { type ClientKey, keyNamed, randomBytes } from '../../../../keys/key.ts';
+import { signWith } from '../../../../keys/sign.ts';
+import { commandBytes } from '../../../../proof/signed-command.ts';
 import { commandTooLong, lengthOf, unlessAborted } from '../../../client/errors.ts';
 import { argument, copyOf, DEFAULT_MS } from '../../../client/options.ts';
-import type { AnyMachine } from '../../../cluster/replicate.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { type ClientKey, keyNamed, randomBytes } from '../../../keys/key.ts';
-import { signWith } from '../../../keys/sign.ts';
 import type { ClientService } from '../../../machine/api/client-service.ts';
 import { PLAIN_DEPTH_MAX } from '../../../machine/executor/model/messages.ts';
 import type { SignedOutcome } from '../../../machine/types.ts';
 import { signInNamed } from '../../../machine/users/named-user.ts';
 import { ME_QUERY, type User } from '../../../machine/users/terms.ts';
-import { commandBytes } from '../../../proof/signed-command.ts';
+import type { AnyMachine } from '../../../member/replicate.ts';
 import { parseJson, readJson } from '../body.ts';
 import { MACHINE, problemOfRules, refusal, TIMEOUT } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';

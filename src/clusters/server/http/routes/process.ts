@@ -1,5 +1,5 @@
-import { isServing } from '../../../node/calls/health.ts';
-import { needsOtherMembers } from '../../../node/calls/machines.ts';
+import { isServing } from '../../../../node/calls/health.ts';
+import { needsOtherMembers } from '../../../../node/calls/machines.ts';
 import { choice, whole } from '../fields.ts';
 import { unauthorized } from '../guard.ts';
 import { describeApi } from '../openapi.ts';

@@ -1,19 +1,11 @@
-import { reasonOf } from '../../../base/reason.ts';
-import type { Signal } from '../../../base/signal.ts';
-import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
-import { UNANSWERED_HEADER } from '../../../cluster/export/unanswered.ts';
-import { isLack } from '../../../cluster/sync/record-download.ts';
-import { lackIn } from '../../../cluster/sync/record-sync.ts';
-import {
-  type ClusterDefinition,
-  serializeClusterDefinition,
-} from '../../../host/membership/definition/definition.ts';
-import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
-import type { RecordedMessage } from '../../../node/calls/epochs.ts';
-import { noRecord } from '../../../node/calls/record.ts';
-import type { Recorder } from '../../../node/record/recorder.ts';
-import { formatCheckpoint } from '../../../proof/checkpoint.ts';
-import { policyOf } from '../../../proof/epochs.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import type { Signal } from '../../../../base/signal.ts';
+import { nativeCrypto } from '../../../../host/signatures/signature.ts';
+import type { RecordedMessage } from '../../../../node/calls/epochs.ts';
+import { noRecord } from '../../../../node/calls/record.ts';
+import type { Recorder } from '../../../../node/record/recorder.ts';
+import { formatCheckpoint } from '../../../../proof/checkpoint.ts';
+import { policyOf } from '../../../../proof/epochs.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -22,9 +14,17 @@ import {
   parseLongPayloadPath,
   parsePayloadsPath,
   RECORD_FILE_BYTES_MAX,
-} from '../../../proof/layout.ts';
-import { formatPolicy } from '../../../proof/policy.ts';
-import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
+} from '../../../../proof/layout.ts';
+import { formatPolicy } from '../../../../proof/policy.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../../proof/tile.ts';
+import {
+  type ClusterDefinition,
+  serializeClusterDefinition,
+} from '../../../host/membership/definition/definition.ts';
+import type { ClusterNode } from '../../../member/epochs/internals.ts';
+import { UNANSWERED_HEADER } from '../../../member/export/unanswered.ts';
+import { isLack } from '../../../member/sync/record-download.ts';
+import { lackIn } from '../../../member/sync/record-sync.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, required, whole } from '../fields.ts';
 import { within } from '../machine-access.ts';
@@ -171,7 +171,7 @@ export const payloads = route({
   summary: 'The payloads that belong to a tile of entries, or one long payload',
   parameters: { path: { rest: required('the number, whose slashes are not escaped', REST, '000.p/1') } },
   answers: {
-    200: bytesAnswer('As in an exported folder: docs/reference/formats/record.md#an-exported-record'),
+    200: bytesAnswer('As in an exported folder: docs/clusters/formats/record.md#an-exported-record'),
   },
   problems: [404],
   handle: async (call) => {

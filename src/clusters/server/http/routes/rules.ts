@@ -1,4 +1,4 @@
-import { rulesFileOf } from '../../../cluster/replicate.ts';
+import { rulesFileOf } from '../../../member/replicate.ts';
 import { required } from '../fields.ts';
 import { TIMEOUT, within } from '../machine-access.ts';
 import { route } from '../route.ts';

@@ -1,5 +1,6 @@
 // A table whose pages make short codes, and what a liar can say about those.
 import { toHex } from '../../../../../src/base/bytes.ts';
+import { Device } from '../../../../../src/campaigns/tables/device.ts';
 import { CHECKS } from '../../../../../src/group/lobby/table/checks.ts';
 import { Door } from '../../../../../src/group/lobby/table/door.ts';
 import {
@@ -11,7 +12,6 @@ import {
 } from '../../../../../src/group/lobby/table/short-codes/messages.ts';
 import { listIdOf } from '../../../../../src/group/lobby/table/sitting.ts';
 import { keyNamed } from '../../../../../src/keys/key.ts';
-import { Device } from '../../../../../src/lab/campaigns/tables/device.ts';
 import { Scene } from '../scene.ts';
 
 export const checksOf = (device) => device.status[CHECKS];
