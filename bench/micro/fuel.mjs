@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDiskState } from '../../dist/clusters/host/lmdb/open.js';
+import { MACHINE_PLATFORM } from '../../dist/clusters/host/platform/machine.js';
 import { SandboxExecutor } from '../../dist/clusters/machine/executor/kinds/sandbox-executor.js';
 import { THIRD_REVISION } from '../../dist/clusters/machine/executor/model/revision.js';
 import { EventLog } from '../../dist/clusters/machine/executor/state/event-log.js';
@@ -12,7 +13,6 @@ import { PendingState } from '../../dist/clusters/machine/executor/state/pending
 import { loadRulesNow } from '../../dist/clusters/machine/sandbox/load.js';
 import { encodeRulesFile, RULES_GLOBAL } from '../../dist/clusters/machine/sandbox/rules-file.js';
 import { ownerOfStates } from '../../dist/clusters/machine/seals/seal-store.js';
-import { MACHINE_PLATFORM } from '../../dist/host/platform/machine.js';
 import { nativeSha256 } from '../../dist/host/platform/sha256.js';
 import { encodeKey } from '../../dist/proof/trie/key.js';
 import { machine, machineLine } from '../kit/machine.mjs';

@@ -1,10 +1,10 @@
 // The processor time that one machine spends on a transfer, with functions and with agreed rules, without a node.
 // npm run bench -- rules
 import { buildRules } from '../../dist/clusters/host/bundler/build-rules.js';
+import { MACHINE_PLATFORM } from '../../dist/clusters/host/platform/machine.js';
 import { NODE_PLATFORM } from '../../dist/clusters/host/ports/platform.js';
 import { Machine } from '../../dist/clusters/machine/executor/machine.js';
 import { agreedVersion, checkRules } from '../../dist/clusters/machine/executor/rules/check-rules.js';
-import { MACHINE_PLATFORM } from '../../dist/host/platform/machine.js';
 import { machine as about, machineLine } from '../kit/machine.mjs';
 import { show, spread } from '../kit/numbers.mjs';
 import { anyTransfer } from '../state/calling.mjs';

@@ -1,5 +1,5 @@
 /**
- * Writes the lists of commands, routes and metrics in `docs/reference/` from `dist/`, as a part of `npm run api`. They are
+ * Writes the lists of commands, routes and metrics in `docs/clusters/reference/` from `dist/`, as a part of `npm run api`. They are
  * committed, so that a git host shows them. So is the Worker's copy of the relay's lanes. A test compares.
  */
 import { writeFileSync } from 'node:fs';

@@ -40,8 +40,9 @@ const files = [
   CHANGELOG,
   'src/node/calls/node.ts',
   ...filesIn('deploy', /^Containerfile$|\.(?:json|service)$/),
-  ...filesIn('docs/guides', /\.md$/),
-  ...filesIn('docs/reference', /\.md$/),
+  ...['guides', 'reference', 'clusters/guides', 'clusters/reference'].flatMap((folder) =>
+    filesIn(`docs/${folder}`, /\.md$/),
+  ),
 ];
 for (const file of files) {
   const text = readFileSync(file, 'utf8');

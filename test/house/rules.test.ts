@@ -186,7 +186,8 @@ describe('language', () => {
     const text = `const x = ${expression};`;
     for (const path of ['src/clusters/member/sync/a.ts', 'src/host/storage/a.ts', 'src/campaigns/a.ts'])
       expect(language(path, text)).toHaveLength(1);
-    for (const path of ['src/clusters/host/transport/a.ts', 'src/cli/a.ts']) expect(language(path, text)).toEqual([]);
+    for (const path of ['src/clusters/host/transport/a.ts', 'src/cli/a.ts'])
+      expect(language(path, text)).toEqual([]);
   });
 
   test('lets `createNode` choose the real clock, but not read the time past it', () => {

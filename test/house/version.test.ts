@@ -29,6 +29,7 @@ test('a new version reaches the library, the deployment files, the manual and th
     'deploy/compose.json': `"quorumcast:${number}", "prometheus:3.0.0"`,
     'docs/clusters/guides/operations.md': `quorumcast-${number}.tgz, quorumcast-group-${number}.tgz`,
     'docs/clusters/reference/http.md': `{"name":"p0","version":"${number}"}`,
+    'docs/guides/game.md': `quorumcast-group-${number}.tgz`,
     'docs/reference/formats.md': 'first written by 0.6.0',
   });
   for (const [path, text] of Object.entries({

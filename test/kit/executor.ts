@@ -1,9 +1,9 @@
 import { toHex } from '../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../src/clusters/host/platform/machine.ts';
 import { Machine } from '../../src/clusters/machine/executor/machine.ts';
 import { BinaryMessages } from '../../src/clusters/machine/executor/model/messages.ts';
 import { REVISION_VOTE } from '../../src/clusters/machine/executor/model/revision.ts';
 import { agreedVersion, checkRules } from '../../src/clusters/machine/executor/rules/check-rules.ts';
-import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
 import { nativeHashBytes } from '../../src/host/platform/sha256.ts';
 import { completeDraft } from '../../src/node/record/entry-drafts.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';

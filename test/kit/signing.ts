@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../src/clusters/host/platform/machine.ts';
 import { NODE_PLATFORM } from '../../src/clusters/host/ports/platform.ts';
 import { BinaryMessages } from '../../src/clusters/machine/executor/model/messages.ts';
 import { Refusal } from '../../src/clusters/machine/executor/model/refusal.ts';
 import { encodeSignedPart } from '../../src/clusters/machine/executor/model/signed-list.ts';
-import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
 import { sortedJson } from '../../src/proof/outcome.ts';
 import { commandBytes, signedFields } from '../../src/proof/signed-command.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { addressProblem, parseAddress, reachOf } from '../../src/host/platform/address.ts';
+import { addressProblem, parseAddress, reachOf } from '../../src/clusters/host/platform/address.ts';
 
 describe('the explanation of an invalid address', () => {
   test.each([

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { toBase64 } from '../../src/base/base64.ts';
 import { toHex } from '../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../src/clusters/host/platform/machine.ts';
 import { Machine } from '../../src/clusters/machine/executor/machine.ts';
 import { Refusal } from '../../src/clusters/machine/executor/model/refusal.ts';
 import { checkRules } from '../../src/clusters/machine/executor/rules/check-rules.ts';
-import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';
 import { hashBytesWith } from '../../src/proof/trie/byte-string.ts';
 import { encodeKey } from '../../src/proof/trie/key.ts';

@@ -2,6 +2,7 @@ import { fromBase64, toBase64 } from '../../base/base64.ts';
 import { toByteString } from '../../base/bytes.ts';
 import { channelFrame } from '../../base/codec/channel-frame.ts';
 import type { Prng } from '../../base/prng.ts';
+import { MACHINE_PLATFORM } from '../../clusters/host/platform/machine.ts';
 import { SEAL_NUMBERS } from '../../clusters/machine/executor/model/messages.ts';
 import { MachineMessages } from '../../clusters/machine/executor/outgoing.ts';
 import type { CheckedRules } from '../../clusters/machine/executor/rules/check-rules.ts';
@@ -16,7 +17,6 @@ import {
   encodeMessage as encodeTransferMessage,
 } from '../../clusters/machine/transfer/messages.ts';
 import type { ClusterNode } from '../../clusters/member/epochs/internals.ts';
-import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { allowReserved } from '../../node/calls/reserved.ts';
 import type { Lie } from './plan.ts';

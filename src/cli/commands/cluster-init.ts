@@ -5,8 +5,8 @@ import {
 } from '../../clusters/host/membership/definition/definition.ts';
 import { initCluster } from '../../clusters/host/membership/definition/init.ts';
 import type { Card } from '../../clusters/host/membership/identity/card.ts';
+import { withoutPositions } from '../../clusters/host/platform/strict-json.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { withoutPositions } from '../../host/platform/strict-json.ts';
 import { remarkOnMembers } from '../input/addresses.ts';
 import { type LimitOptions, readLimits } from '../input/definition-options.ts';
 import { exists, pathFrom, replaceFile } from '../input/files.ts';

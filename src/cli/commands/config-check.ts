@@ -10,13 +10,13 @@ import {
 } from '../../clusters/host/membership/definition/definition.ts';
 import { requireSignatures } from '../../clusters/host/membership/definition/signatures.ts';
 import { type Identity, loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
+import { parseAddress } from '../../clusters/host/platform/address.ts';
 import { checkDataDir, startingMember } from '../../clusters/member/epochs/epochs-on-disk.ts';
 import { refuseJoiningInMemory } from '../../clusters/member/epochs/refusals.ts';
 import { type Config, type LoadedConfig, requireIdentity } from '../../clusters/server/config/load.ts';
 import { loadUserIds } from '../../clusters/server/sign-in/ids.ts';
 import { checkSignIn } from '../../clusters/server/sign-in/settings.ts';
 import { readMemberToken } from '../../host/access/token.ts';
-import { parseAddress } from '../../host/platform/address.ts';
 import { exists } from '../input/files.ts';
 import { loadMachines, refuseAgreed, requireOrder } from '../member/machine-modules.ts';
 import { listenError, requireTwoPorts } from '../member/ports.ts';

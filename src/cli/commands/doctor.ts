@@ -8,6 +8,7 @@ import {
 } from '../../clusters/host/membership/definition/definition.ts';
 import { loadIdentity } from '../../clusters/host/membership/identity/identity.ts';
 import type { NodeStatus, PeerView } from '../../clusters/host/options/api.ts';
+import type { HostLimit } from '../../clusters/host/platform/host-limits.ts';
 import { JOIN_HINT } from '../../clusters/member/change/joining-node.ts';
 import type { EpochsView } from '../../clusters/member/epochs/changing-node.ts';
 import {
@@ -19,7 +20,6 @@ import { refuseJoiningInMemory } from '../../clusters/member/epochs/refusals.ts'
 import { type LoadedConfig, loadConfig, requireIdentity } from '../../clusters/server/config/load.ts';
 import { ownTokenFile } from '../../clusters/server/own-token.ts';
 import { readMemberToken } from '../../host/access/token.ts';
-import type { HostLimit } from '../../host/platform/host-limits.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { dialsHere } from '../../node/calls/link-advice.ts';
 import { examineProposals, examineRunningEpoch, examineStoppedEpoch, isJoining } from '../doctor/epochs.ts';

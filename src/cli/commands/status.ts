@@ -3,7 +3,7 @@ import { isLoopback } from '../../base/loopback.ts';
 import { visible } from '../../base/visible.ts';
 import { pause } from '../../clusters/client/requests/pause.ts';
 import type { NodeStatus, PeerView } from '../../clusters/host/options/api.ts';
-import { limitTrouble } from '../../host/platform/host-limits.ts';
+import { limitTrouble } from '../../clusters/host/platform/host-limits.ts';
 import { slowLeaders } from '../../node/calls/attention.ts';
 import type { ProposalsView } from '../../node/calls/epochs.ts';
 import { describeBlockingChange } from '../../node/calls/health.ts';

@@ -1,9 +1,9 @@
+import { MACHINE_PLATFORM } from '../../clusters/host/platform/machine.ts';
 import { Machine } from '../../clusters/machine/executor/machine.ts';
 import { MachineMessages } from '../../clusters/machine/executor/outgoing.ts';
 import { checkRules } from '../../clusters/machine/executor/rules/check-rules.ts';
 import type { ClusterNode } from '../../clusters/member/epochs/internals.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
 import { type Accounts, ledgerOf, type Payment } from './ledger-rules.ts';
 
 /** The accounts at one member. */

@@ -1,5 +1,5 @@
 // The host's limits on files and memory.
-import { type HostLimit, hostLimits, limitTrouble } from '../../host/platform/host-limits.ts';
+import { type HostLimit, hostLimits, limitTrouble } from '../../clusters/host/platform/host-limits.ts';
 import { connectionShares, OPEN_FILES_ADVISED } from '../../host/platform/open-files.ts';
 import { OPEN_FILES_HINT } from '../../host/platform/open-files-hint.ts';
 import { type DoctorFinding, note, ok } from './finding.ts';

@@ -1,10 +1,10 @@
 // The ports of a member: for its peers, for its operator's programs and Prometheus, and for clients.
 
 import type { NodeStatus } from '../../clusters/host/options/api.ts';
+import { formatAddress, parseAddress } from '../../clusters/host/platform/address.ts';
 import { listenAddress } from '../../clusters/host/ports/links.ts';
 import type { StartingMember } from '../../clusters/member/epochs/epochs-on-disk.ts';
 import type { LoadedConfig } from '../../clusters/server/config/load.ts';
-import { formatAddress, parseAddress } from '../../host/platform/address.ts';
 import { NodeClient } from '../http/http-client.ts';
 import { ifAnswered } from '../http/node-health.ts';
 import { isSamePort, listenError } from '../member/ports.ts';

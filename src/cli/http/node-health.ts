@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { shellWord } from '../../base/shell-word.ts';
 import type { NodeStatus } from '../../clusters/host/options/api.ts';
-import type { HostLimit } from '../../host/platform/host-limits.ts';
+import type { HostLimit } from '../../clusters/host/platform/host-limits.ts';
 import type { ReachOptions } from '../shell/cli.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { type Ask, type NodeClient, SilentNode } from './http-client.ts';

@@ -1,5 +1,5 @@
 import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
-import { addressProblem, parseAddress, reachOf } from '../../host/platform/address.ts';
+import { addressProblem, parseAddress, reachOf } from '../../clusters/host/platform/address.ts';
 import { usage } from '../shell/command-error.ts';
 import type { Terminal } from '../shell/terminal.ts';
 

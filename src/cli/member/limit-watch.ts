@@ -1,5 +1,5 @@
 import type { Logger } from '../../clusters/host/options/api.ts';
-import { type HostLimit, hostLimits, limitTrouble } from '../../host/platform/host-limits.ts';
+import { type HostLimit, hostLimits, limitTrouble } from '../../clusters/host/platform/host-limits.ts';
 
 const EVERY_MS = 5_000;
 /** The use of memory rises and falls with each garbage collection, so a limit is not reported each time. */

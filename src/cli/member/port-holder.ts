@@ -1,7 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { formatAddress } from '../../clusters/host/platform/address.ts';
 import { findOwnToken } from '../../clusters/server/own-token.ts';
-import { formatAddress } from '../../host/platform/address.ts';
 import { addressed } from '../http/token-source.ts';
 
 /**

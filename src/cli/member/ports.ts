@@ -6,10 +6,15 @@ import { codeOf } from '../../base/realm.ts';
 import type { ClusterDefinition } from '../../clusters/host/membership/definition/definition.ts';
 import { requireMember } from '../../clusters/host/membership/definition/signatures.ts';
 import type { Identity } from '../../clusters/host/membership/identity/identity.ts';
+import {
+  type Address,
+  formatAddress,
+  listenHost,
+  parseAddress,
+} from '../../clusters/host/platform/address.ts';
 import { listenAddress } from '../../clusters/host/ports/links.ts';
 import { describeListenError } from '../../clusters/host/transport/acceptor.ts';
 import type { Config, LoadedConfig } from '../../clusters/server/config/load.ts';
-import { type Address, formatAddress, listenHost, parseAddress } from '../../host/platform/address.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { CommandError } from '../shell/command-error.ts';
 import { holderOf } from './port-holder.ts';

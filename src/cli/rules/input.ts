@@ -2,11 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { reasonOf } from '../../base/reason.ts';
 import { loaderOf } from '../../clusters/host/bundler/modules.ts';
+import { MACHINE_PLATFORM } from '../../clusters/host/platform/machine.ts';
 import type { RulesFiles } from '../../clusters/machine/deployment/rules-option.ts';
 import { factsOf } from '../../clusters/machine/executor/agreed/migration-plan.ts';
 import { isRulesFile } from '../../clusters/machine/sandbox/rules-file.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
 import { pathFrom } from '../input/files.ts';

@@ -1,11 +1,11 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { isLoopback } from '../../base/loopback.ts';
+import { formatAddress, parseAddress } from '../../clusters/host/platform/address.ts';
 import { describeListenError } from '../../clusters/host/transport/acceptor.ts';
 import { guard, TokenCheck, unauthorized } from '../../clusters/server/http/guard.ts';
 import { HttpProblem, problemParts } from '../../clusters/server/http/problem.ts';
 import { makeOwnToken, OwnTokenFile } from '../../clusters/server/own-token.ts';
-import { formatAddress, parseAddress } from '../../host/platform/address.ts';
 import type { Report } from './folder.ts';
 
 const TIMEOUT_MS = 10_000;

@@ -1,13 +1,13 @@
 import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
 import type { Signal } from '../../base/signal.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
-import { MACHINE_PLATFORM } from '../../host/platform/machine.ts';
 import { noOrder } from '../../node/calls/publisher.ts';
 import { abortError, withSignal } from '../../node/calls/wait.ts';
 import { pause } from '../../node/clock.ts';
 import { type Node, nodeBehind, TEST_HANDLES } from '../../node/node.ts';
 import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 import type { QuorumcastNode } from '../host/options/api.ts';
+import { MACHINE_PLATFORM } from '../host/platform/machine.ts';
 import { MachineHandle, SharedHandle } from '../machine/api/handle.ts';
 import { rulesStoreOf } from '../machine/deployment/rules-store.ts';
 import { type CheckedRules, checkRules } from '../machine/executor/rules/check-rules.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../src/clusters/host/platform/machine.ts';
 import { CLOCK_WAIVER } from '../../../src/clusters/machine/executor/model/revision.ts';
 import { MachineMessages } from '../../../src/clusters/machine/executor/outgoing.ts';
 import { checkRules } from '../../../src/clusters/machine/executor/rules/check-rules.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { allowReserved } from '../../../src/node/calls/reserved.ts';
 import { variants } from '../../kit/runs.ts';
 import { Scene } from '../../kit/scene.ts';

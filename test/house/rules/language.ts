@@ -69,7 +69,7 @@ const KNOWS_REAL_TIME = [
   'src/clusters/host/logging/log-pipe.ts',
   'src/clusters/host/logging/repeats.ts',
   'src/host/platform/clock.ts',
-  'src/host/platform/guard.ts',
+  'src/clusters/host/platform/guard.ts',
   'src/host/ports/process.ts',
   'src/clusters/host/rules/',
   'src/host/storage/lock.ts',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../src/clusters/host/platform/machine.ts';
 import { commandsIn } from '../../../src/clusters/machine/executor/describe.ts';
 import { BinaryMessages, lineOf } from '../../../src/clusters/machine/executor/model/messages.ts';
-import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { Refusal, replicate } from '../../../src/index.ts';
 import { readOutcomes } from '../../../web/node/outcomes.ts';
 import { EpochCluster } from '../../kit/epochs.ts';

@@ -7,13 +7,13 @@ import {
   parseClusterDefinition,
 } from '../../../clusters/host/membership/definition/definition.ts';
 import { nextCluster } from '../../../clusters/host/membership/definition/next.ts';
+import { MACHINE_PLATFORM } from '../../../clusters/host/platform/machine.ts';
 import { PIECE_BYTES } from '../../../clusters/machine/deployment/rules-exchange.ts';
 import { RULES_BYTES_MAX } from '../../../clusters/machine/executor/model/engine-version.ts';
 import { MachineMessages } from '../../../clusters/machine/executor/outgoing.ts';
 import { noRules } from '../../../clusters/machine/executor/rules/check-rules.ts';
 import { rulesDigest } from '../../../clusters/machine/sandbox/rules-file.ts';
 import { proposalText } from '../../../clusters/member/votes/stance.ts';
-import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import type { Node } from '../../../node/node.ts';
 import { agreedRulesOf } from '../../../proof/agreed-rules.ts';

@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { fromBase64, toBase64 } from '../../../base/base64.ts';
 import { bytesEqual } from '../../../base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../../clusters/host/platform/machine.ts';
 import { countValidParts } from '../../../clusters/machine/apply/signature-checks.ts';
 import { Machine } from '../../../clusters/machine/executor/machine.ts';
 import { BinaryMessages } from '../../../clusters/machine/executor/model/messages.ts';
 import type { Batch, OrderedMessage, Step } from '../../../clusters/machine/executor/model/steps.ts';
 import { noRules } from '../../../clusters/machine/executor/rules/check-rules.ts';
-import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
 import { nativeSha256, nativeTextDigest } from '../../../host/platform/sha256.ts';
 import { nativeCrypto } from '../../../host/signatures/signature.ts';
 import type { Loading } from '../../../node/loaded-rules.ts';

@@ -5,8 +5,8 @@ import type { NodeId } from '../../../base/committee/committee.ts';
 import { UsageError } from '../../../base/quorumcast-error.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { parseStrictJson } from '../../../host/platform/strict-json.ts';
 import type { Coin } from '../../../protocol/coin/coin.ts';
+import { parseStrictJson } from '../platform/strict-json.ts';
 import type { ClusterDefinition } from './definition/definition.ts';
 import { requireMember } from './definition/signatures.ts';
 import {

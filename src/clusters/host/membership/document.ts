@@ -3,10 +3,10 @@ import { fromHex, toHex } from '../../../base/bytes.ts';
 import { GROUP_MAX } from '../../../base/codec/batch.ts';
 import { asDigest, PayloadHasher, type Verify } from '../../../base/crypto/digest.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { parseStrictJson } from '../../../host/platform/strict-json.ts';
 import { verifyBytes } from '../../../host/signatures/signature.ts';
 import type { ProofDocument } from '../../../node/calls/node.ts';
 import { type EquivocationProof, proves } from '../../../protocol/member/proof.ts';
+import { parseStrictJson } from '../platform/strict-json.ts';
 import type { ClusterDefinition } from './definition/definition.ts';
 import { fileKind, keyField, nameField, signatureField } from './identity/identity.ts';
 

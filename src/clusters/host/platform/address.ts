@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { isLoopback } from '../../base/loopback.ts';
+import { isLoopback } from '../../../base/loopback.ts';
 
 /** An address on which a member listens or can be reached. */
 export interface Address {

@@ -1,7 +1,7 @@
 // The error messages and hints in this file are frozen: rules can catch them, so rewording one could change outcomes.
 import { types } from 'node:util';
-import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { Guard } from '../../clusters/machine/executor/model/platform.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { Guard } from '../../machine/executor/model/platform.ts';
 import { isPortableDate, isPortableUrl } from './portable-text.ts';
 
 type Callable = (...args: unknown[]) => unknown;

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { ADDRESS_SPACE_HINT, MEMORY_HINT } from '../../base/memory-hint.ts';
-import { codeOf } from '../../base/realm.ts';
-import { softLimit } from './open-files.ts';
-import { OPEN_FILES_HINT } from './open-files-hint.ts';
+import { ADDRESS_SPACE_HINT, MEMORY_HINT } from '../../../base/memory-hint.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { softLimit } from '../../../host/platform/open-files.ts';
+import { OPEN_FILES_HINT } from '../../../host/platform/open-files-hint.ts';
 
 export const HOST_RESOURCES = ['files', 'memory', 'address-space', 'heap'] as const;
 

@@ -1,8 +1,8 @@
 import { hash, randomBytes } from 'node:crypto';
-import type { MachinePlatform } from '../../clusters/machine/executor/model/platform.ts';
+import { nativeTextDigest } from '../../../host/platform/sha256.ts';
+import type { MachinePlatform } from '../../machine/executor/model/platform.ts';
 import { countFrames } from './frames.ts';
 import { GUARD } from './guard.ts';
-import { nativeTextDigest } from './sha256.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 

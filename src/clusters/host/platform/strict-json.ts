@@ -10,8 +10,8 @@ import {
   parseTree,
   printParseErrorCode,
 } from '#jsonc-parser';
-import { QuorumcastError, type QuorumcastErrorCode } from './errors.ts';
-import { describeOtherKind, type FileKind, isFileKind } from './file-kind.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../../../host/platform/errors.ts';
+import { describeOtherKind, type FileKind, isFileKind } from '../../../host/platform/file-kind.ts';
 
 /** The position of a value in a document: keys and array indices from the root. */
 export type JsonPath = readonly (string | number)[];

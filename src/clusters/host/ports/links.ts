@@ -2,13 +2,13 @@ import { batchBytesMax } from '../../../base/codec/batch.ts';
 import { frameBytesMax } from '../../../base/codec/message-codec.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { isLoopback } from '../../../base/loopback.ts';
-import { type Address, EVERY_HOST, formatAddress, parseAddress } from '../../../host/platform/address.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { LinkPort } from '../../../node/ports.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import { requireMember } from '../membership/definition/signatures.ts';
 import type { Identity } from '../membership/identity/identity.ts';
 import type { Logger } from '../options/api.ts';
+import { type Address, EVERY_HOST, formatAddress, parseAddress } from '../platform/address.ts';
 import { Links } from '../transport/links.ts';
 import { busyBytesOf, LINK_LIMITS_DEFAULT, type LinksOptions, type LinkTimes } from '../transport/options.ts';
 

@@ -17,11 +17,11 @@ import {
   type Hello,
 } from '../../../base/codec/handshake.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
-import { endOf } from '../../../host/platform/address.ts';
 import { FrameReader } from '../../../host/transport/frame-reader.ts';
 import type { Admission } from '../../../node/engine/peer-logs.ts';
 import { TokenBucket } from '../../../node/engine/token-bucket.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
+import { endOf } from '../platform/address.ts';
 import { judgeClaim, judgeHello, makeHello } from './hello.ts';
 import type { FrameReceiver, LinkLimits, LinkTimes, LogPosition } from './options.ts';
 import { type DownReason, reasonOfSocketError, rejectReasonOf } from './reasons.ts';

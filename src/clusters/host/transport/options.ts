@@ -1,8 +1,8 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
-import type { Address } from '../../../host/platform/address.ts';
 import type { Admission } from '../../../node/engine/peer-logs.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import type { Identity } from '../membership/identity/identity.ts';
+import type { Address } from '../platform/address.ts';
 import type { DownReason, RefusalReason } from './reasons.ts';
 
 /** What a member reports about its log in the handshake: the log's id, and the number of its last durable record. */

@@ -10,10 +10,10 @@ import {
   LOG_ID_BYTES,
 } from '../../../base/codec/handshake.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
-import { parseAddress } from '../../../host/platform/address.ts';
 import { FrameReader } from '../../../host/transport/frame-reader.ts';
 import type { ClusterDefinition } from '../membership/definition/definition.ts';
 import type { Identity } from '../membership/identity/identity.ts';
+import { parseAddress } from '../platform/address.ts';
 import { dialOptions } from './dialler.ts';
 import { type DownReason, reasonOfSocketError } from './reasons.ts';
 import { peerKey, tlsOptions } from './tls.ts';

@@ -1,9 +1,9 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
 import { codeOf } from '../../../base/realm.ts';
-import { parseAddress } from '../../../host/platform/address.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { Identity } from '../membership/identity/identity.ts';
+import { parseAddress } from '../platform/address.ts';
 import { dialOptions } from './dialler.ts';
 import { SlowLookupError } from './name-resolver.ts';
 import { peerKey, tlsOptions } from './tls.ts';

@@ -5,7 +5,6 @@ import { LOG_ID_BYTES } from '../../../base/codec/handshake.ts';
 import { codeOf } from '../../../base/realm.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { parseStrictJson } from '../../../host/platform/strict-json.ts';
 import type { Disk } from '../../../host/storage/disk.ts';
 import { filesIn, readIfThere, readNowIfThere } from '../../../host/storage/files.ts';
 import { newLogIdentity } from '../../../host/storage/open-log.ts';
@@ -17,6 +16,7 @@ import {
 } from '../../host/membership/definition/definition.ts';
 import { withoutWeakSignatures } from '../../host/membership/definition/signatures.ts';
 import { fileKind } from '../../host/membership/identity/identity.ts';
+import { parseStrictJson } from '../../host/platform/strict-json.ts';
 import { checksumField, checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
 import type { Host } from './internals.ts';
 

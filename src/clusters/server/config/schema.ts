@@ -1,11 +1,11 @@
 import * as v from 'valibot';
 import { parseBytes, parseDurationMs } from '../../../base/text.ts';
-import { addressProblem } from '../../../host/platform/address.ts';
 import { KEEPING_RANGE } from '../../../node/engine/backlog/renewing-quota.ts';
 import { SHOWN_TOPIC_PATTERN } from '../../../proof/events.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../host/logging/logger.ts';
 import { nameField } from '../../host/membership/identity/identity.ts';
 import { RETENTION_RANGE } from '../../host/options/store-notices.ts';
+import { addressProblem } from '../../host/platform/address.ts';
 import { COMMAND_BYTES_MAX, RATE_MAX } from '../http/public/settings.ts';
 import { signInSchema } from '../sign-in/schema.ts';
 

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../base/codec/agreement-frame.ts';
 import { ERROR_CODES } from '../../../host/platform/errors.ts';
-import { HOST_RESOURCES } from '../../../host/platform/host-limits.ts';
 import { PEER_LIMITS } from '../../../node/calls/limit-violations.ts';
 import { FAULT_CODES } from '../../../protocol/protocol.ts';
+import { HOST_RESOURCES } from '../../host/platform/host-limits.ts';
 import { machineSchemas, machineStatus, refusalFields } from './machine-schemas.ts';
 import { publicSchemas } from './public/schemas.ts';
 

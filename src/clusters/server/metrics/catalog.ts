@@ -1,7 +1,7 @@
-import type { HostLimit } from '../../../host/platform/host-limits.ts';
 import { awaitingVote } from '../../../node/calls/attention.ts';
 import { isServing } from '../../../node/calls/health.ts';
 import type { OrderView, PeerView, RecordView } from '../../host/options/api.ts';
+import type { HostLimit } from '../../host/platform/host-limits.ts';
 import { MACHINES } from './machines.ts';
 import type { MetricDefinition, MetricKind, MetricSample, NodeReading } from './metric.ts';
 import { PUBLIC } from './public.ts';

@@ -1,6 +1,6 @@
-import type { HostLimit } from '../../../host/platform/host-limits.ts';
 import type { ProposalsView } from '../../../node/calls/epochs.ts';
 import type { Evidence, NodeStatus, PeerView } from '../../host/options/api.ts';
+import type { HostLimit } from '../../host/platform/host-limits.ts';
 
 /** The buckets of the latency histograms, in seconds: from half a millisecond, one hop on loopback, to a minute. */
 export const LATENCY_BUCKETS: readonly number[] = [

@@ -7,9 +7,9 @@ import {
   type Metric as PromMetric,
   Registry,
 } from '#prom-client';
-import { hostLimits } from '../../../host/platform/host-limits.ts';
 import { nodeBehind } from '../../../node/node.ts';
 import type { Evidence, NodeStatus, PeerView, QuorumcastNode } from '../../host/options/api.ts';
+import { hostLimits } from '../../host/platform/host-limits.ts';
 import { CATALOG, DELIVERY_LATENCY } from './catalog.ts';
 import { LATENCY_BUCKETS, type MetricKind, type MetricSample, type NodeReading } from './metric.ts';
 import { publicCountsOf } from './public.ts';

@@ -1,8 +1,8 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { Refusal, replicate } from '../../../../src/index.ts';
 import { sinkToPostgres } from '../../../../src/postgres.ts';
 import { following, postgresForFile, recovered, served, steadily } from '../../../kit/bridges.ts';

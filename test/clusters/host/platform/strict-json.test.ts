@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { parseStrictJson, StrictJsonError } from '../../../src/host/platform/strict-json.ts';
+import { parseStrictJson, StrictJsonError } from '../../../../src/clusters/host/platform/strict-json.ts';
 
 const schema = v.object({
   listen: v.string(),

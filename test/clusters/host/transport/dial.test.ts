@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { formatAddress, networkOf, parseAddress } from '../../../../src/clusters/host/platform/address.ts';
 import { dialOptions } from '../../../../src/clusters/host/transport/dialler.ts';
 import { NameResolver } from '../../../../src/clusters/host/transport/name-resolver.ts';
-import { formatAddress, networkOf, parseAddress } from '../../../../src/host/platform/address.ts';
 
 /** A name service that knows these addresses of every name. */
 function named(...addresses: readonly string[]): NameResolver {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { buildRules } from '../../../../src/index.ts';
 import { folderWith } from '../../../kit/bundler.ts';
 import { AgreedBank } from '../../../kit/deployment.ts';

@@ -1,10 +1,10 @@
 // A migration runs once, and none is skipped. In virtual time.
 import { expect, onTestFinished, test } from 'vitest';
 import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
 import { encodeRulesFile } from '../../../../src/clusters/machine/sandbox/rules-file.ts';
 import { replicate } from '../../../../src/clusters/member/replicate.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
 import { createTestCluster } from '../../../../src/testing.ts';
 import { AgreedBank, bankRules } from '../../../kit/deployment.ts';

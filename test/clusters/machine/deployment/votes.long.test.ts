@@ -3,10 +3,10 @@ import { channelFrame, channelMessageIn } from '../../../../src/base/codec/chann
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../../src/base/codec/frame.ts';
 import { serializeClusterDefinition } from '../../../../src/clusters/host/membership/definition/definition.ts';
 import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { Uploads } from '../../../../src/clusters/machine/executor/agreed/uploads.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
 import { openMachine, replicate, rulesFileOf } from '../../../../src/clusters/member/replicate.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
 import { followEpochs, verifyOutcome } from '../../../../src/verify.ts';
 import { AgreedBank, bankRules, digestOf, rulesFile, toCents } from '../../../kit/deployment.ts';

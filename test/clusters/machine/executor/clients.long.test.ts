@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { concatBytes, fromHex } from '../../../../src/base/bytes.ts';
 import { Prng } from '../../../../src/base/prng.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { NODE_PLATFORM } from '../../../../src/clusters/host/ports/platform.ts';
 import { describeMessage } from '../../../../src/clusters/machine/executor/describe.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
 import { REVISION_VOTE } from '../../../../src/clusters/machine/executor/model/revision.ts';
 import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
 import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { decodeOutcomeEntry } from '../../../../src/proof/outcome.ts';
 import {
   COMMAND_GRACE_MS,

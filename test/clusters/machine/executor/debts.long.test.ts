@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { allowReserved } from '../../../../src/node/calls/reserved.ts';
 import { alone, epochOf, ID, Member, Order } from '../../../kit/executor.ts';
 import { loaded } from '../../../kit/sandbox.ts';

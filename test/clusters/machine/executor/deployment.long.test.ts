@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { MIGRATION_STEPS_MAX } from '../../../../src/clusters/machine/executor/agreed/deployment.ts';
 import { Machine } from '../../../../src/clusters/machine/executor/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
 import { SKIPS_LEFTOVER_MARK } from '../../../../src/clusters/machine/executor/model/revision.ts';
 import { checkRules, noRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
 import { loadRulesNow } from '../../../../src/clusters/machine/sandbox/load.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeHashBytes, nativeSha256 } from '../../../../src/host/platform/sha256.ts';
 import { decodeKey, MACHINE_SPACE } from '../../../../src/proof/trie/key.ts';
 import { MemoryStates } from '../../../../src/proof/trie/memory.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { describeMessage } from '../../../../src/clusters/machine/executor/describe.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 
 const messages = new BinaryMessages('bank', MACHINE_PLATFORM);
 

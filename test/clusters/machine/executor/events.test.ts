@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { EventLog } from '../../../../src/clusters/machine/executor/state/event-log.ts';
 import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { Topic } from '../../../../src/proof/trie/topic.ts';
 import { valuesOf } from '../../../kit/events.ts';
 import { alone, thrownBy } from '../../../kit/executor.ts';

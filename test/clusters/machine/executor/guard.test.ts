@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { GUARD } from '../../../../src/host/platform/guard.ts';
+import { GUARD } from '../../../../src/clusters/host/platform/guard.ts';
 import { alone, thrownBy } from '../../../kit/executor.ts';
 
-const GUARD_URL = new URL('../../../../dist/host/platform/guard.js', import.meta.url).href;
+const GUARD_URL = new URL('../../../../dist/clusters/host/platform/guard.js', import.meta.url).href;
 
 const ODD = [
   () => Date.parse('0001-13-01'),

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { Prng } from '../../../../src/base/prng.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { createFingerprinter, IdIndex } from '../../../../src/clusters/machine/executor/clients/id-index.ts';
 import { IdMemory } from '../../../../src/clusters/machine/executor/clients/id-memory.ts';
 import { ownKey } from '../../../../src/clusters/machine/executor/state/own-keys.ts';
 import { PendingState } from '../../../../src/clusters/machine/executor/state/pending.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeHashBytes } from '../../../../src/host/platform/sha256.ts';
 import { COMMAND_GRACE_MS } from '../../../../src/proof/signed-command.ts';
 import { MemoryStates } from '../../../../src/proof/trie/memory.ts';

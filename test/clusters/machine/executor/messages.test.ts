@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { MachineMessages } from '../../../../src/clusters/machine/executor/outgoing.ts';
 import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { createTestCluster } from '../../../../src/testing.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from '../../../kit/executor.ts';
 

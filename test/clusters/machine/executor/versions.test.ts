@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { MachineMessages } from '../../../../src/clusters/machine/executor/outgoing.ts';
 import { checkRules } from '../../../../src/clusters/machine/executor/rules/check-rules.ts';
 import { repeatedMigration } from '../../../../src/clusters/machine/executor/rules/repeated-migration.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from '../../../kit/executor.ts';
 
 const FIRST = { transact: (tx, name) => tx.put(['euros', name], 1) };

@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { DiskFolder } from '../../../../src/clusters/host/storage/disk-folder.ts';
 import {
   keepsExpiredHistory,
   removeExpiredHistories,
 } from '../../../../src/clusters/host/storage/expired-histories.ts';
 import { HistoryLog } from '../../../../src/clusters/machine/outcomes/history-log.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
 import { DISK } from '../../../../src/host/storage/disk.ts';
 import { temporaryFolder } from '../../../kit/folder.ts';

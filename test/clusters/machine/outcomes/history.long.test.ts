@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { HistoryLog } from '../../../../src/clusters/machine/outcomes/history-log.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
 import { MemoryFolder } from '../../../../src/node/record/folder.ts';
 import { bank, Scene } from '../../../kit/scene.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { toBase64 } from '../../../../src/base/base64.ts';
 import { QuorumcastError } from '../../../../src/base/quorumcast-error.ts';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { blockBefore, checkBlock } from '../../../../src/clusters/machine/outcomes/outcome-block.ts';
 import { OutcomeLog } from '../../../../src/clusters/machine/outcomes/outcome-log.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { MemoryFolder } from '../../../../src/node/record/folder.ts';
 import { entryAt, grow, hex, openLog, sha256 } from '../../../kit/record.ts';
 import { Scene } from '../../../kit/scene.ts';

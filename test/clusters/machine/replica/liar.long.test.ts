@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../../src/clusters/host/platform/machine.ts';
 import { BinaryMessages } from '../../../../src/clusters/machine/executor/model/messages.ts';
 import { replicate } from '../../../../src/clusters/member/replicate.ts';
-import { MACHINE_PLATFORM } from '../../../../src/host/platform/machine.ts';
 import { counter, Scene } from '../../../kit/scene.ts';
 import { VirtualEpochs } from '../../../kit/virtual-epochs.ts';
 

@@ -18,7 +18,6 @@ import { encodeUtf8 } from '../../../../base/utf8.ts';
 import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import { readTextFile } from '../../../../host/platform/file-kind.ts';
 import { nativeSha256 } from '../../../../host/platform/sha256.ts';
-import { type JsonPath, parseStrictJson } from '../../../../host/platform/strict-json.ts';
 import { type AgreedRules, agreedRulesIn } from '../../../../proof/agreed-rules.ts';
 import {
   CLUSTER_BYTES_MAX,
@@ -34,6 +33,7 @@ import { TreeEdge } from '../../../../proof/tree.ts';
 import { ENGINE_VERSION, RULES_BYTES_MAX } from '../../../machine/executor/model/engine-version.ts';
 import { payloadBytesFor } from '../../../machine/executor/model/messages.ts';
 import { rulesDigest } from '../../../machine/sandbox/rules-file.ts';
+import { type JsonPath, parseStrictJson } from '../../platform/strict-json.ts';
 import {
   addressesField,
   digestField,

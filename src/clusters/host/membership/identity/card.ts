@@ -5,9 +5,9 @@ import { isWeakKey } from '../../../../base/crypto/ed25519.ts';
 import { reasonOf, remedyOf } from '../../../../base/reason.ts';
 import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import { readTextFile } from '../../../../host/platform/file-kind.ts';
-import { parseStrictJson } from '../../../../host/platform/strict-json.ts';
 import { verifyBytes } from '../../../../host/signatures/signature.ts';
 import { canonicalDocument } from '../../../../proof/definition.ts';
+import { parseStrictJson } from '../../platform/strict-json.ts';
 import {
   addressesField,
   fileKind,

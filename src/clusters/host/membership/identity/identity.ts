@@ -9,12 +9,12 @@ import { NAME_PATTERN } from '../../../../base/name.ts';
 import { codeOf } from '../../../../base/realm.ts';
 import { reasonOf, remedyOf } from '../../../../base/reason.ts';
 import { shellWord } from '../../../../base/shell-word.ts';
-import { formatAddress, parseAddress } from '../../../../host/platform/address.ts';
 import { syncFile } from '../../../../host/platform/durable-file.ts';
 import { QuorumcastError } from '../../../../host/platform/errors.ts';
 import { readTextFile } from '../../../../host/platform/file-kind.ts';
-import { parseStrictJson } from '../../../../host/platform/strict-json.ts';
 import { keyPairOf, secretKeyOf } from '../../../../host/signatures/signature.ts';
+import { formatAddress, parseAddress } from '../../platform/address.ts';
+import { parseStrictJson } from '../../platform/strict-json.ts';
 
 // RFC 8410: the bytes before the 32-byte key in SubjectPublicKeyInfo.
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');

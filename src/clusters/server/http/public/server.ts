@@ -3,11 +3,11 @@
 // Every connection and request passes the `Gate`, which limits rate and memory per address, per key and in total. Only data
 // that the rules or the operator have made public is served. The listener speaks plain HTTP; TLS is left to a proxy.
 
-import { formatAddress } from '../../../../host/platform/address.ts';
 import { OPEN_FILES_ADVISED, openFilesMax } from '../../../../host/platform/open-files.ts';
 import { OPEN_FILES_HINT } from '../../../../host/platform/open-files-hint.ts';
 import { findSodium } from '../../../../host/signatures/sodium.ts';
 import type { Logger, QuorumcastNode } from '../../../host/options/api.ts';
+import { formatAddress } from '../../../host/platform/address.ts';
 import type { NodeMetrics } from '../../metrics/metrics.ts';
 import { publicCountsOf } from '../../metrics/public.ts';
 import type { SignInSettings } from '../../sign-in/settings.ts';

@@ -1,6 +1,6 @@
 import { NAME_PATTERN } from '../../../../base/name.ts';
 import { monotonicMs } from '../../../../host/platform/clock.ts';
-import { hostLimits } from '../../../../host/platform/host-limits.ts';
+import { hostLimits } from '../../../host/platform/host-limits.ts';
 import { SAMPLES_SPAN_MS } from '../../metrics/samples.ts';
 import { required, whole } from '../fields.ts';
 import { jsonResponse, respond, route } from '../route.ts';
