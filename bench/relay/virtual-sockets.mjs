@@ -1,5 +1,8 @@
 // WebSockets in virtual time, whose other ends are served by the relay's own code.
+
 import { EventEmitter } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { importBuilt } from '../kit/checkout.mjs';
 
 /** From a page to the relay, and so half of the delay between two pages. */
@@ -19,8 +22,9 @@ const UNLIMITED = { bytesPerSecond: 2 ** 50, joinMs: 2 ** 31 - 1, idleMs: 2 ** 3
  * share of packets that a relay drops, and `kbits`, the uplink of each page. `messages` counts what has reached any relay, and `rooms` what they have forwarded.
  */
 export async function virtualRelays(checkout) {
+  const folder = existsSync(join(checkout, 'dist/relay')) ? 'relay' : 'server/relay';
   const [{ Rooms }, { RELAY_LIMITS }, { noRefusals }] = await Promise.all(
-    ['rooms', 'limits', 'refusals'].map((name) => importBuilt(checkout, `server/relay/${name}.js`)),
+    ['rooms', 'limits', 'refusals'].map((name) => importBuilt(checkout, `${folder}/${name}.js`)),
   );
   let clock;
   const rooms = new Rooms({ ...RELAY_LIMITS, ...UNLIMITED }, noRefusals(), () => clock.nowMs);

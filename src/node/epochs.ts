@@ -81,7 +81,7 @@ export interface Epochs<Definition extends EpochDefinition> {
 }
 
 /**
- * Voting on the next epoch's definition. The types of changes and ballots belong to `cluster/`, so they are
+ * Voting on the next epoch's definition. The types of changes and ballots belong to `clusters/member/`, so they are
  * opaque here.
  */
 export interface Votes {

@@ -1,4 +1,4 @@
-// The types that `NodePlatform.loadRules` returns to a state machine. `machine/sandbox/` implements them.
+// The types that `NodePlatform.loadRules` returns to a state machine. `clusters/machine/sandbox/` implements them.
 
 import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';

@@ -1,7 +1,7 @@
 const ORDER = 'protocol/order/total-order.js';
 const ORDERER = 'node/engine/ordering/orderer.js';
 const DRIVER = 'node/engine/driver.js';
-const QUORUM = 'cluster/change/quorum';
+const QUORUM = 'clusters/member/change/quorum';
 /** The member accepts messages behind a partition, misses the change, and returns. */
 const STRANDED = { step: 'start', absence: 'partition' };
 

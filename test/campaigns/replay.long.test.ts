@@ -110,7 +110,7 @@ describe('drawn plans', { skip: !FULL_SIZE }, () => {
 });
 
 test.each(variants(REPLAY_MUTANTS))('the liar finds out that $name', async (mutant) => {
-  const entry = `lab/campaigns/replay/${mutant.isOfGroups ? 'group-run' : 'run'}.js`;
+  const entry = `campaigns/replay/${mutant.isOfGroups ? 'group-run' : 'run'}.js`;
   const patched = await loadPatched(entry, [mutant, ...(mutant.also ?? [])], onTestFinished);
   const run = patched.runGroupReplay ?? patched.runReplay;
   const plan = { ...CALM, n: 4, changes: 'quorum', acts: mutant.acts, patienceMs: 10_000 };

@@ -26,7 +26,7 @@ async function modulesOf(copy, names) {
 
 /** Call it while the test file loads. `open` starts a `Life`. */
 export async function shortMemory(patches = []) {
-  const names = ['lab/campaigns/long-life/life', 'lab/campaigns/long-life/liars', 'host/storage/file-store'];
+  const names = ['campaigns/long-life/life', 'campaigns/long-life/liars', 'host/storage/file-store'];
   const { Life, ...rest } = await modulesOf(patchedCopy([...SMALL, ...patches]), names);
   const open = async (options) => {
     const life = await Life.open(options);

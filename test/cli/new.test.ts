@@ -35,7 +35,7 @@ test('new refuses an unknown template, and names the known ones', async () => {
 test('tar reads the packed copy, which has no scripts, secrets or excluded files', () => {
   const root = temporaryFolder();
   const kept = { 'dist/empty.js': '', 'dist/key.js': 'x'.repeat(512), 'dist/lab/one.js': 'y'.repeat(513) };
-  const others = ['acme.key', 'acme.key.next', 'p0.coin', 'token', '.quorumcast/log', 'lab/campaigns/a.js'];
+  const others = ['acme.key', 'acme.key.next', 'p0.coin', 'token', '.quorumcast/log', 'campaigns/a.js'];
   write(root, { ...kept, ...Object.fromEntries(others.map((name) => [`dist/${name}`, 'no'])) });
   const files = ['dist', '!dist/campaigns', 'missing'];
   writeFileSync(join(root, 'packed.tgz'), packPackage(root, { files, scripts: { prepare: 'build' } }));

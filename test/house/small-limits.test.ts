@@ -1,4 +1,4 @@
-// The table of `npm run lab -- small-limits` against the code. `lab/virtual/small-limits.long.test.ts` runs its campaigns.
+// The table of `npm run lab -- small-limits` against the code. `campaigns/small-limits.long.test.ts` runs its campaigns.
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { patched } from '../../scripts/lab/patched-copy.mjs';

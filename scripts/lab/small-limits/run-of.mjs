@@ -7,4 +7,4 @@
 export const runOf =
   (file, name, scenarioOf = () => ({})) =>
   async (load, seed) =>
-    (await load(`lab/campaigns/${file}`))[name]({ seed, ...scenarioOf(seed) });
+    (await load(`campaigns/${file}`))[name]({ seed, ...scenarioOf(seed) });

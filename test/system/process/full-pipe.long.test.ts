@@ -76,7 +76,7 @@ test.each([
 ])('an error %s comes after the lines that wait for the reader', async (_, ending, text) => {
   const built = (path) => JSON.stringify(new URL(`../../../dist/${path}.js`, import.meta.url));
   const program = `
-    import { createLogger } from ${built('host/logging/logger')};
+    import { createLogger } from ${built('clusters/host/logging/logger')};
     process.once('exit', () => console.log('ending'));
     const logger = createLogger({ repeatsWindowMs: 0 });
     for (let line = 0; line < 1000; line += 1) logger.info('filler', { line, text: 'x'.repeat(1000) });
