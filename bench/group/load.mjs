@@ -20,28 +20,28 @@ export function tally(n) {
   };
 }
 
-/** Starts n members. With `delayMs` every packet takes that long, and `loss` is the share that is lost. */
+/** Starts n members. With `delayMs` every packet takes that long, and `loss` is the share that is lost. `url` is a real relay's room. */
 export async function startGroups(
-  { n = 4, storage = 'memory', delayMs = 0, loss = 0, unanimous },
+  { n = 4, storage = 'memory', delayMs = 0, loss = 0, unanimous, url, reader = 'deliveries' },
   library = current,
 ) {
-  const { createMemoryRelay, generateKey, joinGroup } = library;
+  const { createMemoryRelay, generateKey, joinGroup, webSocketTransport } = library;
   const keys = Array.from({ length: n }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const relay = createMemoryRelay();
   const send = (to, packet) => Math.random() >= loss && setTimeout(() => relay.send(to, packet), delayMs);
   const transport = delayMs === 0 ? relay : { ...relay, send };
+  const limits = url && { quotaBytes: Number.POSITIVE_INFINITY, payloadBytes: 2 ** 20 };
+  const options = { name: 'bench', members, storage, ...limits, ...(unanimous && { unanimous }) };
   const all = await Promise.all(
-    keys.map((key) =>
-      joinGroup({ name: 'bench', members, key, transport, storage, ...(unanimous && { unanimous }) }),
-    ),
+    keys.map((key) => joinGroup({ ...options, key, transport: url ? webSocketTransport(url) : transport })),
   );
   while (all.some((group) => group.status().state !== 'ready'))
     await new Promise((resolve) => setTimeout(resolve, 20));
   const delivered = tally(n);
   for (const [id, group] of all.entries())
     void (async () => {
-      for await (const _ of group.deliveries()) delivered.add(id);
+      for await (const _ of group[reader]()) delivered.add(id);
     })();
   return {
     delivered,

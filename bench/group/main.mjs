@@ -29,6 +29,7 @@
 //                       processor  bursts in one process, per second of processor time, beside createBroadcaster of bd10f5b7
 //                       delays     the time to delivery on links of 25 ms, also with loss
 //                       members    bursts among 4, 7, 10 and 16 members
+//                       ordered    ordered bursts among four, with a relay in their process, per second of processor time
 //                       storage    in memory, and in a directory
 //                       browser    Chromium, in memory and in IndexedDB
 //                       reload     Chromium, after 1,000 and 10,000 single moves. Playing them takes minutes
@@ -38,7 +39,7 @@
 //   --lines LINE,...    the lines in moves, rounds and ask: wide, an uplink in kbit/s such as 1000, or with f members absent: absent, absent-1000
 //   --calls CALL,...    the calls in rounds and ask: gather, random, agree, open, sealed, open-at-once or sealed-at-once. With --only moves: one or everybody
 //   --apart MS,...      the one-way delays in relay and single. Default: 0,25
-//   --beside FOLDER     a built checkout of 0.9.0 or later, which also runs moves, computing, long and downlink without shards, and members
+//   --beside FOLDER     a built checkout of 0.9.0 or later, which also runs moves, computing, long and downlink without shards, members and ordered
 //                       For games it must be 0.12.0 or later
 //   --checkout FOLDER   a built checkout of bd10f5b7. Default: builds one
 // npm run bench -- group --minutes N
@@ -277,6 +278,11 @@ const PARTS = {
         { group: () => inProcess({ n, bytes, release: beside }) },
       ]),
     ),
+  ordered: () =>
+    forSizes((bytes) => [
+      `${size(bytes)}, ordered, through a relay, per second of processor time`,
+      { group: () => inProcess({ bytes, beside }, 'ordered.mjs') },
+    ]),
   storage: () =>
     forSizes((bytes) => [
       `${size(bytes)}, per second`,
