@@ -39,7 +39,7 @@ const LOBBIES = [
   'src/(?:lobby|screens|secrets)\\.tsx?',
   'src/(?:group/lobby|screens|secrets)/',
   'src/campaigns/(?:tables/|limits/lobby)',
-  'template-group/',
+  'template-(?:game|group)/',
   'test/(?:group/lobby|screens|secrets)/',
   'test/kit/(?:fake-seat|race|screens)\\.ts',
   'test/system/(?:browser|examples)/(?:dice|screens|secrets)',

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packPackage } from '../../src/cli/project/pack.ts';
 import { quorumcast, temporaryFolder } from '../kit/cli.ts';
+import { ROOT, read } from '../kit/tree.ts';
 import { run, write } from '../kit/workshop.ts';
 
 // The test of the tutorial makes a project, and uses it.
@@ -27,9 +28,21 @@ test('new refuses an unknown template, and names the known ones', async () => {
   const cwd = temporaryFolder();
   expect(await quorumcast(['new', 'dice', '--template', 'dice'], { cwd })).toMatchObject({
     code: 64,
-    stderr: expect.stringContaining('ledger, group'),
+    stderr: expect.stringContaining('ledger, group, game'),
   });
   expect(readdirSync(cwd)).toEqual([]);
+});
+
+test('the template `game` has no file of the dice, and `group` has none of the race', async () => {
+  const cwd = temporaryFolder();
+  for (const name of ['game', 'group'])
+    expect(await quorumcast(['new', name, '--template', name], { cwd })).toMatchObject({ code: 0 });
+  const namesIn = (folder: string) => readdirSync(join(cwd, folder)).sort();
+  expect(namesIn('game')).toEqual(namesIn('group'));
+  expect(namesIn('game/page')).toEqual(['index.html', 'main.ts', 'relays.ts']);
+  expect(namesIn('group/page')).toEqual(readdirSync(join(ROOT, 'template-group/page')).sort());
+  for (const name of ['game', 'group'])
+    expect(readFileSync(join(cwd, name, 'game.ts'), 'utf8')).toBe(read(`template-${name}/game.ts`));
 });
 
 test('tar reads the packed copy, which has no scripts, secrets or excluded files', () => {

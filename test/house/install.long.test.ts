@@ -19,7 +19,9 @@ const TO_BUILD = [
 function checkout(): string {
   const folder = folderForTest();
   const files = readdirSync(ROOT).filter((name) =>
-    /^(\.npmrc|tsconfig\..*|LICENSE|src|web|scripts|examples|template|template-group)$/.test(name),
+    /^(\.npmrc|tsconfig\..*|LICENSE|src|web|scripts|examples|template|template-game|template-group)$/.test(
+      name,
+    ),
   );
   for (const name of files) cpSync(join(ROOT, name), join(folder, name), { recursive: true });
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));

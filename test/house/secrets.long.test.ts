@@ -24,7 +24,7 @@ test('`npm pack` and `quorumcast new` pack the files of the project, and none th
   const root = folderForTest();
   const manifest = { ...JSON.parse(read('package.json')), scripts: {} };
   const shipped = [
-    ...['deploy', 'docs', 'examples', 'template', 'template-group'].flatMap(tree),
+    ...['deploy', 'docs', 'examples', 'template', 'template-game', 'template-group'].flatMap(tree),
     'dist/index.js',
   ];
   const left = [

@@ -17,8 +17,8 @@ const environment = (more = {}) => ({
 });
 
 /** Writes the project, and installs it without a registry: quorumcast from its packed file, and all else as links into the checkout. */
-export async function createDice(project: string): Promise<void> {
-  expect(await quorumcast(['new', project, '--template', 'group'])).toMatchObject({ code: 0 });
+export async function createDice(project: string, template = 'group'): Promise<void> {
+  expect(await quorumcast(['new', project, '--template', template])).toMatchObject({ code: 0 });
   const { quorumcast: packed, ...dependencies } = manifestIn(project).dependencies;
   const installed = join(project, 'node_modules/quorumcast');
   mkdirSync(installed, { recursive: true });

@@ -1,5 +1,4 @@
 // The project of docs/guides/game.md, made as that guide says.
-import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createDice } from './dice.ts';
@@ -35,13 +34,4 @@ import { type Move, play, VERSION, type View } from '../game.ts';
 ${blockOf('function Table')}
 createRoot(document.body.appendChild(document.createElement('main'))).render(<StrictMode><Table /></StrictMode>);`;
 
-export async function createRace(project: string): Promise<void> {
-  await createDice(project);
-  execFileSync('sh', ['-c', /^rm .*$/m.exec(blockOf('--template group'))[0]], { cwd: project });
-  save(project, {
-    'game.ts': blockOf("'race 1'"),
-    'game.test.ts': blockOf("from 'vitest'"),
-    'page/index.html': blockOf('<!doctype html>'),
-    'page/main.ts': blockOf('function draw'),
-  });
-}
+export const createRace = (project: string): Promise<void> => createDice(project, 'game');

@@ -20,8 +20,8 @@ export function toolCommands(program: Command, lazily: LoadCommand): void {
     .addOption(
       new Option(
         '--template <name>',
-        'ledger, the default, has rules for a cluster; group is a dice game for browsers',
-      ).choices(['ledger', 'group']),
+        'ledger, the default, has rules for a cluster; group is a dice game for browsers; game is a plain start for your own',
+      ).choices(['ledger', 'group', 'game']),
     )
     .addHelpText('after', jsonHelp('{"event":"created","dir"}'))
     .action(lazily(() => import('../commands/new.ts')));

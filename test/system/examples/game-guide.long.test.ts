@@ -7,6 +7,7 @@ import { npm } from '../../kit/dice.ts';
 import { temporaryFolder } from '../../kit/folder.ts';
 import { blockOf, createRace, REACT_PAGE, save, TRANSLATED_PAGE, WATCHED_PAGE } from '../../kit/race.ts';
 import { importSample } from '../../kit/samples.ts';
+import { read } from '../../kit/tree.ts';
 
 test('its project compiles, also with watchers, languages and React, and passes its tests', async () => {
   const project = join(temporaryFolder(), 'race');
@@ -20,8 +21,13 @@ test('its project compiles, also with watchers, languages and React, and passes 
   expect(stdout).toMatch(/Tests {2}5 passed \(5\)/);
 });
 
-test('its page has at most 25 lines', () => {
-  expect(blockOf('function draw').trim().split('\n').length).toBeLessThanOrEqual(25);
+test.each([
+  ['game.ts', "'race 1'"],
+  ['game.test.ts', "from 'vitest'"],
+  ['page/index.html', '<!doctype html>'],
+  ['page/main.ts', 'function draw'],
+])('it shows %s as the template has it', (file, text) => {
+  expect(blockOf(text)).toBe(read(`template-game/${file}`));
 });
 
 const hands = await importSample('game', "'hands 1'");
