@@ -1,8 +1,9 @@
 // The programs of the manual, the size of the bundle, and members as processes that are killed.
-import { execFile, fork } from 'node:child_process';
+import { execFile, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild-wasm';
@@ -11,6 +12,7 @@ import { startRelay } from '../../examples/relay/relay.mjs';
 import { generateKey, joinGroup, webSocketTransport } from '../../src/group.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { collect } from '../kit/groups.ts';
+import { sampleOf } from '../kit/samples.ts';
 import { ROOT, read } from '../kit/tree.ts';
 
 test('the first program of the guide prints what the guide shows, and ends', async () => {
@@ -29,6 +31,32 @@ test('a page gets all of quorumcast/group and quorumcast/lobby in at most 285 kB
   const { outputFiles } = await build({ stdin, bundle: true, minify: true, format: 'esm', write: false });
   // This catches an import by mistake. Raise it if code that groups need outgrows it.
   expect(gzipSync(outputFiles[0].contents).length).toBeLessThanOrEqual(285_000);
+});
+
+test('the shortest service of the guide gets what was sent before it started, and ends on SIGTERM', async () => {
+  const relay = await startRelay();
+  onTestFinished(() => relay.close());
+  const cwd = temporaryFolder();
+  mkdirSync(join(cwd, 'node_modules'));
+  symlinkSync(ROOT, join(cwd, 'node_modules/quorumcast'));
+  writeFileSync(join(cwd, 'keys.mjs'), sampleOf('services', 'generateKey'));
+  writeFileSync(join(cwd, 'service.mjs'), sampleOf('services', 'joinGroup'));
+  await promisify(execFile)(process.execPath, ['keys.mjs'], { cwd });
+  async function expectToPrint(self: string, senders: string[]) {
+    const child = spawn(process.execPath, ['service.mjs', self], { cwd, env: { RELAY: relay.url } });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    const lines = [];
+    for await (const line of createInterface(child.stdout)) if (lines.push(line) === senders.length) break;
+    expect(lines.sort()).toEqual(senders.map((name) => `${name} "${name} has started"`));
+    return child;
+  }
+
+  const first = ['anna', 'ben', 'cleo'];
+  await Promise.all(first.map((name) => expectToPrint(name, first)));
+  const dan = await expectToPrint('dan', [...first, 'dan']);
+
+  dan.kill('SIGTERM');
+  expect(await once(dan, 'exit')).toEqual([0, null]);
 });
 
 test('four processes of the program in the guide to lobbies meet, print the same, and end', async () => {
