@@ -26,9 +26,9 @@ test('the program of the guide prints what the guide shows', async () => {
   );
 });
 
-test('the three rules link to the lines that define them', () => {
+test('the steps of the broadcast link to the lines that define them', () => {
   const links = [...read(GUIDE).matchAll(/\[`(#?\w+)`\]\((\S+)#L(\d+)\)/g)];
-  expect(links).toHaveLength(6);
+  expect(links).toHaveLength(9);
   for (const [, name, path, line] of links) {
     const lines = read(posix.join(posix.dirname(GUIDE), path)).split('\n');
     const definition = lines.findIndex((text) => new RegExp(`^(  |abbrev )${name}\\b`).test(text)) + 1;
