@@ -111,7 +111,8 @@ test("the guide's component works in React's strict mode", SLOW, async () => {
 });
 
 test("the README's game works", SLOW, async () => {
-  const players = await duel(await site('matches.js', blockOf('mountTable(', 'README.md')));
+  const [script, html] = ['mountTable(', '<!doctype html>'].map((text) => blockOf(text, 'README.md'));
+  const players = await duel(await site('matches.js', script, html));
   await players[0].page.getByText('7 matches').waitFor();
   await finish(players, 'Take 2');
 });
