@@ -3,7 +3,7 @@
 // Times each feature of groups and games at a small and a large input, to find the one that lags. Members are 25 ms apart, and virtual
 // times leave out computing. It takes about two minutes of processor time.
 //
-//   --only PART,...  broadcaster, consensus, group, table, rehearsals, starts or screen. Default: all
+//   --only PART,...  broadcaster, consensus, group, table, quota, rehearsals, starts or screen. Default: all
 //   --seed N         of the network and the players. Default 1
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util';
 import { machine, machineLine } from '../kit/machine.mjs';
 import { short } from '../kit/numbers.mjs';
 
-const PARTS = ['broadcaster', 'consensus', 'group', 'table', 'rehearsals', 'starts', 'screen'];
+const PARTS = ['broadcaster', 'consensus', 'group', 'table', 'quota', 'rehearsals', 'starts', 'screen'];
 
 const { values: flags } = parseArgs({
   options: {

@@ -13,13 +13,14 @@ const MOVES = {
 };
 
 export async function measure(row, seed) {
-  for (const [name, n] of [
+  for (const [name, n, seeds] of [
     ['race', 2],
     ['race', 4],
     ['race', 8],
     ['tricks', 2],
     ['tricks', 4],
     ['moles', 4],
+    ['tricks', 4, 5],
   ]) {
     const { code } = await transform(SOURCES[name], { loader: 'ts' });
     const resolved = code.replace(/ from "(.*)";/g, (_, path) => ` from "${import.meta.resolve(path)}";`);
@@ -29,7 +30,8 @@ export async function measure(row, seed) {
         move?.answer?.(MOVES[name](group.name, move)),
       );
     const startMs = processorMs();
-    await rehearse(rules, { members: NAMES.slice(0, n), seed });
-    row(`a rehearsal of the ${name}`, `${n} players`, { 'processor ms': processorMs() - startMs });
+    await rehearse(rules, { members: NAMES.slice(0, n), seed, seeds });
+    const what = seeds === undefined ? 'a rehearsal' : `${seeds} seeds`;
+    row(`${what} of the ${name}`, `${n} players`, { 'processor ms': processorMs() - startMs });
   }
 }
