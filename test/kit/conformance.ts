@@ -1,9 +1,9 @@
-import { bytesEqual } from '../../../base/bytes.ts';
-import type { Committee, NodeId } from '../../../base/committee/committee.ts';
-import { Prng } from '../../../base/prng.ts';
-import { UsageError } from '../../../base/quorumcast-error.ts';
-import { isBytes } from '../../../base/realm.ts';
-import { type Effect, type Effects, NOTHING, type Protocol } from '../../../protocol/protocol.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { isBytes } from '../../src/base/realm.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../../src/protocol/protocol.ts';
 
 /** The protocol under test, with the functions that the conformance checks need to drive one instance of it. */
 export interface ConformanceSubject<Input, Message, Output> {
