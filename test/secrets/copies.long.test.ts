@@ -19,7 +19,7 @@ const REFUSAL = {
 };
 const LATER = { file: 'group/ask/inner.js', find: 'INNER_VERSION = ', replace: 'INNER_VERSION = 1 + ' };
 
-const RELEASED = await buildOf(RELEASES.find(({ version }) => version === '0.13.0').commit);
+const RELEASED = await buildOf(RELEASES.find(({ version }) => version === '0.14.0').commit);
 
 const libraryOf = async (load) => Object.assign({}, ...(await Promise.all(MODULES.map(load))));
 
@@ -68,7 +68,7 @@ test('a rehearsal chooses the deal of secrets from another copy', async () => {
 });
 
 describe.each([
-  ['0.13.0', () => libraryOf((path) => createRequire(`${RELEASED}/`)(`./dist/${path}`))],
+  ['0.14.0', () => libraryOf((path) => createRequire(`${RELEASED}/`)(`./dist/${path}`))],
   ['a later release', () => copy(LATER)],
 ])('beside %s', (_, load) => {
   test.each(['group', 'game', 'secrets'])('a game is refused if its %s is the odd one', async (layer) => {

@@ -1,4 +1,4 @@
-import { statesLengths, WIRE_VERSION, WIRE_VERSION_MIN } from '../../base/codec/frame.ts';
+import { statesLengths, WIRE_VERSION } from '../../base/codec/frame.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 
 /** The state of a peer, and what was sent to it over the present link. */
@@ -45,7 +45,7 @@ export class PeerState {
 
   /** Whether the peer answers requests for ranges of delivered instances and for running hashes. That takes a log. */
   get answersRanges(): boolean {
-    return this.wireVersion >= WIRE_VERSION_MIN;
+    return this.wireVersion > WIRE_VERSION;
   }
 
   /** Whether both ends of the link state the length of a long payload before they vote for it. */

@@ -2,14 +2,7 @@ import { type ConnectOpts, Socket, type SocketConstructorOpts } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
-import {
-  FRAME_KIND,
-  isOfMember,
-  WIRE_VERSION,
-  WIRE_VERSION_MAX,
-  WIRE_VERSION_MIN,
-  WIRE_VERSION_ORDER_8,
-} from '../../../base/codec/frame.ts';
+import { FRAME_KIND, isOfMember, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
@@ -345,11 +338,7 @@ export class Connection {
     const { cluster, self, admit, claim } = this.#context;
     const refusal = judgeHello(hello, cluster, self, this.peer, admit);
     this.#logId = hello.logId;
-    // The versions between these two are those of groups.
-    this.wireVersion =
-      hello.versionMax >= WIRE_VERSION_ORDER_8
-        ? Math.min(hello.versionMax, WIRE_VERSION_MAX)
-        : WIRE_VERSION_MIN;
+    this.wireVersion = Math.min(hello.versionMax, WIRE_VERSION_MAX);
     if (refusal !== undefined) {
       this.end(refusal.reason, refusal.detail);
     } else if (this.role === 'acceptor') {

@@ -1,5 +1,5 @@
 import { bytesEqual } from '../../../base/bytes.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../../base/codec/frame.ts';
+import { WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../../base/codec/frame.ts';
 import type { Hello, RejectReason } from '../../../base/codec/handshake.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Admission } from '../../../node/engine/peer-logs.ts';
@@ -16,8 +16,7 @@ export interface HelloRefusal {
 export function makeHello(cluster: ClusterDefinition, self: NodeId, claim: LogPosition): Hello {
   return {
     kind: 'hello',
-    // Members of 0.13.0 refuse a higher number here.
-    versionMin: WIRE_VERSION,
+    versionMin: WIRE_VERSION_MIN,
     versionMax: WIRE_VERSION_MAX,
     clusterDigest: cluster.digest,
     epoch: cluster.epoch,

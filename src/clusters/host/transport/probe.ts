@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../../base/codec/frame.ts';
+import { WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../../base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
@@ -116,7 +116,7 @@ function converse(socket: TLSSocket, options: ProbeOptions, settle: Settle): voi
 function strangeHello({ cluster, self }: ProbeOptions): Hello {
   return {
     kind: 'hello',
-    versionMin: WIRE_VERSION,
+    versionMin: WIRE_VERSION_MIN,
     versionMax: WIRE_VERSION_MAX,
     clusterDigest: NO_DIGEST,
     epoch: cluster.epoch,

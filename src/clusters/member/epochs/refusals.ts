@@ -1,4 +1,4 @@
-import { WIRE_VERSION_ORDER_8, WIRE_VERSION_ORDER_9 } from '../../../base/codec/frame.ts';
+import { WIRE_VERSION_ORDER_9 } from '../../../base/codec/frame.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { Node } from '../../../node/node.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
@@ -130,9 +130,9 @@ export function givenUpError(next: ClusterDefinition, name: string, dir: string)
  * claims such a release blocks only this upgrade, and can be removed without it.
  */
 export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
-  if (next.orderVersion < 8 || node.current.definition.orderVersion >= next.orderVersion) return undefined;
+  if (next.orderVersion < 9 || node.current.definition.orderVersion >= next.orderVersion) return undefined;
   const names = node.machines
-    .peersBelow(next.orderVersion === 8 ? WIRE_VERSION_ORDER_8 : WIRE_VERSION_ORDER_9)
+    .peersBelow(WIRE_VERSION_ORDER_9)
     .filter(
       (name) => node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name),
     );

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlain } from 'node:net';
 import { connect, createServer } from 'node:tls';
 import { describe, expect, test } from 'vitest';
-import { FRAME_KIND, WIRE_VERSION, WIRE_VERSION_MAX } from '../../../../src/base/codec/frame.ts';
+import { FRAME_KIND, WIRE_VERSION_MAX, WIRE_VERSION_MIN } from '../../../../src/base/codec/frame.ts';
 import type { Hello, RejectReason } from '../../../../src/base/codec/handshake.ts';
 import { generateIdentity } from '../../../../src/clusters/host/membership/identity/identity.ts';
 import type { LinksOptions } from '../../../../src/clusters/host/transport/options.ts';
@@ -150,12 +150,12 @@ describe('refused by the hello', () => {
     [
       'that of 0.1.0',
       { versionMax: 3 },
-      /^(\S+) speaks wire version 3, and \S+ needs 13: upgrade quorumcast at \1$/,
+      /^(\S+) speaks wire version 3, and \S+ needs 16: upgrade quorumcast at \1$/,
     ],
     [
-      'one below 13',
-      { versionMax: 12 },
-      /^(\S+) speaks wire version 12, and \S+ needs 13: upgrade quorumcast at \1$/,
+      'that of 0.13.0',
+      { versionMax: 13 },
+      /^(\S+) speaks wire version 13, and \S+ needs 16: upgrade quorumcast at \1$/,
     ],
     [
       'a later one only',
@@ -171,8 +171,6 @@ describe('refused by the hello', () => {
   });
 
   test.each([
-    [13, 13],
-    [15, 13],
     [16, 16],
     [WIRE_VERSION_MAX, WIRE_VERSION_MAX],
     [WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX],
@@ -184,7 +182,7 @@ describe('refused by the hello', () => {
       await visitor.enter(helloOf(world, 0, { versionMax }));
       await until(() => server.up.length === 1);
       expect(server.wireVersions).toEqual([spoken]);
-      expect(visitor.heard[0]).toMatchObject({ versionMin: WIRE_VERSION, versionMax: WIRE_VERSION_MAX });
+      expect(visitor.heard[0]).toMatchObject({ versionMin: WIRE_VERSION_MIN, versionMax: WIRE_VERSION_MAX });
     },
   );
 

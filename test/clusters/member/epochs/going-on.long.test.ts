@@ -1,6 +1,6 @@
 // No accepted change leaves a cluster unable to go on.
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { WIRE_VERSION_MIN } from '../../../../src/base/codec/frame.ts';
 import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
 import { replicate } from '../../../../src/index.ts';
 import { withOrderVersion } from '../../../kit/node.ts';
@@ -94,7 +94,7 @@ test('a restart with a file that a peer cannot read waits for its upgrade', asyn
   const stage = new VirtualEpochs(4);
   const keys = stage.names.map((name) => stage.key(name));
   stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, 8));
-  stage.wireVersions.set('p3', WIRE_VERSION_ORDER_8);
+  stage.wireVersions.set('p3', WIRE_VERSION_MIN);
   await stage.run();
   stage.kill('p0');
   stage.start('p0', { cluster: stage.signed({ ordered: true }) });

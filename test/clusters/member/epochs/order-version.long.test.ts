@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_MIN, WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { WIRE_VERSION_MIN } from '../../../../src/base/codec/frame.ts';
 import { examineRunningEpoch } from '../../../../src/cli/doctor/epochs.ts';
 import { nextCluster } from '../../../../src/clusters/host/membership/definition/next.ts';
 import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
@@ -21,7 +21,7 @@ async function mixedCluster({ orderVersion, changes = 'all' }) {
   const stage = new VirtualEpochs(4, { changes });
   const keys = stage.names.map((name) => stage.key(name));
   stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, orderVersion));
-  stage.wireVersions.set('p3', orderVersion < 8 ? WIRE_VERSION_MIN : WIRE_VERSION_ORDER_8);
+  stage.wireVersions.set('p3', WIRE_VERSION_MIN);
   await stage.run();
   await allConnected(stage);
   await stage.order('p0', ['before']);

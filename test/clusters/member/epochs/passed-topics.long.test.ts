@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { concatBytes } from '../../../../src/base/bytes.ts';
 import { channelFrame, channelMessageIn } from '../../../../src/base/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_ORDER_8 } from '../../../../src/base/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION_MIN } from '../../../../src/base/codec/frame.ts';
 import { signCluster } from '../../../../src/clusters/host/membership/definition/signatures.ts';
 import { SAYS } from '../../../../src/clusters/member/sync/topic-verdict.ts';
 import { nativeSha256 } from '../../../../src/host/platform/sha256.ts';
@@ -290,7 +290,7 @@ async function withOld(old: string[], changes: string) {
   const keys = stage.names.map((name) => stage.key(name));
   stage.definitions[0] = keys.reduce(signCluster, withOrderVersion(stage.cluster, 8));
   for (const name of old) {
-    stage.wireVersions.set(name, WIRE_VERSION_ORDER_8);
+    stage.wireVersions.set(name, WIRE_VERSION_MIN);
     bendAnswers(stage, name, () => undefined);
   }
   await stage.run();
