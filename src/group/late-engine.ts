@@ -1,7 +1,7 @@
 /** Stands in for the exports of `engine.ts` in the browsers' build, so that a lobby can run while they load. */
 
 import { filesIn } from '../host/storage/files.ts';
-import { deferred } from './books/round-calls.ts';
+import { deferred } from '../node/promises/deferred.ts';
 import type { LogStorageOptions } from './platforms/log-storage.ts';
 import type { GroupStorage } from './platforms/platform.ts';
 

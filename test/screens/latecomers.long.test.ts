@@ -1,6 +1,6 @@
 // Whole pages in virtual time: what people read who come late, return, or cannot play.
 import { expect, test } from 'vitest';
-import { deferred } from '../../src/group/books/round-calls.ts';
+import { deferred } from '../../src/node/promises/deferred.ts';
 import { ENGLISH } from '../../src/screens/texts/english.ts';
 import { Pages, textOf } from './pages.ts';
 

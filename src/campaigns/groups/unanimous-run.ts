@@ -12,12 +12,12 @@ import { type Thresholds, thresholdsOf, UnanimousCommittee } from '../../base/co
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { ask } from '../../group/ask/ask.ts';
 import type { Question } from '../../group/ask/types.ts';
-import { deferred } from '../../group/books/round-calls.ts';
 import type { GroupPlan } from '../../group/member/definition.ts';
 import { assertSame } from '../../group/rounds/assert-same.ts';
 import { type GroupCode, type GroupProcess, GroupWorld } from '../../lab/virtual/group-world.ts';
 import type { Delivery } from '../../node/calls/node.ts';
 import { pause } from '../../node/clock.ts';
+import { deferred } from '../../node/promises/deferred.ts';
 import { AskJudge, type Findings } from './ask-judge.ts';
 import { demand, drawTurns, NUMBER } from './ask-run.ts';
 import { fillLogs, HARDSHIPS, type Hardship, spendQuota, withHardship } from './hardships.ts';

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { nativeCrypto } from '../../host/signatures/signature.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import {
   type AuditOptions,
   type AuditReport,
@@ -72,14 +73,12 @@ export async function run(cli: Cli, [given = '']: readonly string[], options: Au
     const { seen: last, unfinished } = before ?? {};
     const from =
       unfinished?.source === source && unfinished.payloads === payloads ? unfinished.next : undefined;
-    let saving: Promise<unknown> = Promise.resolve();
+    const saving = new TaskQueue();
     let savedMs = performance.now();
     const save = (): Promise<void> => {
       savedMs = performance.now();
-      const saved = saving.then(() => state && writeAuditState(statePath, state));
-      // Errors are ignored here, because the final write is awaited and reports them.
-      saving = saved.catch(() => undefined);
-      return saved;
+      // Only the final write is awaited, and reports an error.
+      return saving.run(() => state && writeAuditState(statePath, state));
     };
     const settings: AuditOptions = {
       ...(named?.cluster === undefined ? { digest: trusted } : { cluster: named.cluster }),

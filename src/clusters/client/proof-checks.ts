@@ -3,6 +3,7 @@ import { toByteString } from '../../base/bytes.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../../base/crypto/ed25519.ts';
 import { verifySignature } from '../../keys/platform-crypto.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import {
   formatCheckpoint,
   type Policy,
@@ -32,7 +33,7 @@ export class ProofChecks {
   readonly #pairs = new Map<string, KeyPair>();
   /** The verified checkpoints, by their text. */
   readonly #checkpoints = new Map<string, Verified>();
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
 
   /** Its `verify` is the portable one, for work that verifies signatures too seldom for speed to matter. */
   readonly crypto: ProofCrypto = {
@@ -65,9 +66,7 @@ export class ProofChecks {
         return outcome;
       }
     };
-    const outcome = this.#last.then(run, run);
-    this.#last = outcome;
-    return outcome;
+    return this.#queue.run(run);
   }
 
   /**

@@ -3,6 +3,7 @@ import type { Sha256 } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import type { Files } from '../../node/ports.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 
 /**
  * The small files beside a member's log. Each has the line "quorumcast NAME VERSION", one line of content, and SHA-256 over the
@@ -13,7 +14,7 @@ export class MemberFiles {
   readonly #digest: Uint8Array;
   readonly #sha256: Sha256;
   readonly #onError: (error: unknown) => void;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writing = new TaskQueue();
 
   /** Without `files` nothing is stored. `onError` is called if a file cannot be written. */
   constructor(
@@ -46,8 +47,8 @@ export class MemberFiles {
 
   /** Replaces a file, after all earlier writes. `content` is one line. Resolves to whether it is durable. */
   write(name: string, content: string, version = 1): Promise<boolean> {
-    const written = this.#writing
-      .then(() => this.#files?.write(name, this.#textOf(name, content, version)))
+    return this.#writing
+      .run(() => this.#files?.write(name, this.#textOf(name, content, version)))
       .then(
         () => true,
         (error: unknown) => {
@@ -55,13 +56,11 @@ export class MemberFiles {
           return false;
         },
       );
-    this.#writing = written;
-    return written;
   }
 
   /** Resolves when the writes so far have ended. */
   async idle(): Promise<void> {
-    await this.#writing;
+    await this.#writing.idle;
   }
 
   #textOf(name: string, content: string, version: number): string {

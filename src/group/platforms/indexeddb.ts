@@ -11,6 +11,7 @@
 
 import { toHex } from '../../base/bytes.ts';
 import { randomBytes } from '../../keys/key.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import { StaleMemberError } from './stale-member.ts';
 
 // The parts of IndexedDB that are used here. This project is compiled without the types of browsers.
@@ -89,7 +90,7 @@ export class Database {
   #connection: Connection;
   /** The committed rows of `files`. Undefined until the first transaction has read them. */
   #rows: Map<string, StoredFile> | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   #latest: Transaction | undefined;
   #pause: Promise<void> | undefined;
   #isClosed = false;
@@ -147,7 +148,7 @@ export class Database {
   }
 
   #enqueue(mode: Mode, change: Change): Promise<void> {
-    const done = this.#last.then(async () => {
+    return this.#queue.run(async () => {
       try {
         await this.#attempt(mode, change, 0);
       } catch (cause) {
@@ -156,8 +157,6 @@ export class Database {
         throw cause;
       }
     });
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   /** While a browser clears a site's storage, it closes new connections too. A later one shows the true cause. */

@@ -16,6 +16,7 @@ import type { DecisionArchive, ValueReader } from '../../node/log/decision-archi
 import { damagedValueAt, PAGE_BYTES, topicKeysIn, valueBytesOf } from '../../node/log/decision-rows.ts';
 import { closedError } from '../../node/log/indexed-store.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { Disk } from './disk.ts';
@@ -38,7 +39,7 @@ export class DecisionFiles {
   readonly #disk: Disk;
   readonly #archive: DecisionArchive;
   /** Values are read one at a time, so peers cannot use up the open files. */
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #reading = new TaskQueue();
   #isClosed = false;
 
   constructor(dir: string, disk: Disk, archive: DecisionArchive) {
@@ -88,7 +89,7 @@ export class DecisionFiles {
   /** Resolves when no file is open any more. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#reading;
+    await this.#reading.idle;
   }
 
   async #readNextRows(): Promise<Uint8Array> {
@@ -107,14 +108,12 @@ export class DecisionFiles {
   }
 
   readonly #readValue: ValueReader = (page, position, length, isIntact) => {
-    const read = this.#reading.then(async () => {
+    return this.#reading.run(async () => {
       if (this.#isClosed) throw closedError();
       const bytes = await this.#read(page, VALUES_AT + position, length);
       if (isIntact(bytes)) return bytes;
       throw this.#damagedValue(page, position);
     });
-    this.#reading = read.catch(() => undefined);
-    return read;
   };
 
   async #read(page: number, position: number, length: number): Promise<Uint8Array> {

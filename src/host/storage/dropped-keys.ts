@@ -19,6 +19,7 @@ import { encodeUtf8 } from '../../base/utf8.ts';
 import type { EarlierUse } from '../../node/calls/policy.ts';
 import { checkedContent, checkedText } from '../../node/checked-text.ts';
 import { closedError } from '../../node/log/indexed-store.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { Disk } from './disk.ts';
 import { filesIn, replaceFile } from './files.ts';
@@ -72,7 +73,7 @@ export class DroppedKeys {
   #lastSeq = 0;
   #lastId = 0;
   #hasList = false;
-  #listing: Promise<unknown> = Promise.resolve();
+  readonly #listing = new TaskQueue();
   #merging: Promise<void> | undefined;
   #isClosed = false;
 
@@ -192,14 +193,12 @@ export class DroppedKeys {
   /** Changes the list durably, after all earlier changes. */
   #list(change: (runs: readonly OpenRun[]) => readonly OpenRun[], seq = 0): Promise<void> {
     const { dir, disk } = this.#options;
-    const listed = this.#listing.then(async () => {
+    return this.#listing.run(async () => {
       const [runs, lastSeq] = [change(this.#runs), Math.max(this.#lastSeq, seq)];
       const list: List = { lastSeq, runs: runs.map(({ id, rows, pages }) => [id, rows, pages]) };
       await filesIn(dir, disk).write(this.#name, checkedText(this.#name, JSON.stringify(list)));
       [this.#runs, this.#lastSeq, this.#hasList] = [runs, lastSeq, true];
     });
-    this.#listing = listed.catch(() => undefined);
-    return listed;
   }
 
   /** Writes a run durably. Returns undefined if `close` has interrupted that. */

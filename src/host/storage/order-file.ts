@@ -2,6 +2,7 @@ import { Buffer } from 'node:buffer';
 import { join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { type OrderJournal, OrderLog, type OrderRecord } from '../../node/engine/ordering/order-log.ts';
+import { TaskQueue } from '../../node/promises/task-queue.ts';
 import { cannotWrite } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';
@@ -143,7 +144,7 @@ class OrderFile implements OrderJournal {
   #fd: number | undefined;
   #bytes = 0;
   #waiting: OrderRecord[] = [];
-  #writing: Promise<void> = Promise.resolve();
+  readonly #writing = new TaskQueue();
   /** The error that stopped all writing, if any. */
   #failed: QuorumcastError | undefined;
 
@@ -196,7 +197,7 @@ class OrderFile implements OrderJournal {
 
   async close(): Promise<void> {
     this.#enqueue(() => this.#write());
-    await this.#writing;
+    await this.#writing.idle;
     const fd = this.#fd;
     this.#fd = undefined;
     if (fd !== undefined) await this.#disk.close(fd).catch(() => undefined);
@@ -204,7 +205,7 @@ class OrderFile implements OrderJournal {
 
   /** Runs steps one after another. A failed step fails all later ones. */
   #enqueue(step: () => Promise<void>): void {
-    this.#writing = this.#writing.then(async () => {
+    void this.#writing.run(async () => {
       if (this.#failed !== undefined) return;
       await step().catch((cause: unknown) => {
         this.#failed = cause instanceof QuorumcastError ? cause : cannotWrite(this.#path, cause);
@@ -221,7 +222,7 @@ class OrderFile implements OrderJournal {
   }
 
   async #written(): Promise<void> {
-    await this.#writing;
+    await this.#writing.idle;
     if (this.#failed !== undefined) throw this.#failed;
   }
 

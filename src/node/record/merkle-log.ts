@@ -26,6 +26,7 @@ import {
   TreeEdge,
 } from '../../proof/tree.ts';
 import { type Coroutine, resultOf, wait } from '../engine/coroutine.ts';
+import { TaskQueue } from '../promises/task-queue.ts';
 import { ENTRY_BYTES_MAX, EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';
 import { type Anchor, HEAD_FILES, type Head, HeadFile } from './head-file.ts';
@@ -105,7 +106,7 @@ export class MerkleLog {
    * checkpoint share most of their hashes.
    */
   #proven: { readonly size: number; readonly hashes: Map<string, Uint8Array> } | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   #isChanged = false;
   #isClosed = false;
   #isTruncating = false;
@@ -482,7 +483,7 @@ export class MerkleLog {
   /** Refuses further calls, and resolves when the earlier ones are done. Closing does not flush. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#queue;
+    await this.#queue.idle;
   }
 
   edgeAt(size: number): Promise<TreeEdge> {
@@ -552,12 +553,10 @@ export class MerkleLog {
 
   #enqueue<Value>(work: () => Promise<Value>): Promise<Value> {
     if (this.#isClosed) return Promise.reject(new QuorumcastError('ERR_CLOSED', 'this log is closed'));
-    const done = this.#queue.then(async () => {
+    return this.#queue.run(async () => {
       while (this.#closed.size > 0) await this.#handOver();
       return work();
     });
-    this.#queue = done.catch(() => undefined);
-    return done;
   }
 
   /**

@@ -1,6 +1,7 @@
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import { codeOf } from '../../../base/realm.ts';
 import { onAbort } from '../../../base/signal.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import { databaseError, passwordsOf } from './database-errors.ts';
 import { refusePlainText } from './plain-text.ts';
 
@@ -50,7 +51,7 @@ export class Database {
   readonly #pool: PostgresPool | undefined;
   readonly #signal: AbortSignal;
   /** A single client serves one caller at a time. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   /**
    * The connections on which a statement has timed out. They are not reused, because a further statement would only
    * queue behind the one that hangs.
@@ -97,11 +98,7 @@ export class Database {
   }
 
   async #use<Value>(work: (client: PostgresClient) => Promise<Value>): Promise<Value> {
-    if (this.#pool === undefined) {
-      const done = this.#queue.then(() => work(this.#given));
-      this.#queue = done.catch(ignore);
-      return done;
-    }
+    if (this.#pool === undefined) return this.#queue.run(() => work(this.#given));
     const connecting = this.#pool.connect();
     const client = await within(connecting, STATEMENT_MS_MIN + MARGIN_MS, this.#signal).catch(
       (error: unknown) => {

@@ -7,6 +7,7 @@ import type { Disk } from '../../../host/storage/disk.ts';
 import { filesIn } from '../../../host/storage/files.ts';
 import type { ProofDocument } from '../../../node/calls/node.ts';
 import { type Fault, FaultLog } from '../../../node/engine/fault-log.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import type { SignedCheckpoint } from '../../../proof/checkpoint.ts';
 import { policyOf } from '../../../proof/epochs.ts';
 import { ProofError } from '../../../proof/error.ts';
@@ -41,7 +42,7 @@ export class EvidenceStore extends FaultLog {
   readonly #options: EvidenceStoreOptions;
   readonly #verify: ReturnType<typeof memberVerify>;
 
-  #written: Promise<void> = Promise.resolve();
+  readonly #writing = new TaskQueue();
 
   private constructor(options: EvidenceStoreOptions) {
     const { cluster, wallMs } = options;
@@ -75,11 +76,10 @@ export class EvidenceStore extends FaultLog {
     const { folder, wallMs, onTrouble } = this.#options;
     const [document, nowMs] = [forkDocument(fork), wallMs()];
     if (!this.#culpritsOf(fork).includes(peer) || !this.addFork(peer, document, nowMs)) return;
-    this.#written = this.#written
-      .then(() => folder?.writeOnce(forkName(peer), { ...document, seen: new Date(nowMs).toISOString() }))
-      .catch((cause: unknown) =>
-        onTrouble('a proof of a fork cannot be written to the data directory', cause),
-      );
+    void this.#writing.run(
+      () => folder?.writeOnce(forkName(peer), { ...document, seen: new Date(nowMs).toISOString() }),
+      (cause: unknown) => onTrouble('a proof of a fork cannot be written to the data directory', cause),
+    );
   }
 
   /**
@@ -99,8 +99,8 @@ export class EvidenceStore extends FaultLog {
   }
 
   /** Resolves when every proof so far has been written to its file, or its write has failed. */
-  get written(): Promise<void> {
-    return this.#written;
+  get written(): Promise<unknown> {
+    return this.#writing.idle;
   }
 
   protected override proofIn(
@@ -117,11 +117,10 @@ export class EvidenceStore extends FaultLog {
     const proof = equivocationProof(hasher, this.#verify, about, payloads);
     if (proof === undefined) return undefined;
     const document = proofDocument(proof, cluster, { by, seen });
-    this.#written = this.#written
-      .then(() => folder?.writeOnce(`${document.accused.member}-${document.instance}.json`, document))
-      .catch((cause: unknown) =>
-        onTrouble('a proof of equivocation cannot be written to the data directory', cause),
-      );
+    void this.#writing.run(
+      () => folder?.writeOnce(`${document.accused.member}-${document.instance}.json`, document),
+      (cause: unknown) => onTrouble('a proof of equivocation cannot be written to the data directory', cause),
+    );
     return document;
   }
 }

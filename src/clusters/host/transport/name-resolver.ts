@@ -1,6 +1,7 @@
 import { type LookupAddress, type LookupOptions, lookup } from 'node:dns';
 import { promisify } from 'node:util';
 import { codeOf } from '../../../base/realm.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 
 /** A look-up that takes longer than this is slow. */
 const SLOW_MS = 1_000;
@@ -28,8 +29,8 @@ export class SlowLookupError extends Error {}
 export class NameResolver {
   readonly #lookup: Lookup;
   readonly #names = new Map<string, Name>();
-  /** The end of the last look-up that was queued for a slow name. */
-  #slowTurn: Promise<unknown> = Promise.resolve();
+  /** Slow names are looked up one at a time. */
+  readonly #slowLookups = new TaskQueue();
 
   constructor(lookup: Lookup) {
     this.#lookup = lookup;
@@ -70,8 +71,7 @@ export class NameResolver {
         name.wasSlow = performance.now() - startMs > SLOW_MS;
       }
     };
-    const turn = name.wasSlow === true ? this.#slowTurn.then(run, run) : run();
-    if (name.wasSlow === true) this.#slowTurn = turn;
+    const turn = name.wasSlow === true ? this.#slowLookups.run(run) : run();
     return turn.finally(() => {
       name.pending = undefined;
     });

@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import type { Node } from '../../../node/node.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import { rulesDigest } from '../sandbox/rules-file.ts';
 import { RulesExchange } from './rules-exchange.ts';
 
@@ -25,8 +26,8 @@ export class RulesStore {
   readonly #held = new Map<string, Uint8Array>();
   /** The digests of the files that `obtain` is getting. */
   readonly #obtaining = new Set<string>();
-  /** Settles after the last call of `keep`. Two calls must not write one file at once. */
-  #keeping: Promise<unknown> = Promise.resolve();
+  /** Two calls of `keep` must not write one file at once. */
+  readonly #keeping = new TaskQueue();
 
   constructor(node: Node) {
     this.#node = node;
@@ -35,9 +36,7 @@ export class RulesStore {
 
   /** Stores files durably. `files` has them by their digests. @throws QuorumcastError ERR_STORAGE_FAILED */
   keep(files: ReadonlyMap<string, Uint8Array>): Promise<void> {
-    const kept = this.#keeping.then(() => this.#store(files));
-    this.#keeping = kept.catch(() => undefined);
-    return kept;
+    return this.#keeping.run(() => this.#store(files));
   }
 
   /** Returns whether this member has a file. If not, it begins to get the file from its peers and to store it. */

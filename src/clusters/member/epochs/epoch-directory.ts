@@ -8,6 +8,7 @@ import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { Disk } from '../../../host/storage/disk.ts';
 import { filesIn, readIfThere, readNowIfThere } from '../../../host/storage/files.ts';
 import { newLogIdentity } from '../../../host/storage/open-log.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import { follows } from '../../../proof/definition.ts';
 import {
   type ClusterDefinition,
@@ -85,7 +86,7 @@ export class EpochDirectory {
   #searched = 0;
   /** Files that existed at the start. */
   readonly #found: readonly string[];
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   /**
    * The digest of the definition with which this member left the cluster, from the file `left`; empty if it has not.
    */
@@ -216,9 +217,7 @@ export class EpochDirectory {
 
   /** Records the epoch of this definition durably. Calls run one after another, because each needs its own name. */
   add(cluster: ClusterDefinition): Promise<EpochRecord> {
-    const added = this.#last.then(() => this.#add(cluster));
-    this.#last = added.catch(() => undefined);
-    return added;
+    return this.#queue.run(() => this.#add(cluster));
   }
 
   async #add(cluster: ClusterDefinition): Promise<EpochRecord> {

@@ -10,6 +10,7 @@ import { lockDirectory, removeLog } from '../../../host/storage/open-log.ts';
 import type { Gap } from '../../../node/calls/log.ts';
 import type { Store } from '../../../node/log/store.ts';
 import type { Files } from '../../../node/ports.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import { follows } from '../../../proof/definition.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Logger } from '../../host/options/api.ts';
@@ -88,7 +89,7 @@ export class PastLogStore {
    */
   #lock: HeldDirectory | undefined;
   /** Serializes the work on past logs, so that reading a log and deleting one never overlap. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   #isClosed = false;
   #wantsLock = false;
   /** The gaps of all past logs. `lastGapId` is the highest id that any gap has had. */
@@ -253,7 +254,7 @@ export class PastLogStore {
 
   /** Resolves once `used` has the names of all past logs. @throws QuorumcastError */
   keepNames(): Promise<void> {
-    return this.#enqueue(() => this.#keepNames());
+    return this.#queue.run(() => this.#keepNames());
   }
 
   /** Adds the names of all logs to `used`, also of one whose epoch ends meanwhile. */
@@ -366,7 +367,7 @@ export class PastLogStore {
   async open(row: PastRow): Promise<ClosedEpoch | undefined> {
     const known = this.peek(row);
     if (known !== undefined) return this.#use(known);
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       if (this.#isClosed) throw new QuorumcastError('ERR_CLOSED', 'this node is closed and cannot be read');
       if (!this.rows.includes(row)) return undefined;
       const closed = this.peek(row) ?? (await this.#read(row.epoch));
@@ -442,14 +443,8 @@ export class PastLogStore {
     );
   }
 
-  #enqueue<Value>(work: () => Promise<Value>): Promise<Value> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => undefined);
-    return done;
-  }
-
   #attempt(work: () => Promise<void>): Promise<void> {
-    return this.#enqueue(work).catch((cause: unknown) => {
+    return this.#queue.run(work).catch((cause: unknown) => {
       if (codeOf(cause) !== 'ERR_CLOSED')
         this.#logger?.warn('storage.not-removed', { reason: reasonOf(cause) });
     });
@@ -460,7 +455,7 @@ export class PastLogStore {
     this.#isClosed = true;
     // This ends a long copying of names, which the next start resumes.
     const closing = this.used.close();
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       await closing;
       const lock = this.#lock;
       this.#lock = undefined;

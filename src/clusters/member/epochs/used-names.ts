@@ -21,6 +21,7 @@ import { DISK, type Disk } from '../../../host/storage/disk.ts';
 import { filesIn } from '../../../host/storage/files.ts';
 import { topicKey } from '../../../node/log/decision-rows.ts';
 import type { KeyedMessage } from '../../../node/log/idempotency-keys.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import type { ByteString } from '../../../proof/trie/byte-string.ts';
 import { decodeKey, encodeKey } from '../../../proof/trie/key.ts';
 import type { StateStore } from '../../../proof/trie/store.ts';
@@ -57,7 +58,7 @@ export class UsedNames {
   #store: StateStore | undefined;
   /** Whether `used.json` exists; undefined until that is known. */
   #isMarked: boolean | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
   #isClosed = false;
 
   constructor(dir: string, disk: Disk, logger: Logger | undefined) {
@@ -141,7 +142,7 @@ export class UsedNames {
 
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#queue.then(() => this.#store?.close());
+    return this.#queue.idle.then(() => this.#store?.close());
   }
 
   /** An earlier release may have forgotten a key and used it again. Its last use counts, as it did there. */
@@ -177,13 +178,11 @@ export class UsedNames {
   }
 
   #enqueue(work: () => Promise<void>): Promise<void> {
-    const done = this.#queue.then(async () => {
+    return this.#queue.run(async () => {
       if (this.#isClosed) throw closedError();
       await this.#openIfMarked();
       await work();
     });
-    this.#queue = done.catch(() => undefined);
-    return done;
   }
 
   async #openIfMarked(): Promise<void> {

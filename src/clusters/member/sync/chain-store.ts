@@ -2,6 +2,7 @@ import * as v from 'valibot';
 import { bytesEqual, toHex } from '../../../base/bytes.ts';
 import type { RecoveryMark } from '../../../node/calls/cursors.ts';
 import type { Files } from '../../../node/ports.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import {
   type EpochEnd,
   epochEndBytes,
@@ -68,7 +69,7 @@ export class ChainStore {
   readonly #handovers = new Map<string, Handover>();
   /** By file name: the text that is not durable yet. */
   readonly #unsaved = new Map<string, string>();
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #saving = new TaskQueue();
   #present: ClusterDefinition | undefined;
   #complete = 0;
   #recoveries: readonly RecoveryMark[] = [];
@@ -286,13 +287,11 @@ export class ChainStore {
 
   /** Makes all that was added durable. It can be repeated after a failure. @throws QuorumcastError ERR_STORAGE_FAILED */
   save(): Promise<void> {
-    const saved = this.#saving.then(async () => {
+    return this.#saving.run(async () => {
       for (const [name, text] of this.#unsaved) {
         await this.#options.files?.write(name, CHAIN_FORMAT.format({ text }));
         if (this.#unsaved.get(name) === text) this.#unsaved.delete(name);
       }
     });
-    this.#saving = saved.catch(() => undefined);
-    return saved;
   }
 }

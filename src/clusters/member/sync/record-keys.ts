@@ -5,6 +5,7 @@ import { filesIn } from '../../../host/storage/files.ts';
 import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
 import type { Channel, Channels } from '../../../node/channels.ts';
 import type { Files } from '../../../node/ports.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
 import { signRecordKey, verifyRecordKey } from '../../host/membership/identity/record-key.ts';
@@ -34,7 +35,7 @@ export class RecordKeyExchange {
   /** The verified record keys (with which members sign the record's checkpoints), by member name. */
   #keys = new Map<string, SignedRecordKey>();
   #channel: Channel | undefined;
-  #written: Promise<void> = Promise.resolve();
+  readonly #writing = new TaskQueue();
 
   constructor(options: RecordKeyExchangeOptions) {
     this.#options = options;
@@ -73,9 +74,9 @@ export class RecordKeyExchange {
   }
 
   /** Stops the exchange. Resolves once the collected keys are written to their file. */
-  close(): Promise<void> {
+  close(): Promise<unknown> {
     this.#channel?.close();
-    return this.#written;
+    return this.#writing.idle;
   }
 
   #receive(cluster: ClusterDefinition, from: string, line: string): void {
@@ -92,8 +93,8 @@ export class RecordKeyExchange {
     const { files, logger } = this.#options;
     const text = FORMAT.format({ keys: this.keys.map(lineOf) });
     const isComplete = this.#keys.size === cluster.members.length;
-    this.#written = this.#written
-      .then(() => files?.write(FILE, text))
+    void this.#writing
+      .run(() => files?.write(FILE, text))
       .then(
         () => (isComplete ? this.#tellIfComplete(cluster) : undefined),
         (cause: unknown) =>

@@ -1,6 +1,7 @@
 // How far a member has got with the topics of `agree`: docs/reference/formats/log.md#used-keys-and-topics.
 import * as v from 'valibot';
 import type { Files } from '../../../node/ports.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { JsonFormat } from '../../host/storage/json-checksum.ts';
 
@@ -28,7 +29,7 @@ export class TopicNotes {
   saved: Notes = { complete: 0, left: 0, lists: new Map() };
   readonly #files: Files;
   #isMissing = false;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queue = new TaskQueue();
 
   constructor(files: Files) {
     this.#files = files;
@@ -52,19 +53,17 @@ export class TopicNotes {
 
   /** @throws QuorumcastError ERR_STORAGE_FAILED */
   update(change: (notes: Notes) => Partial<Notes>): Promise<void> {
-    const done = this.#last.then(async () => {
+    return this.#queue.run(async () => {
       const notes = { ...this.saved, ...change(this.saved) };
       const lists = [...notes.lists].map(([name, list]): [string, string[]] => [name, [...list]]);
       await this.#files.write(FILE, FORMAT.format({ ...notes, lists }));
       this.saved = notes;
       this.#isMissing = false;
     });
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   /** Resolves when the last write has finished. */
   get written(): Promise<unknown> {
-    return this.#last;
+    return this.#queue.idle;
   }
 }

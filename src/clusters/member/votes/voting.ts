@@ -7,6 +7,7 @@ import type { ProposalsView, ProposalView } from '../../../node/calls/epochs.ts'
 import type { Channel } from '../../../node/channels.ts';
 import { TokenBucket } from '../../../node/engine/token-bucket.ts';
 import type { Files } from '../../../node/ports.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 import { approvedBytes, votedBytes } from '../../../proof/definition.ts';
 import type { Handover } from '../../../proof/handover.ts';
 import { requireEnoughStaying } from '../../host/membership/definition/approvals.ts';
@@ -141,7 +142,8 @@ export class Voting {
   #troubles = new Map<string, string>();
   /** By digest: since when the proposal has had a quorum of votes and the signatures of all new members. */
   #carriedMs = new Map<string, number>();
-  #last: Promise<unknown> = Promise.resolve();
+  /** Steps run one at a time, because each builds on the votes that the previous one saved. */
+  readonly #queue = new TaskQueue();
   #isStepScheduled = false;
   #isStopped = false;
 
@@ -184,7 +186,7 @@ export class Voting {
     this.#isStopped = true;
     this.#alarm.stop();
     this.#decisions.stop();
-    return this.#last;
+    return this.#queue.idle;
   }
 
   linked(peer: string): void {
@@ -198,10 +200,12 @@ export class Voting {
   scheduleStep(): void {
     if (this.#isStepScheduled) return;
     this.#isStepScheduled = true;
-    this.#enqueue(async () => {
-      this.#isStepScheduled = false;
-      if (!this.#isStopped) await this.#step();
-    }).catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
+    this.#queue
+      .run(async () => {
+        this.#isStepScheduled = false;
+        if (!this.#isStopped) await this.#step();
+      })
+      .catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
   }
 
   /** Queues a step after `RETRY_MS`, unless one is due earlier. */
@@ -350,7 +354,7 @@ export class Voting {
     // vote.
     const withRules = this.#withNewRules(ballot);
     if (withRules !== undefined) await checkAndStoreProposedRules(this.#options.node, withRules);
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       if (this.#isStopped)
         throw new QuorumcastError('ERR_CLOSED', `epoch ${this.cluster.epoch} has ended here`, {
           retryable: true,
@@ -447,13 +451,6 @@ export class Voting {
       votes: votes.filter((one) => one !== digest),
       proposal: proposal === digest ? undefined : proposal,
     };
-  }
-
-  /** Runs steps one at a time, because each builds on the votes that the previous one saved. */
-  #enqueue(step: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(step);
-    this.#last = done.catch(() => undefined);
-    return done;
   }
 
   async #step(): Promise<void> {

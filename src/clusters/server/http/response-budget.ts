@@ -1,5 +1,6 @@
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { monotonicMs } from '../../../host/platform/clock.ts';
+import { TaskQueue } from '../../../node/promises/task-queue.ts';
 
 /** Responses of at least this size are slow enough to build that other work gets a turn first. */
 const LONG_BYTES = 65_536;
@@ -71,8 +72,8 @@ export class ResponseBudget {
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
   #scheduled = false;
-  /** Settles when the last long response that has been admitted is built. */
-  #creating: Promise<void> = Promise.resolve();
+  /** Long responses are built one at a time. */
+  readonly #creating = new TaskQueue();
 
   constructor({ answersBytes, stuckTimeoutMs }: { answersBytes: number; stuckTimeoutMs: number }) {
     this.#bytesMax = answersBytes;
@@ -111,8 +112,7 @@ export class ResponseBudget {
   }
 
   #turn(): Promise<void> {
-    this.#creating = this.#creating.then(() => new Promise((resolve) => setImmediate(resolve)));
-    return this.#creating;
+    return this.#creating.run(() => new Promise<void>((resolve) => setImmediate(resolve)));
   }
 
   #set(share: ResponseMemory, answer: number, source: number): void {

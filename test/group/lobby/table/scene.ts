@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import { Device } from '../../../../src/campaigns/tables/device.ts';
 import { Evening, onePoint } from '../../../../src/campaigns/tables/evening.ts';
-import { deferred } from '../../../../src/group/books/round-calls.ts';
 import { parseInvitation } from '../../../../src/group/lobby/invitation.ts';
 import { groupOptionsOf } from '../../../../src/group/lobby/options.ts';
 import { transportsFor } from '../../../../src/group/lobby/relays.ts';
@@ -15,6 +14,7 @@ import { groupRosterOf, roomsFor } from '../../../../src/group/lobby/table/sitti
 import { Tally } from '../../../../src/group/lobby/table/tally.ts';
 import { startGroup } from '../../../../src/group/start.ts';
 import { allowReserved, RESERVED_PREFIX } from '../../../../src/node/calls/reserved.ts';
+import { deferred } from '../../../../src/node/promises/deferred.ts';
 
 export { onePoint };
 

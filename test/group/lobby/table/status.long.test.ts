@@ -1,7 +1,7 @@
 // Whatever a table waits for, its status says so.
 import { expect, test } from 'vitest';
-import { deferred } from '../../../../src/group/books/round-calls.ts';
 import { openTable } from '../../../../src/group/lobby/table/open.ts';
+import { deferred } from '../../../../src/node/promises/deferred.ts';
 import { never, Scene } from './scene.ts';
 
 test.each([

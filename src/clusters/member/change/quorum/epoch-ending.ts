@@ -20,6 +20,7 @@ import { verifyBytes } from '../../../../host/signatures/signature.ts';
 import type { Channel } from '../../../../node/channels.ts';
 import { TokenBucket } from '../../../../node/engine/token-bucket.ts';
 import type { Files } from '../../../../node/ports.ts';
+import { TaskQueue } from '../../../../node/promises/task-queue.ts';
 import { follows, votedBytes } from '../../../../proof/definition.ts';
 import {
   type EpochEnd,
@@ -181,7 +182,7 @@ export class EpochEnding {
    * last message then. The member is not ready for the change until that message is ordered.
    */
   #notes: { readonly atMs: number; readonly lastSeq: number } | undefined;
-  #saving: Promise<unknown> = Promise.resolve();
+  readonly #saving = new TaskQueue();
   #isClosed = false;
 
   constructor(options: EpochEndingOptions) {
@@ -264,7 +265,7 @@ export class EpochEnding {
       this.#isClosed || follows(this.#cluster, definition),
       'a carried definition must follow this epoch',
     );
-    const added = this.#saving.then(async () => {
+    return this.#saving.run(async () => {
       if (this.#isClosed || this.#carried.has(toHex(definition.digest))) return;
       const all = [...[...this.#carried.values()].map((one) => one.definition), definition];
       await writeCarried(this.#options.files, this.#cluster, all);
@@ -273,8 +274,6 @@ export class EpochEnding {
       this.#send(this.#channel.peers(), carriedMessage(definition));
       this.#alarm.soon();
     });
-    this.#saving = added.catch(() => undefined);
-    return added;
   }
 
   #keep(definition: ClusterDefinition): void {
@@ -337,7 +336,7 @@ export class EpochEnding {
     this.#isClosed = true;
     this.#alarm.stop();
     this.#channel.close();
-    return this.#saving;
+    return this.#saving.idle;
   }
 
   /** Stops the node if an assertion fails in `run`. An alarm would end the process instead, and a channel would go on. */
