@@ -16,11 +16,16 @@ export const NOTE: Uint8Array = utf8ToBytes(`\0${VERSION} note `);
 export const ID_BYTES = 16;
 const HEADER_BYTES = PIECE.length + ID_BYTES + 2;
 
-export interface Piece {
+/** A piece that is delivered, and has no place in the order yet. */
+interface EarlyPiece {
   readonly bytes: Uint8Array;
-  /** Infinite until the piece is ordered. */
-  index: number;
 }
+
+interface OrderedPiece extends EarlyPiece {
+  readonly index: number;
+}
+
+export type Piece = EarlyPiece | OrderedPiece;
 
 /** The time for which games read without a break. */
 interface Run {
@@ -100,10 +105,7 @@ export class OrderReader {
     })) {
       // The next run may have begun.
       if (signal.aborted) return;
-      if (startsWith(payload, PIECE)) {
-        const piece = this.#keep(senderName, payload);
-        piece.index = Math.min(piece.index, index);
-      }
+      if (startsWith(payload, PIECE)) this.#keep(senderName, payload, index);
       this.index = index;
       this.#cursors.ordered = cursor;
       this.#wake();
@@ -124,14 +126,10 @@ export class OrderReader {
     }
   }
 
-  #keep(sender: string, payload: Uint8Array): Piece {
+  #keep(sender: string, payload: Uint8Array, index?: number): void {
     const name = nameOf(sender, payload.subarray(0, HEADER_BYTES));
-    const piece = this.#pieces.get(name) ?? {
-      bytes: Uint8Array.from(payload.subarray(HEADER_BYTES)),
-      index: Number.POSITIVE_INFINITY,
-    };
-    this.#pieces.set(name, piece);
-    return piece;
+    const piece = this.#pieces.get(name) ?? { bytes: Uint8Array.from(payload.subarray(HEADER_BYTES)) };
+    this.#pieces.set(name, index === undefined || 'index' in piece ? piece : { ...piece, index });
   }
 
   #wake(): void {
