@@ -13,7 +13,9 @@ import { ClientCommands, type CountSigned, OPENING, turnedAway } from './clients
 import { type QueryRun, runClientQuery } from './clients/client-queries.ts';
 import { readText } from './json/flat-json.ts';
 import { FunctionExecutor } from './kinds/function-executor.ts';
-import { type ImportedState, PlainObject } from './kinds/plain-object.ts';
+import { applyToObject } from './kinds/plain-commands.ts';
+import type { ImportedState } from './kinds/plain-keys.ts';
+import { PlainObject } from './kinds/plain-object.ts';
 import { SandboxExecutor } from './kinds/sandbox-executor.ts';
 import { DEADLINES_ACCOUNT, Debts, type SavedDebts } from './model/debts.ts';
 import { type Call, LeafWriter, type Verdict } from './model/leaves.ts';
@@ -890,7 +892,7 @@ export class Machine {
         this.#steps.push({ kind: 'put-off', id: command.id, position: 0 });
       return;
     }
-    const applied = this.#plain.apply(command, message, isOwn);
+    const applied = applyToObject(this.#plain, command, message, isOwn);
     if (hasDebts) this.#debts.charge(from, { work: applied.work, readWork: 0 }, payload.length);
     this.#report({ kind: 'command', index, position: 0, from }, command.id, applied);
   }

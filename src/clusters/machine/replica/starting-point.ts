@@ -5,7 +5,7 @@ import { pause } from '../../../node/clock.ts';
 import type { Node } from '../../../node/node.ts';
 import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { StateStore } from '../../../proof/trie/store.ts';
-import type { ImportedState } from '../executor/kinds/plain-object.ts';
+import type { ImportedState } from '../executor/kinds/plain-keys.ts';
 import type { OrderAccess } from '../messaging/order-access.ts';
 import type { Peers } from '../messaging/peers.ts';
 import { indexBeforeEpoch } from '../messaging/recorded-order.ts';

@@ -1,7 +1,7 @@
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
 import type { Node } from '../../../node/node.ts';
 import { isCount } from '../../../proof/tree.ts';
-import type { ImportedState } from '../executor/kinds/plain-object.ts';
+import type { ImportedState } from '../executor/kinds/plain-keys.ts';
 
 /** Reads NAME.state.json, which earlier releases wrote. @throws QuorumcastError ERR_DATA_DIR if it is damaged */
 export async function readStateFile(
