@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { read, tree } from '../kit/tree.ts';
 import { folderForTest, runNode, tool, write } from '../kit/workshop.ts';
 import { compare } from '../released/compare.mjs';
-import { PREVIOUS, partsOf, RELEASES, unrecordedBy } from '../released/releases.mjs';
+import { borrowedBy, fileOf, PREVIOUS, partsOf, RELEASES, unrecordedBy } from '../released/releases.mjs';
 import { select } from '../released/selection.mjs';
 
 const EXPECTED = 'sum: 3\nstatus has: a:string b:number\n';
@@ -40,6 +40,17 @@ test('every minor release but the newest is listed, and every recorded result is
     lanes.flat().map((part) => `test/released/${version}/expected/${part}.txt`),
   );
   expect(tree('test/released').filter((path) => path.includes('/expected/'))).toEqual(checked.sort());
+});
+
+test('a release borrows programs that exist, and has no copy of one', () => {
+  for (const release of RELEASES)
+    for (const path of borrowedBy(release)) {
+      expect(read(fileOf(release, path)), path).toBeDefined();
+      expect(read(`test/released/${release.version}/${path}`), path).toBeUndefined();
+    }
+  const programs = tree('test/released').filter((path) => /\/\d[^/]*\/.*\.mjs$/.test(path));
+  const texts = programs.map((path) => `${path.split('/').slice(3)} ${read(path)}`);
+  expect(programs.filter((_, at) => texts.indexOf(texts[at]) !== at)).toEqual([]);
 });
 
 test('only the previous release has parts that check its types, or mix its members with ours', () => {

@@ -4,6 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { archiveOf, EXTENSION } from './archives.mjs';
 import { buildOf, libraryOf, ROOT } from './checkout.mjs';
 import { compare } from './compare.mjs';
+import { fileOf } from './releases.mjs';
 import { ending, runProgram, unpack } from './workspace.mjs';
 
 /** @typedef {import('./releases.mjs').Release} Release */
@@ -19,16 +20,19 @@ function save(path, content) {
   console.log(`wrote ${relative(ROOT, path)}`);
 }
 
-/** The program that writes a folder of data. @param {string} home the release's folder @param {string} name */
-function makerOf(home, name) {
+/** @param {Release} release @param {string} path */
+const has = (release, path) => existsSync(join(ROOT, fileOf(release, path)));
+
+/** The program that writes a folder of data. @param {Release} release @param {string} name */
+function makerOf(release, name) {
   const own = `data/make-${name}.mjs`;
-  return existsSync(join(home, own)) ? own : 'data/make.mjs';
+  return has(release, own) ? own : 'data/make.mjs';
 }
 
-/** @param {string} folder @param {string} name */
-async function makeArchive(folder, name) {
+/** @param {Release} release @param {string} folder @param {string} name */
+async function makeArchive(release, folder, name) {
   console.log(`making ${name}`);
-  const args = [makerOf(folder, name), name];
+  const args = [makerOf(release, name), name];
   const { code, stderr } = await runProgram(folder, `make-${name}`, args, ['faketime', MADE_AT]).catch(
     (error) => {
       throw error.code === 'ENOENT' ? new Error('making data needs the command `faketime`') : error;
@@ -65,16 +69,16 @@ export async function record(release) {
   const parts = release.lanes.flat().filter((part) => !existsSync(resultPath(part)));
   if (stored.length + parts.length === 0) return console.log(`${release.version} lacks nothing`);
   const programs = [
-    ...new Set(stored.map((name) => makerOf(home, name))),
+    ...new Set(stored.map((name) => makerOf(release, name))),
     ...parts.map((part) => `programs/${part}.mjs`),
   ];
-  const missing = programs.filter((path) => !existsSync(join(home, path)));
+  const missing = programs.filter((path) => !has(release, path));
   if (missing.length > 0) throw new Error(`test/released/${release.version} lacks ${missing.join(', ')}`);
 
   console.log(`building ${release.version}`);
   const product = await buildOf(release.commit, ending.signal);
   const checkout = release.library && (await libraryOf(release.commit, release.library, ending.signal));
   const newFolder = () => unpack(release, product, checkout);
-  for (const name of stored) save(archivePath(name), await makeArchive(newFolder(), name));
+  for (const name of stored) save(archivePath(name), await makeArchive(release, newFolder(), name));
   for (const part of parts) save(resultPath(part), await resultOf(part, product, newFolder));
 }

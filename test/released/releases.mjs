@@ -8,6 +8,7 @@
  *   Each part has ports of its own, changes no file that a part of another lane reads, and needs no other part to have run.
  * @property {readonly string[]} [stored] The folders that `data/make-FOLDER.mjs` writes, or else `data/make.mjs FOLDER`.
  *   Each is kept as `data/FOLDER.tar.br`. Releases up to 0.6.0 also have `data/members.tar.br`, with several folders.
+ * @property {Readonly<Record<string, readonly string[]>>} [borrows] By earlier release, the programs of its folder that this one uses unchanged.
  * @property {Library} [library] for programs that import `data/released/library.mjs`
  *
  * @typedef {object} Library What users of a release have bundled into their programs.
@@ -46,6 +47,7 @@ export const RELEASES = [
       ['project', 'backup', 'proofs'],
     ],
     stored: ['solo'],
+    borrows: { '0.3.0': ['programs/server.mjs'] },
   },
   {
     version: '0.5.0',
@@ -56,6 +58,7 @@ export const RELEASES = [
       ['testing', 'proofs'],
     ],
     stored: ['solo'],
+    borrows: { '0.4.0': ['programs/kit.mjs'] },
   },
   {
     version: '0.6.0',
@@ -83,30 +86,47 @@ export const RELEASES = [
     commit: 'd8d64eb5539e123fb590a363f45a1829350c08a4',
     lanes: [['data']],
     stored: ['asked', 'trimmed', 'project'],
+    borrows: { '0.7.0': ['programs/kit.mjs', 'programs/page.mjs'] },
   },
   {
     version: '0.9.0',
     commit: '6f7a737a61487f098f7210b38fbd56dabad2fdd1',
     lanes: [['data', 'group', 'random', 'cards']],
     stored: ['ordinary', 'unanimous', 'seats', 'cards', 'project'],
+    borrows: { '0.7.0': ['programs/kit.mjs', 'programs/page.mjs'] },
   },
   {
     version: '0.10.0',
     commit: '90fbfebda3a36a9630f30b3afd49524973d57ddc',
     lanes: [['data', 'signing', 'commit'], ['resumed']],
     stored: ['ordinary', 'unanimous', 'signing', 'commit', 'project', 'games'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.9.0': ['data/states.mjs'],
+    },
   },
   {
     version: '0.11.0',
     commit: 'a506175951fc7b12c2c7da139f118580cdf0bd44',
     lanes: [['data', 'signing'], ['project']],
     stored: ['playing', 'pausing', 'late', 'receipts', 'project', 'game'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.9.0': ['data/states.mjs'],
+      '0.10.0': ['data/views.mjs', 'programs/kit.mjs'],
+    },
   },
   {
     version: '0.12.0',
     commit: '756b427ad3f493afbd1cf54a5160008480d5919b',
     lanes: [['data', 'decisions', 'secrets', 'screens'], ['project']],
     stored: ['decisions', 'knocks', 'secrets', 'screens', 'project', 'game'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.9.0': ['data/states.mjs'],
+      '0.10.0': ['data/views.mjs', 'programs/kit.mjs'],
+      '0.11.0': ['programs/people.mjs'],
+    },
   },
   {
     version: '0.13.0',
@@ -116,6 +136,11 @@ export const RELEASES = [
       ['watched', 'project'],
     ],
     stored: ['ordinary', 'unanimous', 'wolves', 'showdown', 'screens', 'project', 'game'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.10.0': ['data/views.mjs', 'programs/kit.mjs'],
+      '0.12.0': ['data/make-game.mjs', 'data/make-project.mjs', 'programs/dice.mjs', 'programs/project.mjs'],
+    },
   },
   {
     version: '0.14.0',
@@ -125,6 +150,19 @@ export const RELEASES = [
       ['mixed', 'project'],
     ],
     stored: ['groups', 'cluster', 'wolves', 'screens', 'project', 'game'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.9.0': ['data/states.mjs'],
+      '0.10.0': ['data/views.mjs', 'programs/kit.mjs'],
+      '0.12.0': ['data/make-game.mjs', 'data/make-project.mjs', 'programs/dice.mjs', 'programs/project.mjs'],
+      '0.13.0': [
+        'data/make-wolves.mjs',
+        'programs/liars.mjs',
+        'programs/stored-wolves.mjs',
+        'programs/tab.mjs',
+        'programs/tabs.mjs',
+      ],
+    },
     library: {
       entry: `export * from './dist/bundled/group.mjs';
         export * from './dist/bundled/lobby.mjs';
@@ -134,6 +172,15 @@ export const RELEASES = [
     },
   },
 ];
+
+/** The file, from the root, that a release has under this path. @param {Release} release @param {string} path */
+export function fileOf({ version, borrows = {} }, path) {
+  const lender = Object.keys(borrows).find((each) => borrows[each].includes(path));
+  return `test/released/${lender ?? version}/${path}`;
+}
+
+/** @param {Release} release */
+export const borrowedBy = ({ borrows = {} }) => Object.values(borrows).flat();
 
 /** The minor release of a version, if its record is missing. A patch needs none: it adds no name and no format. @param {string} version */
 export function unrecordedBy(version) {

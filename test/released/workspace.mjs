@@ -21,6 +21,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { unpackArchives } from './archives.mjs';
 import { ROOT } from './checkout.mjs';
+import { borrowedBy, fileOf } from './releases.mjs';
 
 /** @typedef {import('./releases.mjs').Release} Release */
 
@@ -95,6 +96,7 @@ export function unpack(release, product, checkout) {
     : release.version;
   const folder = join(work, name);
   cpSync(join(ROOT, 'test/released', release.version), folder, { recursive: true });
+  for (const path of borrowedBy(release)) cpSync(join(ROOT, fileOf(release, path)), join(folder, path));
   unpackArchives(join(folder, 'data'));
   for (const each of ['node_modules', 'printed', 'data/released'])
     mkdirSync(join(folder, each), { recursive: true });
