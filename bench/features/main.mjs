@@ -1,7 +1,7 @@
 // npm run bench -- features [--only PART,...] [--seed N] [--json]
 //
 // Times each feature of groups and games at a small and a large input, to find the one that lags. Members are 25 ms apart, and virtual
-// times leave out computing. It takes about two minutes of processor time.
+// times leave out computing. It takes about three minutes of processor time.
 //
 //   --only PART,...  broadcaster, consensus, group, table, quota, rehearsals, starts or screen. Default: all
 //   --seed N         of the network and the players. Default 1
