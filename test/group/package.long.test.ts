@@ -1,13 +1,13 @@
 // The programs of the manual, the size of the bundle, and members as processes that are killed.
 import { execFile, fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild-wasm';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { startRelay } from '../../examples/relay/relay.mjs';
 import { generateKey, joinGroup, webSocketTransport } from '../../src/group.ts';
 import { temporaryFolder } from '../kit/folder.ts';
@@ -57,6 +57,42 @@ test('the shortest service of the guide gets what was sent before it started, an
 
   dan.kill('SIGTERM');
   expect(await once(dan, 'exit')).toEqual([0, null]);
+});
+
+test('the services of the guide count each report once in their files, although one is killed', async () => {
+  const relay = await startRelay();
+  onTestFinished(() => relay.close());
+  const cwd = temporaryFolder();
+  mkdirSync(join(cwd, 'node_modules'));
+  symlinkSync(ROOT, join(cwd, 'node_modules/quorumcast'));
+  const [joining] = sampleOf('services', 'joinGroup').split('await group.broadcast');
+  const rest = ['const db =', 'function publish', 'function read'].map((text) => sampleOf('services', text));
+  writeFileSync(join(cwd, 'keys.mjs'), sampleOf('services', 'generateKey'));
+  writeFileSync(join(cwd, 'file-database.mjs'), sampleOf('services', 'function openFileDatabase'));
+  writeFileSync(join(cwd, 'service.mjs'), [joining, ...rest].join('\n'));
+  await promisify(execFile)(process.execPath, ['keys.mjs'], { cwd });
+  function start(self: string) {
+    const child = spawn(process.execPath, ['service.mjs', self], { cwd, env: { RELAY: relay.url } });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    return child;
+  }
+  const names = ['anna', 'ben', 'cleo', 'dan'];
+  const entriesOfAnna = () => JSON.parse(readFileSync(join(cwd, 'anna.json'), 'utf8'));
+  const annaHasReached = (number: number) =>
+    vi.waitFor(() => {
+      const entries = entriesOfAnna();
+      for (const name of names) expect(entries[`last ${name}`]).toBeGreaterThanOrEqual(number);
+      return entries;
+    }, 120_000);
+
+  const [anna] = names.map(start);
+  const before = await annaHasReached(1);
+  anna.kill('SIGKILL');
+  await once(anna, 'exit');
+  start('anna');
+  const after = await annaHasReached(before.reports + 2);
+
+  for (const name of names) expect(after[`count ${name}`]).toBe(after[`last ${name}`]);
 });
 
 test('four processes of the program in the guide to lobbies meet, print the same, and end', async () => {
