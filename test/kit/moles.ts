@@ -7,6 +7,7 @@ export async function createMoles(project: string): Promise<void> {
   await createRace(project);
   save(project, {
     'tricks.ts': blockOf('const DECK', GUIDE),
+    'page/tricks-board.ts': blockOf('function showHand', GUIDE), // only its types are checked
     'game.ts': blockOf("'moles 1'", GUIDE),
     'game.test.ts': blockOf("from 'vitest'", GUIDE),
     'page/index.html': blockOf('<!doctype html>', GUIDE),
