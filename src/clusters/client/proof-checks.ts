@@ -3,7 +3,6 @@ import { toByteString } from '../../base/bytes.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../../base/crypto/ed25519.ts';
 import { verifySignature } from '../../keys/platform-crypto.ts';
-import { TaskQueue } from '../../node/promises/task-queue.ts';
 import {
   formatCheckpoint,
   type Policy,
@@ -33,7 +32,7 @@ export class ProofChecks {
   readonly #pairs = new Map<string, KeyPair>();
   /** The verified checkpoints, by their text. */
   readonly #checkpoints = new Map<string, Verified>();
-  readonly #queue = new TaskQueue();
+  #last: Promise<unknown> = Promise.resolve();
 
   /** Its `verify` is the portable one, for work that verifies signatures too seldom for speed to matter. */
   readonly crypto: ProofCrypto = {
@@ -66,7 +65,9 @@ export class ProofChecks {
         return outcome;
       }
     };
-    return this.#queue.run(run);
+    const outcome = this.#last.then(run, run);
+    this.#last = outcome;
+    return outcome;
   }
 
   /**
