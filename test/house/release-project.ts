@@ -11,7 +11,7 @@ import { folderForTest, run, write } from '../kit/workshop.ts';
 import { filesOf } from './tiers.mjs';
 
 export const OF_GROUPS = 'test/group/game.long.test.ts';
-export const OF_CLUSTERS = 'test/cluster/epochs.long.test.ts';
+export const OF_CLUSTERS = 'test/clusters/epochs.long.test.ts';
 export const changelog = (entry: string) => `## Unreleased\n\n### Fixed\n\n- ${entry}\n`;
 
 const COPIED = [
@@ -64,6 +64,8 @@ const FILES = {
   'CHANGELOG.md': '## Unreleased\n',
   'api/index.d.ts': '',
   'deploy/Containerfile': '',
+  'docs/clusters/guides/operations.md': '',
+  'docs/clusters/reference/http.md': '',
   'docs/guides/lobby.md': '',
   'docs/reference/formats.md': 'Formats.\n\n| log | 1 |\n',
   'src/base/bytes.ts': '',
