@@ -47,7 +47,14 @@ export class Member {
   readonly #options;
 
   constructor(rules, options = {}) {
-    this.#options = { store: this.store, platform: MACHINE_PLATFORM, self: 'p0', origin: 'test', ...options };
+    this.#options = {
+      store: this.store,
+      platform: MACHINE_PLATFORM,
+      self: 'p0',
+      origin: 'test',
+      onOutdatedRead: (warning) => this.steps.push({ kind: 'warning', warning }),
+      ...options,
+    };
     this.machine = new Machine({ ...this.#options, rules: checked(rules) });
   }
 

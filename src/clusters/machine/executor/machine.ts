@@ -95,6 +95,8 @@ export interface MachineOptions {
   readonly idsBytes?: number | undefined;
   /** Called after a query that has logged or thrown. Queries are not ordered, so they make no steps. */
   readonly onQuery?: Parts['onQuery'];
+  /** Called when the program first reads a plain object that another has replaced. No step may ever follow that read. */
+  readonly onOutdatedRead?: Parts['onOutdatedRead'];
   /** Whether the constructor throws for an initial plain object that does not load as it was. */
   readonly refusesLossyInitial?: boolean;
 }
@@ -197,6 +199,7 @@ export class Machine {
       warn: this.#warn,
       log: this.#logged.log,
       onQuery: options.onQuery,
+      onOutdatedRead: options.onOutdatedRead,
       revision: () => this.#revision,
       signal: this.#life.signal,
     };

@@ -153,6 +153,7 @@ export class ApplyingPhase {
         countSigned,
         loadRules,
         onQuery: (output) => rulesLog.queried(output),
+        onOutdatedRead: onWarning,
         refusesLossyInitial: !quirksOf(order.epoch.orderVersion ?? 1).savesLossily,
       }),
       reader: rules.hasClients ? signatures : order,

@@ -112,7 +112,6 @@ test.each([
   order.submit(1);
   expect([apply(order.machine.lendState(), 0), order.members[0].warnings]).toEqual([2, []]);
   expect(apply(held, 0)).toBe(1);
-  order.submit(1);
   expect(order.members[0].warnings).toEqual([expect.stringContaining('an outdated `state`')]);
   await expectEqualLogs(order);
 });

@@ -3,7 +3,7 @@ import { QuorumcastError } from '../../../../src/base/quorumcast-error.ts';
 import { machinesOf, replicate } from '../../../../src/clusters/member/replicate.ts';
 import { createTestCluster } from '../../../../src/testing.ts';
 import { verifyOutcome, verifyValue } from '../../../../src/verify.ts';
-import { watchProcess } from '../../../kit/node.ts';
+import { turns, watchProcess } from '../../../kit/node.ts';
 import { bank, counter, Scene } from '../../../kit/scene.ts';
 
 test('outcomes, values and absence are proven offline, and an idle cluster falls silent', async () => {
@@ -168,6 +168,27 @@ test('the warning about a command comes before a program can exit on its outcome
   });
   await machine.submit(null);
   expect(warnings).toMatchObject([{ code: 'QUORUMCAST_JSON' }]);
+});
+
+test('a program that reads an outdated state is warned once, without a further command', async () => {
+  const { warnings } = watchProcess();
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, {
+    initial: () => ({ count: 0 }),
+    apply: (state) => (state.count += 1),
+    save: ({ count }) => count,
+    load: (count) => ({ count }),
+  });
+  const [machine] = scene.machines;
+  const held = machine.state;
+  for (const _ of [1, 2]) {
+    await scene.settle(machine.submit(null));
+    await scene.pass(3_000);
+  }
+  expect([machine.state.count, warnings]).toEqual([2, []]);
+  expect([held.count, held.count]).not.toContain(2);
+  await turns();
+  expect(warnings).toMatchObject([{ code: 'QUORUMCAST_RULES' }]);
 });
 
 test("a member whose throws have cost too much work is paused, and its plain object's calls all settle", async () => {

@@ -53,6 +53,7 @@ export class PlainObject {
   #redo: Redo[] = [];
   /** The object that the program has last been given, and may still hold. */
   #lent: unknown;
+  #hasWarnedOfRead = false;
 
   /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
   constructor(rules: PlainRules, parts: Parts, head: Head, source: 'initial' | 'store' | ImportedState) {
@@ -104,19 +105,21 @@ export class PlainObject {
 
   /** Makes `loaded` the state. With `isConstant`, the rules also hold the present object, and may use it again. */
   #goOnFrom(loaded: unknown, isConstant = false): void {
-    const { name, warn } = this.parts;
+    const { name, onOutdatedRead } = this.parts;
     const before = this.state;
     // `load` may have made references to what it returns.
     this.state = this.rules.load === undefined ? inPlaceOf(before, loaded, isConstant) : loaded;
     if (this.state === before || this.#lent !== before || isConstant) return;
     this.#lent = undefined;
-    watchReads(before, () =>
-      warn('stale', {
+    watchReads(before, () => {
+      if (this.#hasWarnedOfRead) return;
+      this.#hasWarnedOfRead = true;
+      onOutdatedRead?.({
         code: 'QUORUMCAST_RULES',
         message: `the program has read an outdated \`state\` of the state machine "${name}", which it has held on to`,
         hint: 'read `machine.state` anew each time, also after an `await`',
-      }),
-    );
+      });
+    });
   }
 
   /** Deletes the serialized object from the state, once a migration has converted it. */

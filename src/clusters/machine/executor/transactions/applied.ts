@@ -6,7 +6,7 @@ import type { Verdict } from '../model/leaves.ts';
 import type { MachinePlatform } from '../model/platform.ts';
 import { REFUSED } from '../model/refusal.ts';
 import type { Revision } from '../model/revision.ts';
-import type { Outcome, QueryOutput } from '../model/steps.ts';
+import type { Outcome, QueryOutput, RulesWarning } from '../model/steps.ts';
 import type { Warn } from '../rules/plain-values.ts';
 import type { KeyUse } from '../state/kept-keys.ts';
 import type { KeyMemory } from '../state/key-memory.ts';
@@ -21,6 +21,7 @@ export interface Parts {
   readonly warn: Warn;
   readonly log: (text: string) => void;
   readonly onQuery?: ((output: QueryOutput) => void) | undefined;
+  readonly onOutdatedRead?: ((warning: RulesWarning) => void) | undefined;
   /** Returns the machine's current revision: the version of quorumcast's own behaviour, such as its read limits. */
   readonly revision: () => Revision;
   /** Fires when the machine is discarded. */
