@@ -126,9 +126,9 @@ export class Arrears {
   /**
    * How much longer a question with this limit waits for a peer, as things stand; at most 0 if it does not. `overtimeMs` has passed
    * since its deadline. The deadline moves by the time that the peer has lost since the opening, and is no sooner than as long after its
-   * lag, up to the whole limit.
+   * lag, up to the whole limit. `promisedMs` is what is left of an earlier result. That holds although its spell may be forgotten.
    */
-  leftMs(peer: NodeId, timeoutMs: number, overtimeMs: number): number {
+  leftMs(peer: NodeId, timeoutMs: number, overtimeMs: number, promisedMs = 0): number {
     this.#update();
     const now = this.#ports.time.now();
     const account = this.#accounts.get(peer);
@@ -136,10 +136,16 @@ export class Arrears {
     const { excusedAt, lostMs } = account;
     const openedAt = now - overtimeMs - timeoutMs;
     const excusedMs = Math.max(
+      promisedMs,
       Math.min(lostMs, excusedAt - openedAt) - overtimeMs,
       excusedAt + Math.max(GAP_MS, Math.min(lostMs, timeoutMs)) - now,
     );
     return Math.min(excusedMs, (this.#quotasMs ?? ENDLESS.limits * timeoutMs) - overtimeMs);
+  }
+
+  /** The queue on the modelled line to a peer, whether or not it is a flood. */
+  queuedMs(peer: NodeId): number {
+    return this.#accounts.get(peer)?.line.queuedMs ?? 0;
   }
 
   /** The members that have sent the flood which excuses this peer. */

@@ -6,6 +6,7 @@
  * - The grace is fixed once this member has heard a quorum after its deadline. Neither a later return nor a reload renews it.
  * - The times that peers report change only `dueAt`, never the vote.
  * - No vote comes while a flood excuses an asked peer. That wait has a limit, which a reload does not renew.
+ * - A peer that is heard keeps the time that a reply has promised it.
  * - No vote comes before `mayVote`, however long that takes.
  * - If no member may be absent, there is no query and no grace.
  */
@@ -18,9 +19,13 @@ import { SERIALS, type TimeMessage } from './time-messages.ts';
 
 /** It covers the longest pause of `webSocketTransport`, and a handshake. */
 const GRACE_MS = 8_000;
-/** After its time is up, a member waits this long at most for answers that are under way. */
+/** After its time is up, a member waits this long for answers that are under way, and up to `QUEUED_MS` more behind a queue. */
 const UNDER_WAY_MS = 2_000;
 const UNDER_WAY_POLL_MS = 20;
+/** The longest queue that is no flood. */
+const QUEUED_MS = 8_000;
+/** A reply that leaves the deadline more uncertain than this is requested again. */
+const UNCERTAIN_MS = 1_000;
 /** A shorter round causes no write and no query, and a smaller difference is not shown. A sleep is noticed within this time. */
 const BRIEF_MS = 250;
 const NEVER = Number.POSITIVE_INFINITY;
@@ -47,8 +52,10 @@ export interface DeadlinePorts {
   awaitedPeers(): readonly NodeId[];
   /** The asked peers whose answers the order lacks, connected or not. */
   unansweredPeers(): readonly NodeId[];
-  /** How much longer a flood excuses a peer, once `overtimeMs` has passed since the deadline. At most 0 if it does not. */
-  excusedMs(peer: NodeId, overtimeMs: number): number;
+  /** How much longer a flood excuses a peer, once `overtimeMs` has passed since the deadline. See `Arrears.leftMs`. */
+  excusedMs(peer: NodeId, overtimeMs: number, promisedMs: number): number;
+  /** How long a packet would wait on a narrow line to a peer. */
+  queuedMs(peer: NodeId): number;
   /** Returns a test of whether all that is delivered by now from the awaited members has been ordered. */
   watchDelivered(): () => boolean;
   send(peer: NodeId, message: Omit<TimeMessage, 'id'>): void;
@@ -69,11 +76,11 @@ type Stage =
   /** The deadline, which is now fixed. */
   | { readonly name: 'grace' }
   /** A flood excuses no asked peer. */
-  | { readonly name: 'overtime' }
+  | { readonly name: 'overtime'; hasWaited?: true }
   /** This member's own answer is ordered, if it gave one. */
   | { readonly name: 'answering' }
-  /** No other answer is under way, or `until` has come. The member then votes, as soon as it may. */
-  | { readonly name: 'settling'; readonly until: number; readonly isOrdered: () => boolean }
+  /** No other answer is under way, or `until` and `queuedMs` have passed. The member then votes, as soon as it may. */
+  | { readonly name: 'settling'; readonly until: number; queuedMs: number; readonly isOrdered: () => boolean }
   | { readonly name: 'over' };
 
 /** All private times are those of the `ForwardClock`. */
@@ -93,8 +100,10 @@ export class Deadline {
   #queryAt: number;
   /** That of the latest query. */
   #serial = 0;
-  /** The peers that have not replied to it. */
-  #unreplied = new Set<NodeId>();
+  /** The peers that have not replied to it, and when it was sent to each. */
+  readonly #unreplied = new Map<NodeId, number>();
+  /** Until when each peer has been excused. */
+  readonly #excusedUntil = new Map<NodeId, number>();
   /** The deadline that each peer has reported last. */
   readonly #reports = new Map<NodeId, number>();
   /** The serial of each peer's query that waits for a reply. */
@@ -140,7 +149,7 @@ export class Deadline {
 
   /** The peers for which this member puts off its vote. */
   get excusedPeers(): readonly NodeId[] {
-    if (this.#stage.name !== 'overtime') return [];
+    if (this.#stage.name !== 'overtime' && this.#stage.name !== 'settling') return [];
     return this.#ports.unansweredPeers().filter((peer) => this.#excusedMs(peer) > 0);
   }
 
@@ -158,18 +167,23 @@ export class Deadline {
 
   /** Call it when a peer may have missed all earlier messages. */
   linked(peer: NodeId): void {
-    if (this.#unreplied.has(peer)) this.#ports.send(peer, { serial: this.#serial });
+    if (this.#unreplied.has(peer)) this.#ask(peer);
   }
 
   /** Handles a query or a reply. Only a peer's first reply to the latest query counts. */
   receive(peer: NodeId, { serial, leftMs }: Omit<TimeMessage, 'id'>): void {
     const now = this.#ports.time.now();
+    // A reply may have waited in a queue for all this time.
+    const lateMs = Math.max(0, now - (this.#unreplied.get(peer) ?? now) - BRIEF_MS);
     if (leftMs === undefined) {
       this.#queries.set(peer, serial);
       this.#reply(now);
     } else if (serial === this.#serial && this.#unreplied.delete(peer)) {
       const knownMs = Math.max(0, (this.#reports.get(peer) ?? NEVER) - now);
-      if (Math.abs(leftMs - knownMs) > BRIEF_MS) this.#reports.set(peer, now + leftMs);
+      const sureMs = Math.max(0, leftMs - lateMs);
+      if (Math.abs(sureMs - knownMs) > BRIEF_MS) this.#reports.set(peer, now + sureMs);
+      // The query may have waited instead, and then the peer has more time.
+      if (lateMs > UNCERTAIN_MS && !this.isOverdue) this.#ask(peer);
       this.#ports.wake();
     }
   }
@@ -213,27 +227,45 @@ export class Deadline {
         this.#at = this.#graceAt;
         return { name: 'grace' };
       case 'overtime':
-        return this.excusedPeers.length > 0 ? undefined : { name: 'answering' };
+        if (this.excusedPeers.length > 0) {
+          stage.hasWaited = true;
+          return undefined;
+        }
+        // An answer may have been given since the last replies.
+        if (stage.hasWaited) this.#query();
+        return { name: 'answering' };
       case 'answering':
         if (ports.isAnswering()) return undefined;
         // It waits once. Answers that are delivered later gain a liar no time.
-        return { name: 'settling', until: now + UNDER_WAY_MS, isOrdered: ports.watchDelivered() };
-      case 'settling':
-        if (now < stage.until && (!stage.isOrdered() || this.#awaitsReply(now))) return undefined;
+        return {
+          name: 'settling',
+          until: now + UNDER_WAY_MS,
+          queuedMs: 0,
+          isOrdered: ports.watchDelivered(),
+        };
+      case 'settling': {
+        if (this.excusedPeers.length > 0) return { name: 'overtime' };
+        const awaited = ports
+          .awaitedPeers()
+          .filter((peer) => now < this.#repliesUntil && this.#unreplied.has(peer));
+        // Without the liars' votes, an answer is delivered only once its sender has got the others'.
+        stage.queuedMs = Math.min(QUEUED_MS, Math.max(stage.queuedMs, ...awaited.map(ports.queuedMs)));
+        if (now < stage.until + stage.queuedMs && (!stage.isOrdered() || awaited.length > 0))
+          return undefined;
         if (!ports.mayVote()) return undefined;
         ports.vote();
         return { name: 'over' };
+      }
       case 'over':
         return undefined;
     }
   }
 
   #excusedMs(peer: NodeId): number {
-    return this.#ports.excusedMs(peer, this.#ports.time.now() - this.#at);
-  }
-
-  #awaitsReply(now: number): boolean {
-    return now < this.#repliesUntil && this.#ports.awaitedPeers().some((peer) => this.#unreplied.has(peer));
+    const now = this.#ports.time.now();
+    const ms = this.#ports.excusedMs(peer, now - this.#at, (this.#excusedUntil.get(peer) ?? now) - now);
+    if (ms > 0) this.#excusedUntil.set(peer, now + ms);
+    return ms;
   }
 
   #returned(now: number): void {
@@ -245,8 +277,12 @@ export class Deadline {
     this.#queryAt = NEVER;
     if (this.#absentMax === 0) return;
     this.#serial = (this.#serial + 1) % SERIALS;
-    this.#unreplied = new Set(this.#ports.peers);
-    for (const peer of this.#unreplied) this.#ports.send(peer, { serial: this.#serial });
+    for (const peer of this.#ports.peers) this.#ask(peer);
+  }
+
+  #ask(peer: NodeId): void {
+    this.#unreplied.set(peer, this.#ports.time.now());
+    this.#ports.send(peer, { serial: this.#serial });
   }
 
   /** A reply also says that no answer of this member is under way. */
@@ -255,7 +291,7 @@ export class Deadline {
     // Without a quorum, a return and its grace are still to come.
     const leastMs = this.#isFixed || this.#ports.hasQuorum() ? 0 : this.#graceMs;
     const leftMs = Math.max(leastMs, this.#at - now, this.#graceAt - now);
-    const mayExcuse = !this.#isFixed || this.#stage.name === 'grace' || this.#stage.name === 'overtime';
+    const mayExcuse = this.#stage.name !== 'over';
     for (const [peer, serial] of this.#queries)
       this.#ports.send(peer, { serial, leftMs: Math.max(leftMs, mayExcuse ? this.#excusedMs(peer) : 0) });
     this.#queries.clear();

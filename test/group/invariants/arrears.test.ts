@@ -282,6 +282,20 @@ test.each([
   expect(seconds).toBe(overtime);
 });
 
+test('a peer that is heard keeps promised time, although a later flood makes its first spell forgotten', () => {
+  const script = new Script().send(2, 360_000).pass(20_000);
+  const leftMs = (seconds, promisedMs) =>
+    script.arrears.leftMs(1, 60_000, 1_000 * (seconds - 60), promisedMs);
+  expect(leftMs(20)).toBeCloseTo(60_000, -4);
+  script.lagging = [];
+  script.pass(30_000).lagging = [1];
+  script.send(2, 100_000).pass(2_000);
+  expect([leftMs(52) < 15_000, leftMs(52, 28_000)]).toEqual([true, 28_000]);
+  script.silent = [1];
+  script.pass(8_000);
+  expect(leftMs(60, 20_000)).toBe(0);
+});
+
 test('a reload neither ends nor renews the wait, and keeps the names', () => {
   const script = new Script().send(2, 1_000_000);
   const seconds = script.overtime(1, (second) => second % 20 === 19 && script.load());

@@ -17,6 +17,7 @@ class Script {
   isOrdered = true;
   mayVote = true;
   excusedMs = () => 0;
+  queuedMs = () => 0;
 
   constructor({ n = 4, f = 1, timeoutMs = 30_000 } = {}) {
     const peers = Array.from({ length: n - 1 }, (_, at) => at + 1);
@@ -40,7 +41,8 @@ class Script {
       isAnswering: () => this.isAnswering,
       awaitedPeers: () => this.awaited,
       unansweredPeers: () => this.awaited,
-      excusedMs: (peer, overtimeMs) => this.excusedMs(peer, overtimeMs),
+      excusedMs: (...values) => this.excusedMs(...values),
+      queuedMs: (peer) => this.queuedMs(peer),
       watchDelivered: () => () => this.isOrdered,
       send: (peer, message) => this.sent.push({ peer, ...message }),
       store: (stored) => Object.assign(this, { stored }),
@@ -164,27 +166,33 @@ describe('3: a return gives a grace', () => {
 
 describe("4: a member shows its peers' time", () => {
   test.each(SIZES)('it takes n-2f of $n replies to move dueAt, and none moves the vote', ({ n, f }) => {
-    const script = new Script({ n, f }).until(1_000);
+    const script = new Script({ n, f }).until(500);
     for (let peer = 1; peer < n - 2 * f; peer += 1) script.reply(peer, 0);
     expect(script.dueAt).toBe(30_000);
-    expect(script.reply(n - 1, 5_000).until(60_000)).toMatchObject({ dueAt: 6_000, votedAt: 30_010 });
+    expect(script.reply(n - 1, 5_500).until(60_000)).toMatchObject({ dueAt: 6_000, votedAt: 30_010 });
   });
 
-  test.each([28_800, 2 ** 32 - 1])('replies of %i ms are not early enough to show', (leftMs) => {
-    expect(new Script().until(1_000).reply(1, leftMs).reply(2, leftMs).dueAt).toBe(30_000);
+  test.each([29_300, 2 ** 32 - 1])('replies of %i ms are not early enough to show', (leftMs) => {
+    expect(new Script().until(500).reply(1, leftMs).reply(2, leftMs).dueAt).toBe(30_000);
   });
 
   test('a peer has one reply, and a new link repeats only an unanswered query', () => {
-    const script = new Script().until(1_000).reply(1, 5_000).reply(2, 5_000);
+    const script = new Script().until(500).reply(1, 5_500).reply(2, 5_500);
     for (const peer of script.peers) script.deadline.linked(peer);
     expect(script.sent.map(({ peer }) => peer)).toEqual([1, 2, 3, 3]);
     expect(script.reply(1, 20_000).dueAt).toBe(6_000);
   });
 
   test('it asks again after a return, and keeps the old time until the replies come', () => {
-    const script = new Script().until(1_000).reply(1, 9_000).reply(2, 9_000).until(8_000, []).until(9_000);
+    const script = new Script().until(500).reply(1, 9_500).reply(2, 9_500).until(8_000, []).until(8_500);
     expect(script.dueAt).toBe(10_000);
-    expect(script.reply(1, 7_000).reply(2, 7_000).dueAt).toBe(16_000);
+    expect(script.reply(1, 7_500).reply(2, 7_500).dueAt).toBe(16_000);
+  });
+
+  test('a slow reply shows no time that has passed on its way, and the member asks that peer again', () => {
+    const script = new Script().until(5_250).reply(1, 20_000).reply(2, 20_000);
+    expect([script.dueAt, script.sent.map(({ peer }) => peer)]).toEqual([20_500, [1, 2, 3, 1, 2]]);
+    expect(script.until(5_500).reply(1, 19_000).reply(2, 19_000).dueAt).toBe(24_500);
   });
 
   test('its first query gives way to its own answer', () => {
@@ -225,6 +233,17 @@ describe('5: a member waits for answers that are under way', () => {
     },
   );
 
+  test.each([
+    { from: 27_000, ms: 7_000, votedAt: 36_000 },
+    { from: 31_000, ms: 5_000, votedAt: 37_000 },
+    { from: 30_000, ms: 99_000, votedAt: 40_000 },
+    { from: 0, ms: 8_000, votedAt: 32_000 },
+  ])('a queue of $ms ms from $from on puts off the vote until $votedAt', ({ from, ms, votedAt }) => {
+    const script = awaiting();
+    script.queuedMs = () => (script.wallMs < from ? 0 : Math.max(0, from + ms - script.wallMs));
+    expect(script.until(60_000).votedAt).toBeCloseTo(votedAt, -2);
+  });
+
   test('a reply during the grace does not count at its end', () => {
     const script = awaiting().until(40_000, []).until(41_000);
     expect(script.reply(3, 7_000).until(60_000).votedAt).toBe(50_010);
@@ -261,8 +280,25 @@ describe('no vote comes while a flood excuses an asked peer', () => {
   test('the member names that peer, and votes once the excuse has ended', () => {
     const script = flooded().until(49_000);
     expect([script.votedAt, script.deadline.excusedPeers]).toEqual([undefined, [3]]);
-    script.reply(3, 0).until(60_000);
-    expect(script.votedAt).toBeLessThan(50_300);
+    script.reply(3, 0).until(50_300).reply(3, 0).until(60_000);
+    expect(script.votedAt).toBe(50_310);
+  });
+
+  test('an answer that the peer gives at the end of its excuse is awaited', () => {
+    expect(flooded().until(31_000).reply(3, 19_000).until(60_000).votedAt).toBeGreaterThan(52_000);
+  });
+
+  test('that holds for a flood that begins while the member waits for answers', () => {
+    const script = Object.assign(new Script(), { awaited: [3] }).until(31_000);
+    script.excusedMs = flooded().excusedMs;
+    expect(script.until(60_000).votedAt).toBeGreaterThan(50_000);
+  });
+
+  test('a peer keeps the time that a reply has promised it', () => {
+    const script = Object.assign(flooded(), { awaited: [1] }).until(1_000);
+    expect(script.query()).toBe(49_000);
+    script.excusedMs = (_peer, _overtimeMs, promisedMs) => promisedMs;
+    expect(script.until(60_000).votedAt).toBeGreaterThan(50_000);
   });
 
   test('a reload does not renew its limit', () => {
