@@ -57,7 +57,7 @@ test('the campaign finds out that members vote while a flood excuses a peer', as
   const mutant = {
     name: 'no peer is excused',
     file: 'group/ask/deadline.js',
-    find: 'this.excusedPeers.length > 0',
+    find: 'this.#excusedMs(peer) > 0',
     replace: 'false',
   };
   const patched = await loadPatched('campaigns/groups/floods-run.js', [mutant], onTestFinished);

@@ -120,7 +120,7 @@ describe('a liar', () => {
   });
 
   test.each([
-    ['costs it a turn if they can be long', 65_536, 12, {}],
+    ['costs it a turn if they can be long', 65_536, 30, {}],
     ['costs it no turn if `payloadBytes` is 3,000', 3_000, 175, { p03: 3 }],
   ])('that trickles its messages to a player %s', async (_, payloadBytes, count, first) => {
     const world = new GroupWorld(4, 23);
