@@ -29,7 +29,7 @@ export const LIMITS = {
     in: 'group/ask/',
     constant: 'SERIALS',
     small: 2,
-    at: 'new Set(this.#ports.peers)',
+    at: 'this.#ports.peers',
     when: 'this.#serial === 0',
   },
   'unread runs': { in: 'group/policy/', constant: 'RUNS_MAX', small: 1, at: 'b[2] - a[2]' },
