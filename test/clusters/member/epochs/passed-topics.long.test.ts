@@ -77,6 +77,20 @@ test('a decision of one member stands among four, also if its answers come late'
   expect(await agree(stage, 'refund', false)).toEqual(Array(4).fill('ERR_RETENTION'));
 });
 
+test('a call that times out before its topic is judged says that it has had no effect', async () => {
+  const stage = await decided(1, 'quorum');
+  bendAnswers(stage, 'p0', () => undefined);
+  await elect(stage, { cards: ['q1', 'q2', 'q3'].map((name) => stage.card(name)) });
+  const timeout = new AbortController();
+  stage.clock.after(1_000, () => timeout.abort(new DOMException('', 'TimeoutError')));
+  const call = stage.node('q1').agree('fresh', true, { signal: timeout.signal });
+  expect(await stage.settle(call.catch((error) => error))).toMatchObject({
+    code: 'ERR_TIMEOUT',
+    definite: true,
+    hint: 'nothing was proposed; ask again',
+  });
+});
+
 test.each([
   ['is silent', () => undefined],
   [
