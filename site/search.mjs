@@ -38,7 +38,7 @@ export async function misrankedSearches(folder, base) {
   const expected = [...TASKS.map((word) => [word, 'guides/']), ['createTestCluster', 'api/']];
   return expected.flatMap(([word, place]) => {
     const [first] = index.search(word, SEARCH_OPTIONS);
-    return first?.id.startsWith(base + place)
+    return [place, `clusters/${place}`].some((folder) => first?.id.startsWith(base + folder))
       ? []
       : [`"${word}" finds ${first?.id ?? 'nothing'} first, not ${place}`];
   });

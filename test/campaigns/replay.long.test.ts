@@ -38,7 +38,7 @@ function topicsIn(isWanted) {
 
 /** The beginnings of the names of kinds that the source defines for clusters. */
 function definedKinds() {
-  const topics = topicsIn((path) => !path.startsWith('lab') && !path.startsWith('group'));
+  const topics = topicsIn((path) => !/^(lab|clusters.lab|campaigns|group)/.test(path));
   expect(topics).toContain('change');
   const routes = { messages: 'stream', agreement: 'agreement', channel: 'channel' };
   const frames = Object.keys(FRAME_KIND).filter((name) => isOfMember(FRAME_KIND[name]));

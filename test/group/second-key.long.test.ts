@@ -81,7 +81,7 @@ test('the message of a correct sender opens although its key was never stored, a
 });
 
 test('after an upgrade from 0.9.0, the stored messages of all correct senders open without them', async () => {
-  const code = load('./dist/campaigns/groups/world.js').NODE_CODE;
+  const code = load('./dist/lab/campaigns/groups/world.js').NODE_CODE;
   const { world, all, reloadAndRead } = await table({ code });
   for (const { group, name } of all) await world.wait(group.sendPrivate('p00', name, { waitFor: 'ordered' }));
   await world.pass(100);

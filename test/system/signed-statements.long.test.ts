@@ -78,7 +78,9 @@ async function made(tag, place, instead = undefined) {
 }
 
 test('the page lists every tag of the source, and each signing tag has a statement here', () => {
-  const paths = readdirSync(SOURCE, { recursive: true }).filter((path) => /^(?!lab).*\.ts$/.test(path));
+  const paths = readdirSync(SOURCE, { recursive: true }).filter((path) =>
+    /^(?!lab|clusters.lab|campaigns).*\.ts$/.test(path),
+  );
   const tagsIn = (text) => text.match(/quorumcast\/[a-z-]+\/\d+|cosignature\/v\d+/g) ?? [];
   const inSource = paths.flatMap((path) => tagsIn(readFileSync(new URL(path, SOURCE), 'utf8')));
   expect(new Set(tagsIn(PAGE))).toEqual(new Set(inSource));

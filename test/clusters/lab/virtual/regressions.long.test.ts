@@ -57,7 +57,7 @@ describe.each([
 });
 
 test('a member that may not skip by itself continues by the word of its operator', async () => {
-  const seed = await findSeed({ hint: 376, budget: 2_000 }, async (seed) => {
+  const seed = await findSeed({ hint: 75, budget: 2_000 }, async (seed) => {
     const events = await eventsOf({ scenario: nodesScenario(CAMPAIGNS.away.draw(seed)) });
     return events.some(({ e }) => e === 'word');
   });
