@@ -8,7 +8,7 @@ import type { Entries } from '../../protocol/rounds/codec.ts';
 import { parseRounds, roundsText } from '../books/rounds-file.ts';
 import type { MemberFiles } from '../member/member-files.ts';
 import type { StoredArrears } from './arrears.ts';
-import type { StoredDeadline } from './deadline.ts';
+import type { Promised, StoredDeadline } from './deadline.ts';
 
 const NOTES_FILE = 'ask-notes';
 /** From this length on, the texts move into a file of their own. */
@@ -21,7 +21,7 @@ interface SavedTexts {
 }
 
 interface SavedNotes extends SavedTexts {
-  readonly deadlines: readonly (readonly [id: string, at: number, isFixed?: true])[];
+  readonly deadlines: readonly (readonly [id: string, at: number, isFixed?: boolean, promised?: Promised])[];
   readonly textFiles?: number;
   readonly drawsMax?: number;
   readonly arrears?: readonly StoredArrears[];
@@ -48,7 +48,9 @@ export class AskNotes {
 
   private constructor(files: MemberFiles, saved: SavedNotes | undefined) {
     this.#files = files;
-    this.deadlines = new Map(saved?.deadlines.map(([id, at, isFixed = false]) => [id, { at, isFixed }]));
+    this.deadlines = new Map(
+      saved?.deadlines.map(([id, at, isFixed = false, promised]) => [id, { at, isFixed, promised }]),
+    );
     this.drawsMax = saved?.drawsMax ?? 0;
     this.arrears = saved?.arrears ?? [];
     this.#recent = new Map(saved?.texts);
@@ -121,7 +123,9 @@ export class AskNotes {
 
   #content(): string {
     return roundsText({
-      deadlines: [...this.deadlines].map(([id, { at, isFixed }]) => (isFixed ? [id, at, true] : [id, at])),
+      deadlines: [...this.deadlines].map(([id, { at, isFixed, promised }]) =>
+        promised ? [id, at, isFixed, promised] : isFixed ? [id, at, true] : [id, at],
+      ),
       texts: [...this.#recent],
       ...(this.#textFiles > 0 && { textFiles: this.#textFiles }),
       ...(this.drawsMax > 0 && { drawsMax: this.drawsMax }),

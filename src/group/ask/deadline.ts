@@ -6,7 +6,7 @@
  * - The grace is fixed once this member has heard a quorum after its deadline. Neither a later return nor a reload renews it.
  * - The times that peers report change only `dueAt`, never the vote.
  * - No vote comes while a flood excuses an asked peer. That wait has a limit, which a reload does not renew.
- * - A peer that is heard keeps the time that a reply has promised it.
+ * - A peer that is heard keeps the time that a reply has promised it, also across a reload.
  * - No vote comes before `mayVote`, however long that takes.
  * - If no member may be absent, there is no query and no grace.
  */
@@ -15,15 +15,14 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Cancel, NodeClock } from '../../node/clock.ts';
 import { HEALTHY_MS } from '../links/peer-link.ts';
 import type { ForwardClock } from './forward-clock.ts';
+import { SINGLE_SLACK_MS } from './narrow-line.ts';
 import { SERIALS, type TimeMessage } from './time-messages.ts';
 
 /** It covers the longest pause of `webSocketTransport`, and a handshake. */
 const GRACE_MS = 8_000;
-/** After its time is up, a member waits this long for answers that are under way, and up to `QUEUED_MS` more behind a queue. */
+/** After its time is up, a member waits this long for answers that are under way, and longer behind a queue that is no flood. */
 const UNDER_WAY_MS = 2_000;
 const UNDER_WAY_POLL_MS = 20;
-/** The longest queue that is no flood. */
-const QUEUED_MS = 8_000;
 /** A reply that leaves the deadline more uncertain than this is requested again. */
 const UNCERTAIN_MS = 1_000;
 /** A shorter round causes no write and no query, and a smaller difference is not shown. A sleep is noticed within this time. */
@@ -36,7 +35,11 @@ export interface StoredDeadline {
   readonly at: number;
   /** Whether it includes its grace, or has none. */
   readonly isFixed: boolean;
+  /** By peer: until when a reply has excused it, on the same clock. */
+  readonly promised?: Promised | undefined;
 }
+
+export type Promised = Readonly<Record<NodeId, number>>;
 
 /** What a deadline needs of its member and its round. */
 export interface DeadlinePorts {
@@ -98,10 +101,11 @@ export class Deadline {
   #stored: StoredDeadline | undefined;
   readonly #storeAt: number;
   #queryAt: number;
-  /** That of the latest query. */
-  #serial = 0;
+  /** By peer: that of the latest query. */
+  readonly #serials = new Map<NodeId, number>();
   /** The peers that have not replied to it, and when it was sent to each. */
   readonly #unreplied = new Map<NodeId, number>();
+  #promised: Promised | undefined;
   /** Until when each peer has been excused. */
   readonly #excusedUntil = new Map<NodeId, number>();
   /** The deadline that each peer has reported last. */
@@ -127,6 +131,9 @@ export class Deadline {
     this.#at = now + Math.min(limitMs, (stored?.at ?? NEVER) - ports.time.toWall(now));
     this.#repliesUntil = this.#isFixed ? this.#at + UNDER_WAY_MS : NEVER;
     this.#stored = stored;
+    this.#promised = stored?.promised;
+    for (const peer of ports.peers)
+      this.#excusedUntil.set(peer, now + (this.#promised?.[peer] ?? 0) - ports.time.toWall(now));
     this.#storeAt = this.#queryAt = now + BRIEF_MS;
     if (stored !== undefined) this.#returned(now);
     this.#setTimer(now);
@@ -178,7 +185,7 @@ export class Deadline {
     if (leftMs === undefined) {
       this.#queries.set(peer, serial);
       this.#reply(now);
-    } else if (serial === this.#serial && this.#unreplied.delete(peer)) {
+    } else if (serial === this.#serials.get(peer) && this.#unreplied.delete(peer)) {
       const knownMs = Math.max(0, (this.#reports.get(peer) ?? NEVER) - now);
       const sureMs = Math.max(0, leftMs - lateMs);
       if (Math.abs(sureMs - knownMs) > BRIEF_MS) this.#reports.set(peer, now + sureMs);
@@ -193,7 +200,7 @@ export class Deadline {
     const now = this.#ports.time.now();
     for (let next = this.#nextStage(now); next !== undefined; next = this.#nextStage(now)) this.#stage = next;
     // On a narrow line the first query would delay the own answer, after which the countdown matters less.
-    if (now >= this.#queryAt && this.#serial === 0 && this.#ports.isAnswering())
+    if (now >= this.#queryAt && this.#serials.size === 0 && this.#ports.isAnswering())
       this.#queryAt = now + UNDER_WAY_MS;
     if (now >= this.#queryAt && !this.isOverdue) this.#query();
     if (now >= this.#storeAt || this.#stored !== undefined) this.#store();
@@ -236,7 +243,7 @@ export class Deadline {
         return { name: 'answering' };
       case 'answering':
         if (ports.isAnswering()) return undefined;
-        // It waits once. Answers that are delivered later gain a liar no time.
+        // Answers that are delivered later gain a liar no time.
         return {
           name: 'settling',
           until: now + UNDER_WAY_MS,
@@ -249,7 +256,7 @@ export class Deadline {
           .awaitedPeers()
           .filter((peer) => now < this.#repliesUntil && this.#unreplied.has(peer));
         // Without the liars' votes, an answer is delivered only once its sender has got the others'.
-        stage.queuedMs = Math.min(QUEUED_MS, Math.max(stage.queuedMs, ...awaited.map(ports.queuedMs)));
+        stage.queuedMs = Math.min(SINGLE_SLACK_MS, Math.max(stage.queuedMs, ...awaited.map(ports.queuedMs)));
         if (now < stage.until + stage.queuedMs && (!stage.isOrdered() || awaited.length > 0))
           return undefined;
         if (!ports.mayVote()) return undefined;
@@ -276,13 +283,14 @@ export class Deadline {
   #query(): void {
     this.#queryAt = NEVER;
     if (this.#absentMax === 0) return;
-    this.#serial = (this.#serial + 1) % SERIALS;
     for (const peer of this.#ports.peers) this.#ask(peer);
   }
 
   #ask(peer: NodeId): void {
+    const serial = ((this.#serials.get(peer) ?? 0) + 1) % SERIALS;
+    this.#serials.set(peer, serial);
     this.#unreplied.set(peer, this.#ports.time.now());
-    this.#ports.send(peer, { serial: this.#serial });
+    this.#ports.send(peer, { serial });
   }
 
   /** A reply also says that no answer of this member is under way. */
@@ -291,17 +299,25 @@ export class Deadline {
     // Without a quorum, a return and its grace are still to come.
     const leastMs = this.#isFixed || this.#ports.hasQuorum() ? 0 : this.#graceMs;
     const leftMs = Math.max(leastMs, this.#at - now, this.#graceAt - now);
-    const mayExcuse = this.#stage.name !== 'over';
-    for (const [peer, serial] of this.#queries)
-      this.#ports.send(peer, { serial, leftMs: Math.max(leftMs, mayExcuse ? this.#excusedMs(peer) : 0) });
+    for (const [peer, serial] of this.#queries) {
+      const excusedMs = this.#stage.name === 'over' ? 0 : this.#excusedMs(peer);
+      if (excusedMs > leftMs) this.#promise(peer, this.#ports.time.toWall(now + excusedMs));
+      this.#ports.send(peer, { serial, leftMs: Math.max(leftMs, excusedMs) });
+    }
     this.#queries.clear();
+  }
+
+  #promise(peer: NodeId, until: number): void {
+    if (until < (this.#promised?.[peer] ?? 0) + BRIEF_MS) return;
+    this.#promised = { ...this.#promised, [peer]: until };
+    this.#store();
   }
 
   #store(): void {
     const at = this.#ports.time.toWall(this.#at);
-    const isFixed = this.#isFixed;
-    if (at === this.#stored?.at && isFixed === this.#stored.isFixed) return;
-    this.#stored = { at, isFixed };
+    const [isFixed, promised, stored] = [this.#isFixed, this.#promised, this.#stored];
+    if (at === stored?.at && isFixed === stored.isFixed && promised === stored.promised) return;
+    this.#stored = { at, isFixed, promised };
     this.#ports.store(this.#stored);
   }
 

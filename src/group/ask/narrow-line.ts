@@ -27,7 +27,7 @@ const EMPTY_MS = 2_000;
 /** For each member. So the slack has room for one round that travels alone. */
 const SLACK_MS = 350;
 /** A single rival causes few copies, so the slack can be a shuffle of 108 cards. */
-const SINGLE_SLACK_MS = 8_000;
+export const SINGLE_SLACK_MS = 8_000;
 
 /** What the line is taken to carry in the long run: half of what is left if junk takes the lanes of f members and that of strangers. */
 export function narrowBytesPerMs(committee: Committee): number {

@@ -74,7 +74,7 @@ class Script {
     return this;
   }
 
-  reply(peer, leftMs, serial = this.sent.at(-1).serial) {
+  reply(peer, leftMs, serial = this.sent.findLast((one) => one.peer === peer).serial) {
     this.deadline.receive(peer, { serial, leftMs });
     return this;
   }
@@ -301,6 +301,14 @@ describe('no vote comes while a flood excuses an asked peer', () => {
     expect(script.until(60_000).votedAt).toBeGreaterThan(50_000);
   });
 
+  test.each([0, -5_000])('it keeps that time across a reload, after the clock was set by %i ms', (ms) => {
+    const script = Object.assign(flooded(), { awaited: [1] }).until(10_000);
+    expect(script.jump(ms).query()).toBe(40_000);
+    script.excusedMs = (_peer, _overtimeMs, promisedMs) => promisedMs;
+    expect(script.load().until(60_000).votedAt - ms).toBeGreaterThan(50_000);
+    expect(script.votedAt - ms).toBeLessThan(52_500);
+  });
+
   test('a reload does not renew its limit', () => {
     expect(flooded().until(45_000).load().until(90_000).votedAt).toBeLessThan(50_300);
   });
@@ -312,4 +320,11 @@ describe('no vote comes while a flood excuses an asked peer', () => {
   test('an excused peer is told the time that it has left', () => {
     expect(flooded().until(40_000).query()).toBe(10_000);
   });
+});
+
+test('a second reply to an old query is not taken for the reply to its repetition', () => {
+  const script = new Script().until(5_250);
+  const { serial } = script.sent[0];
+  for (const peer of [1, 2]) script.reply(peer, 20_000, serial).reply(peer, 20_000, serial);
+  expect(script.dueAt).toBe(20_500);
 });

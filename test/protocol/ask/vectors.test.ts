@@ -76,12 +76,14 @@ test('the file `ask-notes`', async () => {
   expect(written).toEqual([['ask-notes', content]]);
 });
 
-test('arrears in the file `ask-notes`', async () => {
+test('arrears and promised time in the file `ask-notes`', async () => {
   const content =
-    '{"deadlines":[],"texts":[],"arrears":[[3,1800000090000,1800000030000,12000,[0,72000,0,0]]]}';
+    `{"deadlines":[["${ID}",1800000030000,false,{"3":1800000045000}]],"texts":[],` +
+    '"arrears":[[3,1800000090000,1800000030000,12000,[0,72000,0,0]]]}';
   const written = [];
   const files = { isDurable: true, read: async () => content, write: async (...file) => written.push(file) };
   const notes = await AskNotes.open(files);
+  expect(notes.deadlines.get(ID).promised).toEqual({ 3: 1_800_000_045_000 });
   expect(notes.arrears).toEqual([[3, 1_800_000_090_000, 1_800_000_030_000, 12_000, [0, 72_000, 0, 0]]]);
   notes.save();
   await notes.close();
