@@ -1,6 +1,8 @@
 // The channel for watchers, against a second implementation of its format.
 import { createCipheriv, createECDH, createHash, createPrivateKey, randomBytes, sign } from 'node:crypto';
+import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { WebSocketServer } from 'ws';
 import { webSocketTransport } from '../../src/group.ts';
 import { startRelay } from '../../src/relay.ts';
 import { publish, watch } from '../../src/screens/watch/channel.ts';
@@ -174,3 +176,15 @@ test.each([
   [`3${CODE.slice(1)}`, 'damaged'],
   ['1000102030405060708090a0b0c0d0e0f5e79', 'from an older page'],
 ])('the code "%s" is refused', (code, why) => expect(watch([], code, SCENE, () => {})).rejects.toThrow(why));
+
+test('a player listens under a name that no watcher can guess', async () => {
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  onTestFinished(() => server.close());
+  await once(server, 'listening');
+  const names = [];
+  server.on('connection', (socket) => socket.once('message', (first) => names.push(`${first.subarray(2)}`)));
+  for (const _ of [1, 2]) await playerAt([`ws://127.0.0.1:${server.address().port}`]);
+  await expect.poll(() => names.length, PATIENT).toBe(2);
+  expect(names[0]).toMatch(/^[0-9a-f]{24}$/);
+  expect(names[1]).not.toBe(names[0]);
+});

@@ -81,8 +81,8 @@ export async function publish(
   const { key, transports } = await channelOf(relays, link.code);
   if (signal.aborted) throw new QuorumcastError('ERR_CLOSED', 'this link for watching has been turned off');
   for (const transport of transports) {
-    // A player reads nothing that arrives here.
-    const stop = transport.listen(() => {}, 'player');
+    // A player reads nothing here. Under a name that watchers knew, they could fill its line with junk.
+    const stop = transport.listen(() => {}, toHex(crypto.getRandomValues(new Uint8Array(12))));
     signal.addEventListener('abort', stop);
   }
   let latest: string | undefined;
