@@ -6,6 +6,7 @@ var MARKER = 3;
 var PIECE = 4;
 var ROOM_FULL = 5;
 var MARKER_BYTES = 13;
+var MARKER_TIME_AT = 5;
 var MARKER_USE_AT = 9;
 var PIECE_HEADER_BYTES = 3;
 var FIRST_PIECE = 1;
@@ -128,6 +129,8 @@ var LineWindow = class {
   #longSinceMs;
   /** When a narrow line would have carried all that was offered. Undefined after the first burst. */
   #narrowUntilMs = 0;
+  /** What strangers have offered until then. However slowly it came, the line may be busy with another connection. */
+  #strangersBytes = 0;
   constructor(send, nowMs) {
     this.#send = send;
     this.#nowMs = nowMs;
@@ -147,11 +150,13 @@ var LineWindow = class {
     return 2 * (this.#sent - this.#arrived) >= this.#bytes;
   }
   /** Call it for each envelope that arrives. The first window would let a burst hold a narrow line for seconds. */
-  offer(bytes) {
+  offer(bytes, isStranger) {
     if (this.#narrowUntilMs === void 0) return;
     const nowMs = this.#nowMs();
     this.#narrowUntilMs = Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
-    if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
+    if (isStranger) this.#strangersBytes += bytes + LINE_OVERHEAD_BYTES;
+    const waitingBytes = (this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS;
+    if (Math.max(waitingBytes, this.#strangersBytes) <= WINDOW_BYTES.burst) return;
     this.#narrowUntilMs = void 0;
     if (this.#bytes <= WINDOW_BYTES.burst) return;
     this.#bytes = WINDOW_BYTES.burst;
@@ -167,7 +172,7 @@ var LineWindow = class {
     const view = new DataView(marker.buffer, marker.byteOffset, MARKER_BYTES);
     const bytes = view.getUint32(1) - this.#arrived >>> 0;
     if (bytes > this.#sent - this.#arrived) return;
-    const stampMs = view.getUint32(5);
+    const stampMs = view.getUint32(MARKER_TIME_AT);
     const roundTripMs = Math.floor(this.#nowMs()) - stampMs >>> 0;
     const usedBytes = view.getUint32(MARKER_USE_AT);
     const isSteady = stampMs - this.#arrivedStampMs >>> 0 <= roundTripMs + PART_MS;
@@ -203,7 +208,7 @@ var LineWindow = class {
     const view = new DataView(marker.buffer);
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
-    view.setUint32(5, Math.floor(this.#nowMs()));
+    view.setUint32(MARKER_TIME_AT, Math.floor(this.#nowMs()));
     view.setUint32(MARKER_USE_AT, usedBytes);
     this.#marked = this.#sent;
     if (usedBytes > 0) this.#urged = this.#sent;
@@ -214,6 +219,7 @@ var LineWindow = class {
 // src/relay/lanes/outbox.ts
 var MEMORY_OVERHEAD_BYTES = 256;
 var LANES_MAX = 256;
+var STRANGERS = -1;
 var Outbox = class {
   /** What waits, with its overhead. */
   bytes = 0;
@@ -228,7 +234,7 @@ var Outbox = class {
   }
   /** Sends or queues an envelope. Returns false if any packet was dropped, so that at most `bytesMax` wait. */
   add(source, envelope, bytesMax) {
-    this.#window.offer(envelope.length);
+    this.#window.offer(envelope.length, source.share === STRANGERS);
     if (this.#lanes.size === 0 && this.#window.hasRoom && envelope.length <= this.#window.pieceBytes) {
       this.#window.write(envelope);
       return true;
@@ -326,7 +332,6 @@ function pieceOf({ slot, at, end }, packet) {
 var EXTRAS_PER_KEY = 8;
 var EXTRAS_PER_SEAT = 4;
 var EARLY = { bytes: 8192, ms: 1e4 };
-var STRANGERS = -1;
 function takeCard(self, card, path) {
   const { roster, proof } = card;
   if (self.roster !== void 0 || roster.length === 0) return void 0;
@@ -419,6 +424,7 @@ export {
   LAST_PIECE,
   MARKER,
   MARKER_BYTES,
+  MARKER_TIME_AT,
   MARKER_USE_AT,
   Outbox,
   PIECE,
@@ -427,6 +433,7 @@ export {
   PIECE_HEADER_BYTES,
   ROOM_FULL,
   SITE_BYTES,
+  STRANGERS,
   byName,
   decodeCard,
   displacedBy,

@@ -46,3 +46,16 @@ test('a marker that has waited is not taken for the start of a long queue', () =
   returnAll(100);
   expect(window.hasRoom).toBe(true);
 });
+
+test.each([
+  [false, true],
+  [true, false],
+])('after 20 kB that come slowly, and from strangers: %s, the window has room: %s', (isStranger, hasRoom) => {
+  const { window, write, returnAll } = measured(10);
+  for (let count = 0; count < 20; count += 1) {
+    window.offer(1_000, isStranger);
+    write(1_000);
+    returnAll(500, 0);
+  }
+  expect(window.hasRoom).toBe(hasRoom);
+});

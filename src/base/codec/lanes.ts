@@ -10,6 +10,8 @@ export const MARKER = 3;
 export const PIECE = 4;
 export const ROOM_FULL = 5;
 export const MARKER_BYTES = 13;
+/** Where a marker has the relay's time in milliseconds. */
+export const MARKER_TIME_AT = 5;
 /** A marker that has only zeros from here on may wait for its reader's next message. */
 export const MARKER_USE_AT = 9;
 export const PIECE_HEADER_BYTES = 3;

@@ -8,7 +8,10 @@ import type { ClientKey } from '../../keys/key.ts';
 import { signWith } from '../../keys/sign.ts';
 import type { GroupTransport } from '../member/transport.ts';
 
-export type CardMaker = NonNullable<Parameters<GroupTransport['listen']>[2]>;
+export type CardMaker = NonNullable<Parameters<GroupTransport['listen']>[2]> & {
+  /** Whether the listener now leaves the line to a group. See `Markers`. */
+  readonly yields?: () => boolean;
+};
 
 /**
  * `senders` are the keys that get a share of the listener's line. `key` is the listener's own, if it is one of them. A relay closes a

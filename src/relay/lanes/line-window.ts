@@ -9,7 +9,13 @@
  * - A window that a longer route has shrunk grows again.
  */
 
-import { MARKER, MARKER_BYTES, MARKER_USE_AT, PIECE_BYTES_MIN } from '../../base/codec/lanes.ts';
+import {
+  MARKER,
+  MARKER_BYTES,
+  MARKER_TIME_AT,
+  MARKER_USE_AT,
+  PIECE_BYTES_MIN,
+} from '../../base/codec/lanes.ts';
 
 /** A marker follows each such part of the window. */
 const PARTS = 3;
@@ -54,6 +60,8 @@ export class LineWindow {
   #longSinceMs: number | undefined;
   /** When a narrow line would have carried all that was offered. Undefined after the first burst. */
   #narrowUntilMs: number | undefined = 0;
+  /** What strangers have offered until then. However slowly it came, the line may be busy with another connection. */
+  #strangersBytes = 0;
 
   constructor(send: (message: Uint8Array) => void, nowMs: () => number) {
     this.#send = send;
@@ -79,12 +87,14 @@ export class LineWindow {
   }
 
   /** Call it for each envelope that arrives. The first window would let a burst hold a narrow line for seconds. */
-  offer(bytes: number): void {
+  offer(bytes: number, isStranger: boolean): void {
     if (this.#narrowUntilMs === undefined) return;
     const nowMs = this.#nowMs();
     this.#narrowUntilMs =
       Math.max(this.#narrowUntilMs, nowMs) + (bytes + LINE_OVERHEAD_BYTES) / NARROW_BYTES_PER_MS;
-    if ((this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS <= WINDOW_BYTES.burst) return;
+    if (isStranger) this.#strangersBytes += bytes + LINE_OVERHEAD_BYTES;
+    const waitingBytes = (this.#narrowUntilMs - nowMs) * NARROW_BYTES_PER_MS;
+    if (Math.max(waitingBytes, this.#strangersBytes) <= WINDOW_BYTES.burst) return;
     this.#narrowUntilMs = undefined;
     if (this.#bytes <= WINDOW_BYTES.burst) return;
     this.#bytes = WINDOW_BYTES.burst;
@@ -103,7 +113,7 @@ export class LineWindow {
     const view = new DataView(marker.buffer, marker.byteOffset, MARKER_BYTES);
     const bytes = (view.getUint32(1) - this.#arrived) >>> 0;
     if (bytes > this.#sent - this.#arrived) return;
-    const stampMs = view.getUint32(5);
+    const stampMs = view.getUint32(MARKER_TIME_AT);
     const roundTripMs = (Math.floor(this.#nowMs()) - stampMs) >>> 0;
     const usedBytes = view.getUint32(MARKER_USE_AT);
     // After a longer pause, the window has looked used only because the reader kept the marker before.
@@ -147,7 +157,7 @@ export class LineWindow {
     const view = new DataView(marker.buffer);
     marker[0] = MARKER;
     view.setUint32(1, this.#sent);
-    view.setUint32(5, Math.floor(this.#nowMs()));
+    view.setUint32(MARKER_TIME_AT, Math.floor(this.#nowMs()));
     view.setUint32(MARKER_USE_AT, usedBytes);
     this.#marked = this.#sent;
     if (usedBytes > 0) this.#urged = this.#sent;

@@ -23,6 +23,9 @@ const MEMORY_OVERHEAD_BYTES = 256;
 /** A piece names its lane in one byte. */
 const LANES_MAX = 256;
 
+/** The share of all senders whose keys the reader does not know. */
+export const STRANGERS = -1;
+
 /** Where a packet waits. A lane can outlive its sender, so `lane` must keep nothing else in memory. */
 export interface Source {
   readonly share: number;
@@ -65,7 +68,7 @@ export class Outbox {
 
   /** Sends or queues an envelope. Returns false if any packet was dropped, so that at most `bytesMax` wait. */
   add(source: Source, envelope: Uint8Array, bytesMax: number): boolean {
-    this.#window.offer(envelope.length);
+    this.#window.offer(envelope.length, source.share === STRANGERS);
     if (this.#lanes.size === 0 && this.#window.hasRoom && envelope.length <= this.#window.pieceBytes) {
       this.#window.write(envelope);
       return true;

@@ -11,7 +11,7 @@
 
 import { type Card, laneStatement, placeIn } from '../../base/codec/lanes.ts';
 import { LINE_OVERHEAD_BYTES } from './line-window.ts';
-import type { Source } from './outbox.ts';
+import { type Source, STRANGERS } from './outbox.ts';
 
 /** As many as the relays of a member, each of which may have a card of its key. */
 const EXTRAS_PER_KEY = 8;
@@ -19,7 +19,6 @@ const EXTRAS_PER_KEY = 8;
 const EXTRAS_PER_SEAT = 4;
 /** What a connection gets between its name and its next message, and how long that bound lasts for one that only listens. */
 const EARLY = { bytes: 8_192, ms: 10_000 } as const;
-const STRANGERS = -1;
 
 /** Plain data, so that the Worker can keep it while it hibernates. */
 export interface Standing {

@@ -435,3 +435,13 @@ test('a flood from somebody with the link is dropped while the host is busy, and
   expect(host.names()).toEqual(['Ann', 'Ben']);
   await meeting.seat(['Cleo']);
 });
+
+test('a lobby leaves the line to the group once that has started', async () => {
+  const meeting = await meet({}, JOIN);
+  const people = [meeting.host, ...(await meeting.seat(GUESTS, JOIN))];
+  const yielding = () => people.map(({ device }) => (device.cards.host ?? device.cards.guests).yields());
+  expect(yielding()).toEqual([false, false, false, false]);
+  await meeting.world.wait(meeting.host.start());
+  await meeting.world.wait(Promise.all(people.map(({ group }) => group)));
+  expect(yielding()).toEqual([true, true, true, true]);
+});

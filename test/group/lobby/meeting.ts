@@ -66,7 +66,8 @@ export async function meet(invitationOptions = {}, hostOptions = {}) {
         packets.push({ room, to, packet, device });
         meeting.relay(packets.at(-1));
       },
-      listen(onPacket, self) {
+      listen(onPacket, self, cardFor) {
+        device.cards = { ...device.cards, [self]: cardFor };
         const listener = { room, self, onPacket, device };
         listeners.add(listener);
         return () => void listeners.delete(listener);

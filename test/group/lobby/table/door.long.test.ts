@@ -130,3 +130,24 @@ test.each(['in the lobby', 'after the start', 'when all have gone'])(
     expect([max.status.state, packets <= 14]).toEqual(['unnamed', true]);
   },
 );
+
+test('the door leaves the line to the game only while its person sits in the current group', async () => {
+  const scene = new Scene({ isIdle: true });
+  const cards = new Map();
+  const optionsFor = scene.optionsFor.bind(scene);
+  scene.optionsFor = (device, guard) =>
+    optionsFor(device, (inner) => ({
+      ...guard(inner),
+      listen(onPacket, self, cardFor) {
+        if (self === 'door') cards.set(device, cardFor);
+        return guard(inner).listen(onPacket, self);
+      },
+    }));
+  const people = await scene.begin(4);
+  const newcomer = await scene.knock('Eve', people);
+  const yielding = () => [people[0], people[1], newcomer].map((device) => cards.get(device).yields());
+  expect(yielding()).toEqual([true, true, false]);
+  people[0].isOffline = true;
+  await scene.pass(15_000);
+  expect(yielding()).toEqual([false, true, false]);
+});

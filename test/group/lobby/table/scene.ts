@@ -112,7 +112,12 @@ export class Scene extends Evening {
     if (this.#door === undefined) {
       const { options, platform } = new Device('stranger', this).boot();
       this.#door = new Door(options, this.parsed, platform);
-      this.#door.open({ isPaused: () => false, onHello: async () => {}, onCertificate: async () => {} });
+      this.#door.open({
+        isPaused: () => false,
+        isPlaying: () => false,
+        onHello: async () => {},
+        onCertificate: async () => {},
+      });
     }
     return this.#door;
   }
