@@ -7,6 +7,7 @@ import { getLineInfo, parse } from 'acorn';
 import { fullAncestor } from 'acorn-walk';
 import { QuorumcastError } from '../../dist/base/quorumcast-error.js';
 import { forGroups } from '../../dist/group/member/errors.js';
+import { HINTS as WARNING_HINTS } from '../../dist/group/member/warnings.js';
 
 /** By their file in `dist/`: methods whose names the bundle does not use. `checkUncalled` fails the build once it does. */
 const UNCALLED = {
@@ -79,6 +80,8 @@ const IDLE = {
   'node/engine/memory-bound.js': 'memoryBoundBytes',
   'node/engine/ordering/explain.js': 'orderProblems[]',
   'node/event-reporter.js': 'refused away behind stalled beyond failed',
+  'node/inventory.js': 'decode',
+  'node/machines.js': 'pinned isBraking close',
   'node/node.js': '#changeReasons[] #openRecord',
   'node/running-epoch.js': '#watchStalls #logWaiting',
 };
@@ -110,11 +113,21 @@ function withoutUnusedPrivates(text) {
   return less === text ? text : withoutUnusedPrivates(less);
 }
 
-/** Whether a node is the `hint` of an error whose code has another hint in groups. */
-function isReplacedHint(node, [, call]) {
-  if (node.key.name !== 'hint' || call.callee?.name !== 'QuorumcastError') return false;
-  const [{ value: code }] = call.arguments;
-  return code !== undefined && forGroups(new QuorumcastError(code, '', { hint: '?' })).hint !== '?';
+/** The values that an expression can have. Undefined stands for any. */
+const valuesOf = (node) =>
+  node?.type === 'ConditionalExpression'
+    ? [node.consequent, node.alternate].flatMap(valuesOf)
+    : [node?.value];
+
+/** Whether a node is the `hint` of an error or a warning whose code has another hint in groups. */
+function isReplacedHint(node, [object, call]) {
+  if (node.key.name !== 'hint') return false;
+  if (call.callee?.name === 'QuorumcastError')
+    return valuesOf(call.arguments[0]).every(
+      (code) => code !== undefined && forGroups(new QuorumcastError(code, '', { hint: '?' })).hint !== '?',
+    );
+  const code = object.properties.find(({ key }) => key?.name === 'code')?.value;
+  return valuesOf(code).every((one) => Object.hasOwn(WARNING_HINTS, one));
 }
 
 /**

@@ -9,7 +9,7 @@ type Warning = NodeEvents['warning'];
 const THROTTLED = 'that member is faulty. Only a group that needs every member has to wait for it';
 
 /** By the code of a warning: a hint in the place of a node's, which names commands and settings that a group does not have. */
-const HINTS: Readonly<Record<string, string>> = {
+export const HINTS: Readonly<Record<string, string>> = {
   'quorum-lost':
     'accepted messages are delivered once enough members are back; `status()` says why each is away',
   'own-message-denied':
