@@ -29,6 +29,8 @@ const VOTES_AT = 11;
 const FRAME_OVERHEAD_BYTES = 2 + 4 + 2 + 1 + 2 + 8 + 4;
 /** Votes are packed up to this many bytes a frame. */
 const FRAME_BYTES_TARGET = 65_536;
+/** The same before a requested payload. Only a whole frame counts, and on a narrow line a reload would lose many seconds of it. */
+const RESPONSE_BYTES_TARGET = 4_096;
 
 /** The longest frame (its length field's value) that members of a cluster with these limits may send. */
 export function frameBytesMax(limits: Limits): number {
@@ -85,10 +87,11 @@ export class FramePacker {
     const vote = isVote(message);
     const goesOn = vote && this.#continuesRun(message);
     const size = goesOn ? DIGEST_BYTES : encodedBytes(message);
+    const isResponse = message.kind === 'instance' && message.body.kind === 'payload';
     if (
       this.#count === 0 ||
       this.#count === FRAME_MESSAGES_MAX ||
-      this.#writer.length - this.#frameAt + size > FRAME_BYTES_TARGET
+      this.#writer.length - this.#frameAt + size > (isResponse ? RESPONSE_BYTES_TARGET : FRAME_BYTES_TARGET)
     ) {
       this.#close();
       this.#open();

@@ -86,3 +86,14 @@ test('a refused frame has no effect on the next one', () => {
   expect(cursor.open(good.subarray(0, good.length - 1))).toBe('truncated');
   expect(shownBy(cursor, good)).toEqual(echoes(1, 3));
 });
+
+test.each([
+  ['initial', 1],
+  ['payload', 10],
+])('ten messages `%s` of 3,000 bytes take %i frames', (kind, count) => {
+  const [packer, sender] = [new FramePacker(1), BOUNDS.committee.member(2)];
+  for (let instance = 1; instance <= 10; instance += 1)
+    packer.add({ kind: 'instance', sender, instance, body: { kind, payload: new Uint8Array(3_000) } });
+  const frames = Buffer.from(packer.take());
+  expect(frames.length / (4 + frames.readUInt32BE(0))).toBe(count);
+});
