@@ -198,3 +198,27 @@ describe.each([{ f: 0 }, { unanimous: true }])(
     });
   },
 );
+
+test('a reloaded peer is heard by its handshake before it has a link, but not by a replay of that', async () => {
+  const { world, phones } = await table(STORED);
+  const [heard, requests, { relay }] = [[], [], world];
+  const { deadlines } = phones[0].parts.asks;
+  const hear = deadlines.heard.bind(deadlines);
+  deadlines.heard = (peer, isLinked) => {
+    if (peer === 3 && !isLinked) heard.push(world.nowMs);
+    hear(peer, isLinked);
+  };
+  world.relay = (sent) => {
+    if (sent.from === 'p03' && sent.to === 'p00') requests.push(sent);
+    if (sent.to !== 'p03') relay(sent);
+  };
+  await phones[3].load();
+  await world.pass(3_000);
+  expect(heard).toHaveLength(1);
+  phones[3].life.kill();
+  for (let count = 0; count < 30; count += 1) {
+    for (const sent of requests) relay(sent);
+    await world.pass(2_000);
+  }
+  expect(heard).toHaveLength(1);
+});

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - No sender is slowed, and no message or timer is added.
- * - Time that is bought runs out, whether it is used or not. Only a new link buys that of stuck instances again, once in a spell of lagging.
+ * - Time that is bought runs out, whether it is used or not. Only a new link buys more: once in a flood, and once in a new group.
  * - A peer that has been silent for `SILENT_MS` is not awaited.
  */
 
@@ -24,6 +24,8 @@ const LAG_MS = 1_000;
 const GAP_MS = 2 * LAG_MS;
 /** As long as a grace, so it covers a reload. */
 const SILENT_MS = 8_000;
+/** What it takes to connect and to learn what is missing, on the narrow line beside junk. */
+const RETURN_MS = 20_000;
 const UPDATE_MS = 250;
 /** A smaller change causes no write. */
 const STORED_MS = 2_000;
@@ -67,6 +69,8 @@ interface Account {
   /** Whether a new link has bought time in this spell of lagging. */
   isRelinked: boolean;
   heardAt: number;
+  /** Until when its late start explains its lag. Undefined until its first link. */
+  startedUntil?: number;
 }
 
 /** All private times are those of the `ForwardClock`. */
@@ -76,6 +80,8 @@ export class Arrears {
   readonly #quotasMs: number | undefined;
   readonly #loads: Loads;
   readonly #accounts = new Map<NodeId, Account>();
+  /** When the start of the group ends. */
+  readonly #newUntil: number;
   #updatedAt: number;
 
   constructor(ports: ArrearsPorts) {
@@ -86,6 +92,7 @@ export class Arrears {
     this.#loads = new Loads(committee);
     this.#quotasMs = PEER_RENEWAL * quotasMs < keepMs ? quotasMs : undefined;
     this.#updatedAt = now;
+    this.#newUntil = this.#hasDelivered ? 0 : now + RETURN_MS;
     const msMax = this.#quotasMs ?? ENDLESS.boughtMs;
     // The limits matter if the wall clock was set back between two processes.
     const restored = (wallMs: number, aheadMs: number): number =>
@@ -119,8 +126,23 @@ export class Arrears {
     const account = this.#accounts.get(peer);
     if (account === undefined || account.isRelinked) return;
     this.#update();
-    account.line.add(this.#loads.repeated, 0);
-    account.isRelinked = account.line.isFlooded;
+    const { line, startedUntil } = account;
+    const now = this.#ports.time.now();
+    line.add(this.#loads.repeated, 0);
+    if (startedUntil !== undefined) {
+      account.isRelinked = line.isFlooded;
+      line.prolong(RETURN_MS);
+    } else if (now < this.#newUntil && this.#hasDelivered) {
+      [account.startedUntil, account.excusedAt] = [this.#newUntil, now];
+      account.lostMs = now + RETURN_MS - this.#newUntil;
+    } else account.startedUntil = 0;
+  }
+
+  /** Whether a peer is heard, and has a flood ahead of it. */
+  isFlooded(peer: NodeId): boolean {
+    this.#update();
+    const account = this.#accounts.get(peer);
+    return account?.line.isFlooded === true && this.#ports.time.now() - account.heardAt < SILENT_MS;
   }
 
   /**
@@ -155,6 +177,10 @@ export class Arrears {
     return this.#ports.committee.ids.filter((sender) => (boughtMs[sender] ?? 0) > leastMs);
   }
 
+  get #hasDelivered(): boolean {
+    return this.#ports.basesOf(this.#ports.self).some((base) => base > 1);
+  }
+
   #update(): void {
     const { committee, self, time, takeAdded, undeliveredOf, basesOf } = this.#ports;
     const [since, now] = [this.#updatedAt, time.now()];
@@ -174,7 +200,8 @@ export class Arrears {
       const pauseMs = now - one.excusedAt;
       const isForgotten = pauseMs > one.lostMs + GAP_MS;
       if (isForgotten && !line.isFlooded) one.isRelinked = false;
-      if (!line.isFlooded || now - one.goalAt < LAG_MS) continue;
+      const isExplained = line.isFlooded || now < (one.startedUntil ?? 0);
+      if (!isExplained || now - one.goalAt < LAG_MS) continue;
       one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
       [one.excusedAt, one.boughtMs] = [now, line.boughtMs];
     }

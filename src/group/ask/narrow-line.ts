@@ -119,6 +119,12 @@ export class NarrowLine {
     if (!this.#isFlooded) for (const share of this.#shares) share.boughtMs = share.ms;
   }
 
+  /** Lengthens all shares of a flood alike. */
+  prolong(ms: number): void {
+    const gain = ms / this.queuedMs;
+    if (this.#isFlooded) for (const share of this.#shares) share.ms += gain * (share.ms + share.wasteMs);
+  }
+
   /** Only f senders can be rivals. */
   get #exceedsSlack(): boolean {
     const longest = this.#shares.map(({ ms, wasteMs }) => ms + wasteMs).sort((a, b) => b - a);

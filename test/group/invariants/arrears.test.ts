@@ -16,7 +16,9 @@ class Script {
   undelivered = {};
   notes = { arrears: [], writes: 0, save: () => (this.notes.writes += 1) };
 
-  constructor({ n = 4, ...limits } = {}) {
+  /** The peers in `unlinked` get no link at the start. */
+  constructor({ n = 4, unlinked = [], ...limits } = {}) {
+    this.unlinked = unlinked;
     this.committee = new Committee(n, Math.floor((n - 1) / 3));
     this.limits = { quotaBytes: 16 * MIB, ...limits };
     this.bases = this.committee.ids.map(() => 1);
@@ -35,6 +37,7 @@ class Script {
       undeliveredOf: (sender) => this.undelivered[sender] ?? { instances: 0, longBytes: 0 },
       basesOf: (member) => this.bases.map((base) => (this.lagging.includes(member) ? 1 : base)),
     });
+    for (const peer of this.committee.ids) if (!this.unlinked.includes(peer)) this.arrears.linked(peer);
     return this;
   }
 
@@ -228,9 +231,9 @@ describe('instances that stay undelivered', () => {
 
   test('buy time again for a peer with a new link, once in a spell of lagging', () => {
     const script = stuck({ 2: STUCK }).pass(600_000);
-    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(47);
+    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(67);
     expect(script.pass(600_000).overtime(1, () => script.arrears.linked(3))).toBe(0);
-    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(47);
+    expect(script.overtime(1, () => script.arrears.linked(1))).toBe(67);
   });
 
   test.each([
@@ -315,4 +318,34 @@ test.each([
 ])('the wait is bounded, with %s', (_, limits, seconds) => {
   const script = new Script(limits);
   expect(script.overtime(1, () => script.send(2, 100_000))).toBe(seconds);
+});
+
+describe('a new link', () => {
+  const relinking = (script) =>
+    script.overtime(1, (seconds) => seconds % 5 === 4 && script.arrears.linked(1));
+
+  test('buys up to 20 s in a flood, once, also after a reload of this member', () => {
+    const flooded = () => new Script().send(2, 180_000).pass(3_000);
+    // The waste of a longer queue is less.
+    expect(relinking(flooded()) - flooded().overtime()).toBe(17);
+    expect(relinking(flooded().load()) - flooded().load().overtime()).toBe(20);
+  });
+
+  test('buys nothing in ordinary play', () => {
+    expect(relinking(new Script().send(2, 100))).toBe(0);
+  });
+
+  test.each([
+    [7_000, 20],
+    [20_000, 0],
+  ])('that is the first in a new group, after %i ms, gives a lagging peer %i s', (ms, seconds) => {
+    const script = new Script({ unlinked: [1] }).send(2, 100);
+    expect(script.overtime(1, (now) => 1_000 * now === ms && script.arrears.linked(1))).toBe(seconds);
+    expect(script.arrears.sendersFor(1)).toEqual([]);
+  });
+
+  test('that is the first since a reload of this member gives nothing', () => {
+    const script = new Script({ unlinked: [1] }).send(2, 100).load();
+    expect(script.overtime(1, (now) => now === 7 && script.arrears.linked(1))).toBe(0);
+  });
 });
