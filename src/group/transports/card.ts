@@ -7,10 +7,11 @@ import { encodeUtf8 } from '../../base/utf8.ts';
 import type { ClientKey } from '../../keys/key.ts';
 import { signWith } from '../../keys/sign.ts';
 import type { GroupTransport } from '../member/transport.ts';
+import type { Yielding } from './markers.ts';
 
 export type CardMaker = NonNullable<Parameters<GroupTransport['listen']>[2]> & {
-  /** Whether the listener now leaves the line to a group. See `Markers`. */
-  readonly yields?: () => boolean;
+  /** Present if the listener leaves the line to a group. */
+  readonly yields?: Yielding;
 };
 
 /**

@@ -9,24 +9,30 @@ import { MARKER_TIME_AT, MARKER_USE_AT } from '../../base/codec/lanes.ts';
 const FREE_QUEUE_MS = 150;
 /** A marker is kept so many times as long as the queue beyond that. */
 const HOLD_FACTOR = 48;
-const HOLD_MS_MAX = 15_000;
-/** By this share the clocks of a relay and a device may drift apart. */
-const DRIFT = 2e-4;
+/** So often a hold checks how long it may last. */
+const CHECK_MS = 500;
+/** The delay without a queue may grow by this share of the time, since clocks drift apart, and routes change. */
+const DRIFT = 1e-3;
+
+/** Returns for how long a marker may be kept at present. */
+export type Yielding = () => number;
+/** The longest hold. It leaves a connection about 0.6 kB a second. */
+export const HOLD_MS_MAX = 15_000;
 
 /** The markers of one socket. */
 export class Markers {
   readonly #send: (marker: Uint8Array) => void;
-  readonly #yields: (() => boolean) | undefined;
+  readonly #yields: Yielding | undefined;
   /** The newest marker that has not been returned. It stands for the older ones too. */
   #waiting: Uint8Array | undefined;
   /** The least difference between this clock and the time in a marker, without the drift. */
-  #leastMs = Number.POSITIVE_INFINITY;
+  #leastMs: number | undefined;
   /** Later markers can prolong a hold, but not renew it. */
   #heldSinceMs = 0;
-  #heldUntilMs = 0;
+  #holdMs = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(send: (marker: Uint8Array) => void, yields: (() => boolean) | undefined) {
+  constructor(send: (marker: Uint8Array) => void, yields: Yielding | undefined) {
     this.#send = send;
     this.#yields = yields;
   }
@@ -34,16 +40,15 @@ export class Markers {
   receive(marker: Uint8Array): void {
     const view = new DataView(marker.buffer, marker.byteOffset);
     const nowMs = performance.now();
-    const wayMs = (nowMs * (1 - DRIFT) - view.getUint32(MARKER_TIME_AT)) | 0;
-    this.#leastMs = Math.min(this.#leastMs, wayMs);
-    const holdMs = Math.min(HOLD_MS_MAX, HOLD_FACTOR * (wayMs - this.#leastMs - FREE_QUEUE_MS));
+    const wayMs = nowMs * (1 - DRIFT) - view.getUint32(MARKER_TIME_AT);
+    // The relay's time wraps around.
+    const queueMs = (wayMs - (this.#leastMs ?? wayMs)) | 0;
+    if (queueMs <= 0) this.#leastMs = wayMs;
     this.#waiting = marker;
-    const wasHeld = this.#timer !== undefined;
-    if (!wasHeld) this.#heldSinceMs = nowMs;
-    this.#heldUntilMs = this.#yields?.() ? Math.max(this.#heldUntilMs, this.#heldSinceMs + holdMs) : 0;
-    this.stop();
-    if (this.#heldUntilMs > nowMs) this.#timer = setTimeout(() => this.#release(), this.#heldUntilMs - nowMs);
-    else if (wasHeld || view.getUint32(MARKER_USE_AT) > 0) this.#release();
+    const isHeld = this.#timer !== undefined;
+    if (!isHeld) [this.#heldSinceMs, this.#holdMs] = [nowMs, 0];
+    this.#holdMs = Math.max(this.#holdMs, HOLD_FACTOR * (queueMs - FREE_QUEUE_MS));
+    this.#holdOrReturn(isHeld || view.getUint32(MARKER_USE_AT) > 0);
   }
 
   /** Returns a marker that may go along with a message, once. */
@@ -58,8 +63,10 @@ export class Markers {
     this.#timer = undefined;
   }
 
-  #release(): void {
+  #holdOrReturn(isUrgent: boolean): void {
     this.stop();
-    this.#send(this.take() as Uint8Array);
+    if (performance.now() - this.#heldSinceMs < Math.min(this.#holdMs, this.#yields?.() ?? 0))
+      this.#timer = setTimeout(() => this.#holdOrReturn(true), CHECK_MS);
+    else if (isUrgent) this.#send(this.take() as Uint8Array);
   }
 }

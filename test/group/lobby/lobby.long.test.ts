@@ -440,8 +440,8 @@ test('a lobby leaves the line to the group once that has started', async () => {
   const meeting = await meet({}, JOIN);
   const people = [meeting.host, ...(await meeting.seat(GUESTS, JOIN))];
   const yielding = () => people.map(({ device }) => (device.cards.host ?? device.cards.guests).yields());
-  expect(yielding()).toEqual([false, false, false, false]);
+  expect(yielding()).toEqual([0, 0, 0, 0]);
   await meeting.world.wait(meeting.host.start());
   await meeting.world.wait(Promise.all(people.map(({ group }) => group)));
-  expect(yielding()).toEqual([true, true, true, true]);
+  expect(yielding()).toEqual([15_000, 15_000, 15_000, 15_000]);
 });

@@ -1,6 +1,6 @@
 // Two flooded connections of one device, of which one may yield, behind the relay's real outboxes on a modelled line.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Markers } from '../../../src/group/transports/markers.ts';
+import { HOLD_MS_MAX, Markers } from '../../../src/group/transports/markers.ts';
 import { Outbox, STRANGERS } from '../../../src/relay/lanes/outbox.ts';
 
 const ROUND_TRIP_MS = 50;
@@ -54,18 +54,18 @@ function flooded(kbits, yields, { junkPerMs = kbits / 4, relayMs } = {}) {
 }
 
 test.each([1.5, 6, 15, 200])('junk of %d kB/s at a door leaves 128 kbit/s to the group', (junkPerMs) => {
-  const [group, door] = flooded(128, () => true, { junkPerMs }).pass(90_000);
+  const [group, door] = flooded(128, () => HOLD_MS_MAX, { junkPerMs }).pass(90_000);
   expect(group).toBeGreaterThan(0.82);
   expect(door).toBeGreaterThan(0.02);
 });
 
 test('a door that no longer yields gets its half again', () => {
   let isPlaying = true;
-  const { pass } = flooded(128, () => isPlaying);
+  const { pass } = flooded(128, () => (isPlaying ? HOLD_MS_MAX : 0));
   pass(20_000);
   isPlaying = false;
-  pass(6_000);
-  expect(pass(30_000)[1]).toBeGreaterThan(0.35);
+  pass(500);
+  expect(pass(4_000)[1]).toBeGreaterThan(0.35);
 });
 
 test.each([
@@ -73,7 +73,7 @@ test.each([
   ['about to wrap around', () => 2 ** 42 - 3_000 + performance.now()],
   ['slow', () => 2 ** 31 - 3_000 + performance.now() * 0.9999],
 ])('on a fast line a door keeps its rate, if the clock of the relay is %s', (_, relayMs) => {
-  const { pass, group } = flooded(2_000, () => true, { relayMs });
+  const { pass, group } = flooded(2_000, () => HOLD_MS_MAX, { relayMs });
   group.bytesPerMs = 0;
   expect(pass(10_000)[1]).toBeGreaterThan(0.8);
   vi.advanceTimersByTime(8 * 3_600_000);

@@ -9,6 +9,7 @@
  */
 
 import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { HOLD_MS_MAX } from '../../transports/markers.ts';
 import type { CatchUp } from './catch-up.ts';
 import { type Certificate, follows } from './certificate.ts';
 import { CHECKS } from './checks.ts';
@@ -19,6 +20,11 @@ import { isWeaker, listIdOf, type Sitting, seatOf, thresholdsAt } from './sittin
 import { SittingGroup, storageIdOf } from './sitting-group.ts';
 import type { TableChange } from './table-store.ts';
 import { votesAfter } from './voting.ts';
+
+/** For how long a group may be connecting, on a narrow line beside junk. */
+const CONNECTING_MS = 12_000;
+/** A knock lapses, with its votes, if a member hears nothing of it for 10 s. */
+const PLAYING_HOLD_MS = 4_000;
 
 /** A member that has missed more changes of seats than this must leave, and knock. */
 export const CHANGES_MAX = 8;
@@ -65,6 +71,15 @@ export class Switching {
     const { group } = this;
     if (group === undefined || group.tally.isOver || group.error !== undefined) return false;
     return group.connected().size >= thresholdsAt(group.sitting).quorum;
+  }
+
+  /** How far the door yields to the group. A seat whose group the others have left needs the door to follow them. */
+  get doorHoldMs(): number {
+    const { group } = this;
+    if (group === undefined) return 0;
+    if (!this.isCurrent)
+      return this.#context.clock.nowMs() - group.startedAtMs < CONNECTING_MS ? HOLD_MS_MAX : 0;
+    return group.lags ? HOLD_MS_MAX : group.tally.isBreak ? 0 : PLAYING_HOLD_MS;
   }
 
   /** Continues from what is stored. */

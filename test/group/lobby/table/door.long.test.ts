@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { openLobby } from '../../../../src/group/lobby/open.ts';
 import { firstSitting } from '../../../../src/group/lobby/table/sitting.ts';
 import { generateKey } from '../../../../src/group.ts';
+import { deferred } from '../../../../src/node/promises/deferred.ts';
 import { never, Scene } from './scene.ts';
 
 /** Runs `send` every `ms`, for ever. */
@@ -131,8 +132,9 @@ test.each(['in the lobby', 'after the start', 'when all have gone'])(
   },
 );
 
-test('the door leaves the line to the game only while its person sits in the current group', async () => {
-  const scene = new Scene({ isIdle: true });
+/** Four people in a break. `holdMs` tells how far the door of one yields. */
+async function tableOf(given) {
+  const scene = new Scene({ isIdle: true, ...given });
   const cards = new Map();
   const optionsFor = scene.optionsFor.bind(scene);
   scene.optionsFor = (device, guard) =>
@@ -144,10 +146,54 @@ test('the door leaves the line to the game only while its person sits in the cur
       },
     }));
   const people = await scene.begin(4);
+  return { scene, people, holdMs: (device) => cards.get(device).yields() };
+}
+
+test('the door leaves the line to a group that connects, plays or catches up', async () => {
+  const { scene, people, holdMs } = await tableOf({ rules: never });
+  const [anna, ben] = people;
   const newcomer = await scene.knock('Eve', people);
-  const yielding = () => [people[0], people[1], newcomer].map((device) => cards.get(device).yields());
-  expect(yielding()).toEqual([true, true, false]);
-  people[0].isOffline = true;
+  expect([anna, newcomer].map(holdMs)).toEqual([0, 0]);
+  await scene.ready(people);
+  await scene.until(() => people.every(({ status }) => status.state === 'playing'));
+  await scene.pass(1_000);
+  expect(holdMs(anna)).toBe(4_000);
+  anna.isOffline = true;
   await scene.pass(15_000);
-  expect(yielding()).toEqual([false, true, false]);
+  expect([anna, ben].map(holdMs)).toEqual([0, 4_000]);
+  await anna.open();
+  await scene.pass(1_000);
+  expect(holdMs(anna)).toBe(15_000);
 });
+
+test.each([
+  [0, false],
+  [60, true],
+])(
+  'after a game that ends with %i long messages, a seat that comes 40 s late plays the next: %s',
+  async (count, plays) => {
+    const games = [];
+    const flood = deferred();
+    async function rules(group, _last, game) {
+      games[game.number] = game.players.length;
+      if (game.number > 1) return never();
+      const isFlooder = group.name === (await flood.promise);
+      for (let sent = 0; isFlooder && sent < count; sent += 1)
+        void group.broadcast(Buffer.alloc(3_000, `${sent} `));
+      if (isFlooder) await group.broadcast('end');
+      for await (const { payload } of group.ordered()) if (payload.length === 3) break;
+      return 1;
+    }
+    const { scene, people } = await tableOf({ rules });
+    const [anna, ben] = people;
+    await scene.ready(people);
+    await scene.until(() => people.every(({ status }) => status.state === 'playing'));
+    await scene.ready(people);
+    scene.passes = (_packet, to) => to !== anna;
+    flood.resolve(ben.status.member);
+    await scene.pass(40_000);
+    scene.passes = () => true;
+    await scene.until(() => games[2] !== undefined);
+    expect(games[2]).toBe(plays ? 4 : 3);
+  },
+);

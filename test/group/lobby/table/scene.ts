@@ -114,7 +114,7 @@ export class Scene extends Evening {
       this.#door = new Door(options, this.parsed, platform);
       this.#door.open({
         isPaused: () => false,
-        isPlaying: () => false,
+        yields: () => 0,
         onHello: async () => {},
         onCertificate: async () => {},
       });
