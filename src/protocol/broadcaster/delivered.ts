@@ -17,7 +17,7 @@ import type { Digest } from '../../base/crypto/digest.ts';
 import { codingOf } from '../broadcast/code-word.ts';
 import { type Entry, KeptMessages } from './kept-messages.ts';
 import type { Fetch, InstanceBody, SpanAnswer } from './messages.ts';
-import { goesInShards, type Slot } from './open-instances.ts';
+import type { Slot } from './open-instances.ts';
 import { Ranking } from './ranking.ts';
 import type { Settings } from './settings.ts';
 
@@ -123,8 +123,8 @@ export class Delivered {
   }
 
   #beginning(peer: NodeId, instance: number, payload: Uint8Array): InstanceBody {
-    const { hasher, code } = this.#settings;
-    if (code === undefined || !goesInShards(payload)) return { kind: 'initial', payload };
+    const { hasher, code, shardedBytesMin } = this.#settings;
+    if (code === undefined || payload.length < shardedBytesMin) return { kind: 'initial', payload };
     return codingOf(hasher, code, this.#sender, instance).encode(payload).shardOf(peer);
   }
 

@@ -13,7 +13,6 @@ import type { Digest } from '../../base/crypto/digest.ts';
 import { Bracha, type BrachaOutput } from '../broadcast/bracha.ts';
 import { codingOf } from '../broadcast/code-word.ts';
 import { Coded } from '../broadcast/coded.ts';
-import { CODED_BYTES_MIN } from '../member/coding.ts';
 import type { Effects } from '../protocol.ts';
 import { ByteBudget } from '../stream/byte-budget.ts';
 import { EarlyShards, shardBytesMax } from '../stream/early-shards.ts';
@@ -231,7 +230,6 @@ export class OpenInstances {
 }
 
 const isValid = (): boolean => true;
-export const goesInShards = (payload: Uint8Array): boolean => payload.length >= CODED_BYTES_MIN;
 
 function machineOf(settings: Settings, sender: NodeId, instance: number): InstanceMachine {
   const { committee, self, rules, payloadBytes, hasher, code } = settings;
@@ -239,5 +237,6 @@ function machineOf(settings: Settings, sender: NodeId, instance: number): Instan
   const options = { committee, self, sender, rules, digestOf, valid: isValid, payloadBytesMax: payloadBytes };
   if (code === undefined) return new Bracha(options);
   const coding = codingOf(hasher, code, sender, instance);
-  return new Coded({ ...options, coding, codes: goesInShards, judges: false });
+  const codes = ({ length }: Uint8Array): boolean => length >= settings.shardedBytesMin;
+  return new Coded({ ...options, coding, codes, judges: false });
 }

@@ -32,6 +32,10 @@ const FLYING_PAYLOADS = 16;
 const PIECE_BYTES_MAX = 16_384;
 /** By so much a PIECE may exceed `payloadBytes`, and still fit into a packet. */
 const PIECE_EXTRA_BYTES = 960;
+/** In a committee of this size or more, shards begin where a sender's whole copies would add up to so many bytes. */
+const LARGE_COMMITTEE = { members: 22, copiesBytes: 262_144 } as const;
+/** The proof of a shard has 200 bytes and more, and most members forward one to most others. That never pays below this length. */
+const SHARDED_BYTES_MIN = 2_048;
 const CALLBACKS = ['send', 'onDeliver', 'onGap', 'onFault', 'onLinkError'] as const;
 const OPTIONS: readonly string[] = ['name', 'committee', 'self', 'payloadBytes', 'keepBytes', ...CALLBACKS];
 
@@ -50,6 +54,8 @@ export interface Settings {
   readonly pieceBytes: number;
   /** Undefined if these settings have no shards. */
   readonly code: ErasureCode | undefined;
+  /** Where shards exist, this member sends messages from this length on in them. */
+  readonly shardedBytesMin: number;
   /** The bytes of its digest that are kept with each message. Without shards there are none, since it follows from the message. */
   readonly keptDigestBytes: number;
   readonly hashing: Hashing;
@@ -74,8 +80,12 @@ export function settingsOf(options: BroadcasterOptions, hashing: Hashing = PORTA
     );
   const shared = `quorumcast/broadcaster/3 ${n} ${f} ${payloadBytes} ${keepBytes} ${name}`;
   const digest = portableSha256(encodeUtf8(shared));
+  const shardedBytesMin =
+    n < LARGE_COMMITTEE.members
+      ? CODED_BYTES_MIN
+      : Math.max(SHARDED_BYTES_MIN, Math.ceil(LARGE_COMMITTEE.copiesBytes / (n - 1)));
   // An instance that is ready for shards costs more, also for a short message.
-  const hasShards = n >= CODED_MEMBERS_MIN && payloadBytes > CODED_BYTES_MIN;
+  const hasShards = n >= CODED_MEMBERS_MIN && payloadBytes > shardedBytesMin;
   return {
     committee,
     self: memberOf(committee, self, 'self'),
@@ -86,6 +96,7 @@ export function settingsOf(options: BroadcasterOptions, hashing: Hashing = PORTA
     flightBytes: Math.min(FLYING_PAYLOADS * Math.max(payloadBytes, PAYLOAD_BYTES_DEFAULT), keepBytes / 4),
     pieceBytes: Math.min(PIECE_BYTES_MAX, payloadBytes + PIECE_EXTRA_BYTES),
     code: hasShards ? new ErasureCode(quorums.dataShards, n, hashing.product) : undefined,
+    shardedBytesMin,
     keptDigestBytes: hasShards ? DIGEST_BYTES : 0,
     hashing,
     hasher: new PayloadHasher(hashing.sha256, digest),

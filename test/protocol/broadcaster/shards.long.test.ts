@@ -32,6 +32,26 @@ test('from seven members on, a sender uploads its first long message about twice
   expect(sizes.map(([n, f]) => copiesOf(networkOf({ n, f })))).toEqual([5, 2, 3]);
 });
 
+test.each([
+  { n: 21, bytes: 65_535, isWhole: true },
+  { n: 22, bytes: 12_483, isWhole: true },
+  { n: 22, bytes: 12_484, isWhole: false },
+  { n: 64, bytes: 4_162, isWhole: false },
+])('with the default settings among $n, $bytes bytes go whole: $isWhole', ({ n, bytes, isWhole }) => {
+  const network = new Network({ n, f: Math.floor((n - 1) / 3) });
+  const kinds = new Set();
+  // Member 1 misses the first copy.
+  network.cutOff.add(1);
+  network.alter = (from, _, messages) => {
+    if (from === 0) for (const { body } of messages) kinds.add(body?.kind);
+  };
+  network.member(0).broadcast('m'.padEnd(bytes));
+  network.pass(3);
+  network.cutOff.clear();
+  network.until(allHave(network, 0, 1));
+  expect([kinds.has('initial'), kinds.has('shard'), network.faults]).toEqual([isWhole, !isWhole, []]);
+});
+
 test('shards need no word from the f members that never start', () => {
   const network = networkOf({ n: 16, f: 5 });
   network.cutOff = new Set([11, 12, 13, 14, 15]);

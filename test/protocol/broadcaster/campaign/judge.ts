@@ -23,7 +23,7 @@ export class Judge {
     const { n, payloadBytes } = plan.options;
     const forEach = (make) => Array.from({ length: n }, make);
     this.#plan = plan;
-    this.#extraBytes = n >= 7 && payloadBytes > 65_536 ? 36 : 4;
+    this.#extraBytes = n >= 7 && payloadBytes > (n < 22 ? 65_536 : 262_144 / (n - 1)) ? 36 : 4;
     this.positions = forEach(() => forEach(() => 0));
     this.#checksums = forEach(() => [0]);
     this.#ends = forEach(() => [0]);

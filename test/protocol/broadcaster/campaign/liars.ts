@@ -88,7 +88,7 @@ export class Liars {
     const [story, other] = [1, 2].map((fill) => {
       const payload = new Uint8Array(Math.max(1, prng.pick(lengths))).fill(fill);
       const isBad = prng.chance(badPercent, 100) || (badPercent > 0 && this.sent === 1);
-      if (options.n < 7 || options.payloadBytes <= 65_536 || !(isBad || prng.chance(1, 10)))
+      if (this.#wire.settings.code === undefined || !(isBad || prng.chance(1, 10)))
         return {
           digest: this.#wire.digestOf(sender, this.sent, payload),
           for: () => this.#wire.initialOf(payload),
