@@ -21,7 +21,7 @@ function pair({ uplink = undefined, packetBytes = 512 } = {}) {
       uplink: uplink ?? new Uplink({ n: 2, f: 0 }),
       random: (length) => prng.bytes(length),
       position: () => 0,
-      transmit: (packet) => sent.push(packet),
+      transmit: (packet) => sent.push(packet.slice()),
     };
     const result = {
       hash,
@@ -54,6 +54,19 @@ function readAll(session) {
 }
 
 describe('a session', () => {
+  test('keeps a segment that must wait, although the cipher reuses its buffer', () => {
+    const [anna, ben] = pair();
+    anna.flush(0);
+    anna.outgoing.push(Uint8Array.from({ length: 900 }, (_, at) => at / 4));
+    anna.flush(0);
+    const read = anna.sent.toReversed().flatMap((packet) => {
+      ben.accept(ben.open(packet, 1), 1, true);
+      return readAll(ben);
+    });
+    expect(read.length).toBeGreaterThan(512);
+    expect(read).toEqual(read.map((_, at) => at >> 2));
+  });
+
   test('takes a repeated packet for no sign of life, and does not respond to it', () => {
     const [anna, ben] = pair();
     anna.outgoing.push(Uint8Array.of(7));

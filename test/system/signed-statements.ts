@@ -173,7 +173,7 @@ async function packetsOf({ kit }, name, to, sign, received = undefined) {
   const [timers, prng, sent] = [new VirtualTimers(() => 0), new Prng(1), []];
   const clock = { nowMs: () => 0, wallMs: () => 1, after: timers.after, soon: (run) => timers.after(0, run) };
   const options = { cluster, self, key, packetBytes, clock, messageKey: HASH, cipher: portableCipher };
-  const send = (peer, packet) => peer === to && sent.push(packet);
+  const send = (peer, packet) => peer === to && sent.push(packet.slice());
   const links = new PacketLinks(
     { ...options, random: (length) => prng.bytes(length), send, onError: (error) => Promise.reject(error) },
     { claim: () => ({ logId: new Uint8Array(16), position: 0 }) },

@@ -109,7 +109,7 @@ export class ByteWriter {
     this.#length = 0;
   }
 
-  /** Forgets the bytes written, and keeps the buffer. @internal */
+  /** Forgets the bytes written, and keeps the buffer. */
   clear(): void {
     this.#length = 0;
   }

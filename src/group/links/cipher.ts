@@ -12,8 +12,17 @@ export const TAG_BYTES = 16;
 export interface Cipher {
   /** Encrypts `text` in place. Its last `TAG_BYTES` bytes are not part of the plaintext, and receive the tag. */
   seal(key: Uint8Array, counter: number, associated: Uint8Array, text: Uint8Array): void;
-  /** Returns the plaintext in a new array, or undefined if `sealed` is not authentic. */
-  open(key: Uint8Array, counter: number, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
+  /**
+   * Returns the plaintext in a new array, or undefined if `sealed` is not authentic. With `mayLend`, the next such call may overwrite
+   * the array.
+   */
+  open(
+    key: Uint8Array,
+    counter: number,
+    associated: Uint8Array,
+    sealed: Uint8Array,
+    mayLend?: boolean,
+  ): Uint8Array | undefined;
 }
 
 /** Four zeros, then the counter in eight bytes, least significant first. `nonce` may be an earlier one, which is overwritten. */

@@ -34,7 +34,7 @@ interface Report extends Acknowledgement {
 export interface Opened extends Report {
   /** Whether it was sent after all packets that have arrived so far. Only then are `state` and `position` current. */
   readonly isNewest: boolean;
-  /** The number of its segment, and the bytes. Those are empty if it has none. */
+  /** The number of its segment, and the bytes. Those are empty if it has none, and lent until the next packet is opened. */
   readonly segment: number;
   readonly data: Uint8Array;
 }
@@ -47,12 +47,15 @@ export interface Direction {
   readonly id: number;
 }
 
-/** All packets are built here, because the first view of a new array costs more than a copy. */
-const writer = new ByteWriter();
+/** All packets are built in these. Empty ones have their own, because signs of life can overtake a packet with data. */
+const [dataWriter, emptyWriter] = [new ByteWriter(), new ByteWriter()];
 
+/** The packet is lent: the next one of its kind, with or without a segment, overwrites it. */
 export function sealPacket(direction: Direction, report: Report, segment?: SegmentData): Uint8Array {
   const { cipher, key, id } = direction;
   const { counter, isProbe, held } = report;
+  const writer = segment ? dataWriter : emptyWriter;
+  writer.clear();
   writer.u8(PACKET_VERSION).u8(PACKET_KIND.short);
   writer.u16(Math.floor(id / 2 ** 32)).u32(id >>> 0);
   writeVarint(writer, counter);
@@ -68,7 +71,7 @@ export function sealPacket(direction: Direction, report: Report, segment?: Segme
   for (const part of segment?.parts ?? []) writer.raw(part);
   const { bytes, length } = writer.raw(NO_TAG);
   cipher.seal(key, counter, bytes.subarray(0, headBytes), bytes.subarray(headBytes, length));
-  return writer.take();
+  return bytes.subarray(0, length);
 }
 
 /** Returns undefined unless the packet is authentic and has all its fields. `heardCounter` is the highest so far. */
@@ -81,7 +84,7 @@ export function openPacket(
   const reader = new ByteReader(packet, HEAD.counter);
   const counter = readVarint(reader);
   if (reader.error !== undefined || reader.remaining <= TAG_BYTES) return undefined;
-  const plain = cipher.open(key, counter, packet.subarray(0, reader.at), packet.subarray(reader.at));
+  const plain = cipher.open(key, counter, packet.subarray(0, reader.at), packet.subarray(reader.at), true);
   if (plain === undefined) return undefined;
   const first = reader.begin(plain).u8();
   const opened = {

@@ -13,8 +13,6 @@ import { type NativeExchange, pkcs8Of } from './x25519.ts';
 
 const ALGORITHM = 'chacha20-poly1305';
 const TAGGED = { authTagLength: TAG_BYTES };
-/** Short plaintexts share blocks of this length. */
-const BLOCK_BYTES = 8_192;
 
 /** The cipher of Node itself. */
 export const nativeCipher: Cipher = {
@@ -45,12 +43,10 @@ export const nativeCipher: Cipher = {
 function sodiumCipher(sodium: Sodium): Cipher {
   // An array that native code reads needs memory outside V8's heap, which costs more than encrypting a short packet.
   const nonce = new Uint8Array(12);
-  let [block, usedBytes] = [new ArrayBuffer(BLOCK_BYTES), 0];
-  const arrayOf = (length: number): Uint8Array => {
-    if (length > BLOCK_BYTES / 2) return new Uint8Array(length);
-    if (usedBytes + length > BLOCK_BYTES) [block, usedBytes] = [new ArrayBuffer(BLOCK_BYTES), 0];
-    usedBytes += length;
-    return new Uint8Array(block, usedBytes - length, length);
+  let lent = new Uint8Array(0);
+  const lend = (length: number): Uint8Array => {
+    if (length > lent.length) lent = new Uint8Array(2 * length);
+    return lent.subarray(0, length);
   };
   return {
     seal(key, counter, associated, text) {
@@ -58,9 +54,10 @@ function sodiumCipher(sodium: Sodium): Cipher {
       nonceOf(counter, nonce);
       sodium.crypto_aead_chacha20poly1305_ietf_encrypt(text, plain, associated, null, nonce, key);
     },
-    open(key, counter, associated, sealed) {
-      if (sealed.length < TAG_BYTES) return undefined;
-      const plain = arrayOf(sealed.length - TAG_BYTES);
+    open(key, counter, associated, sealed, mayLend) {
+      const length = sealed.length - TAG_BYTES;
+      if (length < 0) return undefined;
+      const plain = mayLend ? lend(length) : new Uint8Array(length);
       nonceOf(counter, nonce);
       try {
         sodium.crypto_aead_chacha20poly1305_ietf_decrypt(plain, null, sealed, associated, nonce, key);

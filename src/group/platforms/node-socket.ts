@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 // @ts-expect-error: ws ships no types; `NodeWebSocket` declares what this file uses.
 import { WebSocket } from '#ws';
 import { closeReason, type Socket, type SocketEvents } from './socket.ts';
@@ -21,6 +22,8 @@ export function openSocket(url: string, messageBytesMax: number, events: SocketE
     maxPayload: messageBytesMax,
     perMessageDeflate: false,
     closeTimeout: CLOSE_WITHIN_MS,
+    // ws masks a message into a buffer of its own. With a mask of zeros it would keep the caller's instead.
+    generateMask: (mask: Buffer) => mask.writeUInt32BE(randomInt(1, 2 ** 32)),
   });
   socket.on('open', events.open);
   socket.on('message', (data, isBinary) => {

@@ -1,6 +1,6 @@
 /** One WebSocket that carries bytes. */
 export interface Socket {
-  /** Only valid after `open`. */
+  /** Only valid after `open`. Keeps no reference to the message. */
   send(message: Uint8Array): void;
   /** The bytes that wait to be written. */
   backlogBytes(): number;

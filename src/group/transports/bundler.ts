@@ -14,7 +14,7 @@ import {
 } from '../../base/codec/bundle.ts';
 
 /** A relay forwards nothing of a bundle before it has all of it. At 128 kbit/s this many bytes take a quarter of a second. */
-const BUNDLE_BYTES_MAX = 4_096;
+export const BUNDLE_BYTES_MAX = 4_096;
 /** An envelope of this length carries a value. Shorter ones mostly carry votes and acknowledgements. */
 const LONG_ENVELOPE_BYTES = 200;
 
@@ -30,7 +30,7 @@ export class Bundler {
     this.#write = write;
   }
 
-  /** The envelope must not change afterwards. */
+  /** The envelope must not change afterwards, unless it is longer than `BUNDLE_BYTES_MAX`: it has then been written. */
   add(envelope: Uint8Array): void {
     const bytes = BUNDLE_LENGTH_BYTES + envelope.length;
     if (this.#bytes + bytes > this.#bytesMax || this.#envelopes.length === BUNDLE_ENVELOPES_MAX) this.flush();

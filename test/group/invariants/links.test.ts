@@ -58,7 +58,7 @@ function network() {
       deliveries: () => 0,
       packetBytes: 1_200,
       random: (length) => ++own.randomCalls && world.prng.bytes(length),
-      send: (_, packet) => own.sent.push(packet) && own.route(packet),
+      send: (_, packet) => own.sent.push(packet.slice()) && own.route(packet.slice()),
       onMessageKey() {},
       onError: (error) => own.events.push(error),
     };
@@ -82,6 +82,17 @@ async function linked() {
   expect([anna.events.splice(0), ben.events.splice(0)]).toEqual([['up'], ['up']]);
   return { world, start, clock, anna, ben };
 }
+
+test('a paused link keeps its frames while further packets are opened', async () => {
+  const { world, anna, ben } = await linked();
+  anna.links.pause(1, true);
+  await ben.report();
+  // A longer position moves the data within the packet.
+  await ben.report(2 ** 40);
+  anna.links.pause(1, false);
+  await world.pass(50);
+  expect([anna.frames, anna.events]).toEqual([2, []]);
+});
 
 describe('a packet that is not authentic', () => {
   test('changes nothing but a counter', async () => {

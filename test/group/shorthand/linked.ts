@@ -40,7 +40,7 @@ export async function linked(count = 2, delayTo = undefined, { n = 4, ...setting
       deliveries: () => own.deliveries,
       packetBytes: 16_384,
       random: (length) => world.prng.bytes(length),
-      send: (to, packet) => own.sent.push({ to, packet }) && world.relay({ to, packet }),
+      send: (to, packet) => own.sent.push({ to, packet: packet.slice() }) && world.relay(own.sent.at(-1)),
       onMessageKey() {},
       onError: (error) => expect.unreachable(error),
     };

@@ -24,6 +24,13 @@ const BARE = {
 const FULL = { ...BARE, isProbe: true, held: new Uint8Array(16).fill(2) };
 const DATA = Uint8Array.of(97, 98, 99);
 
+test('a sign of life does not overwrite the packet with data that it overtakes', () => {
+  const packet = sealPacket(DIRECTION, FULL, { number: 9, parts: [DATA] });
+  const before = packet.slice();
+  sealPacket(DIRECTION, BARE);
+  expect(packet).toEqual(before);
+});
+
 test('the vector of an acknowledgement', () => {
   const packet = sealPacket(DIRECTION, BARE);
   expect(toHex(packet)).toBe('01050a0b0c0d0e0fac02b3f515718eeedfe228631442a498578431d2285d33');
