@@ -13,6 +13,7 @@ import { HINTS as WARNING_HINTS } from '../../dist/group/member/warnings.js';
 const UNCALLED = {
   'host/storage/decision-files.js': 'checkValues',
   'host/storage/file-store.js': 'endedTopics removeArchive',
+  'host/transport/frame-reader.js': 'partial partialBytes',
   'node/broadcast-pause.js': 'broadcastMany',
   'node/calls/consumers.js': 'continueIn dropReaders untagged',
   'node/calls/deliveries.js': 'acknowledgePosition pageBytes isPageRead isBehind',
