@@ -1,5 +1,4 @@
 // Members in one program, and the load that the benchmarks put on them. This file also runs in Chromium.
-import * as current from 'quorumcast/group';
 
 const TURN_MS = 250;
 
@@ -23,9 +22,11 @@ export function tally(n) {
 /** Starts n members. With `delayMs` every packet takes that long, and `loss` is the share that is lost. `url` is a real relay's room. */
 export async function startGroups(
   { n = 4, storage = 'memory', delayMs = 0, loss = 0, unanimous, url, reader = 'deliveries' },
-  library = current,
+  library = undefined,
 ) {
-  const { createMemoryRelay, generateKey, joinGroup, webSocketTransport } = library;
+  // A process that measures another build must not load this one too: its garbage collections would take longer.
+  const { createMemoryRelay, generateKey, joinGroup, webSocketTransport } =
+    library ?? (await import('quorumcast/group'));
   const keys = Array.from({ length: n }, generateKey);
   const members = Object.fromEntries(keys.map(({ publicKey }, id) => [`p${id}`, publicKey]));
   const relay = createMemoryRelay();
