@@ -85,6 +85,7 @@ const IDLE = {
   'node/machines.js': 'pinned isBraking close',
   'node/node.js': '#changeReasons[] #openRecord',
   'node/running-epoch.js': '#watchStalls #logWaiting',
+  'protocol/member/proof.js': 'batchSigner',
 };
 
 const namesIn = (table, file) => table[file]?.split(' ') ?? [];
