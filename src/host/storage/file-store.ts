@@ -508,7 +508,7 @@ export class FileStore extends IndexedStore implements Store {
     // appends.
     const isFull = this.#segment.end + group.bytes > this.#trimmer.lastBytesMax;
     const isWanted = isFull || this.#trimmer.lastIsOld || this.#mustRotate;
-    const isDue = mayRotate && this.#hasRecordsBefore(group.nextSequence) && isWanted;
+    const isDue = mayRotate && isWanted && this.#hasRecordsBefore(group.nextSequence);
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
     const archived = isDue && this.archive.state();
     const pages = mayRotate ? this.archive.pageCount : 0;
@@ -538,7 +538,7 @@ export class FileStore extends IndexedStore implements Store {
     return !this.#segment.path.endsWith(segmentName(sequence));
   }
 
-  async #write(group: CommitGroup): Promise<void> {
+  #write(group: CommitGroup): Promise<void> {
     this.#chain = group.seal(this.#chain);
     assert(
       this.#segment.end + group.bytes <= 0xffff_ffff,
@@ -547,7 +547,7 @@ export class FileStore extends IndexedStore implements Store {
     for (const { row, offset, length } of group.kept) {
       this.#logIndex.payloads.place(row, this.#reader.segments - 1, this.#segment.end + offset, length);
     }
-    await this.#segment.write(group.parts, group.bytes, this.#trimmer.lastBytesMax);
+    return this.#segment.write(group.parts, group.bytes, this.#trimmer.lastBytesMax);
   }
 
   /**

@@ -213,6 +213,28 @@ test.skipIf(process.platform !== 'linux').each([100, 700_000])(
   },
 );
 
+test('zeros are written ahead in short pieces, which keeps later syncs cheap', async () => {
+  const dir = temporaryDirectory();
+  const lengths: number[] = [];
+  const write: Disk['write'] = (fd, parts, position) => {
+    lengths.push(Buffer.concat(parts).length);
+    return DISK.write(fd, parts, position);
+  };
+  const store = await openStore(dir, { disk: { ...DISK, write }, segmentBytes: 2 ** 22 });
+  const before = store.bytesOnDisk;
+  lengths.length = 0;
+  for (let count = 0; count < 20; count += 1) {
+    const payload = payloadOf(`payload ${count}`, 20_000);
+    store.append({ kind: 'keep', digest: sha256(payload), payload });
+    await store.sync();
+  }
+  const name = readdirSync(dir).find((one) => one.endsWith('.qcl')) ?? '';
+  expect(readFileSync(join(dir, name)).length).toBe(store.bytesOnDisk);
+  expect(store.bytesOnDisk).toBeGreaterThan(2 * before);
+  expect(Math.max(...lengths)).toBe(65_536);
+  await store.close();
+});
+
 test('a partial write is completed', async () => {
   const path = join(temporaryDirectory(), 'file');
   // More buffers than one call takes; some of them empty.
