@@ -108,7 +108,7 @@ async function seven() {
   return { world, net, all, delayMs };
 }
 
-test('a lone message takes two syncs at each member, and about one packet on each link', async () => {
+test('a lone message takes two syncs at each member, and one packet on each link', async () => {
   const { world, net, all } = await seven();
   const syncs = () => all.reduce((sum, { parts }) => sum + parts.node.store.stats.syncs, 0);
   const before = { packets: net.packets, syncs: syncs() };
@@ -117,7 +117,7 @@ test('a lone message takes two syncs at each member, and about one packet on eac
     await world.pass(20);
   }
   expect(all.map(({ parts }) => parts.node.store.deliveredCount)).toEqual(Array(7).fill(35));
-  expect((net.packets - before.packets) / 35 / 42).toBeLessThan(1.3);
+  expect((net.packets - before.packets) / 35 / 42).toBeLessThan(1.05);
   expect((syncs() - before.syncs) / 35 / 7).toBeLessThan(2.1);
 });
 

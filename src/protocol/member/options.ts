@@ -47,7 +47,7 @@ export interface MemberOptions {
    * a loss. Default: never.
    */
   readonly isQueued?: () => boolean;
-  /** Ticks between two reports of progress for which no sender is waiting. Default: 1. */
+  /** Ticks between two reports of progress for which no sender is waiting, or one less if a payload causes packets anyway. Default: 1. */
   readonly reportTicks?: number;
   /** Signs this member's own batches, so that two of them for one instance prove equivocation. Default: unsigned. */
   readonly sign?: Sign;
