@@ -1,7 +1,7 @@
 // What a table costs its relay. A table plays a sealed question and a draw every 5 s.
 // npm run bench -- relay [--only PART,...] [--beside FOLDER] [--rooms 200,2000] [--seconds 10] [--runs 3] [--json]
 //   --only PART,...  default: all
-//                    messages  what pages send for a lobby, a turn, a die and while they idle, among 2, 4 and 7, in virtual time
+//                    messages  what pages send for a lobby, a turn, a die, a move and while they idle, among 2, 4 and 7, in virtual time
 //                    lines     a turn and a die among 4 with loss, at 128 kbit/s and through two relays, likewise
 //                    tables    the playing tables that a core carries, beside a trusted server that plays the same turn
 //                    rooms     the memory of a relay with idle rooms

@@ -7,9 +7,9 @@ const TABLE = fileURLToPath(new URL('virtual-table.mjs', import.meta.url));
 
 export const VIRTUAL_PARTS = {
   messages: {
-    '2 members': { n: 2, turns: 8, parts: ['lobby', 'turn', 'idle'] },
-    '4 members': { n: 4, turns: 8, parts: ['lobby', 'turn', 'die', 'idle'] },
-    '7 members': { n: 7, turns: 3, parts: ['lobby', 'turn', 'idle'] },
+    '2 members': { n: 2, turns: 8, parts: ['lobby', 'turn', 'move', 'idle'] },
+    '4 members': { n: 4, turns: 8, parts: ['lobby', 'turn', 'die', 'move', 'idle'] },
+    '7 members': { n: 7, turns: 3, parts: ['lobby', 'turn', 'move', 'idle'] },
   },
   lines: {
     '4 members, 5 % loss': { n: 4, turns: 12, parts: ['turn', 'die'], line: { loss: 0.05 } },

@@ -31,8 +31,8 @@ export async function turn(number) {
   return [[...answers], [...(await group.random(`draw ${number}`))]];
 }
 
-/** One player, who has thought for `thinkMs`, rolls a die. Resolves to the result, and at that player to the wait after the click. */
-export async function die(number, thinkMs) {
+/** One player thinks for `thinkMs`, and moves. Resolves to the result, and at that player to the wait after the click. */
+export async function move(number, thinkMs, hasDie) {
   const from = [group.members[number % group.members.length]];
   let clicked;
   function onChange({ answer }) {
@@ -42,6 +42,7 @@ export async function die(number, thinkMs) {
       return performance.now();
     });
   }
-  const { random } = await ask(group, `die ${number}`, { from, random: true, timeoutMs, onChange });
+  const topic = `${hasDie ? 'die' : 'move'} ${number}`;
+  const { random = [] } = await ask(group, topic, { from, random: hasDie, timeoutMs, onChange });
   return { random: [...random], waitMs: clicked && performance.now() - (await clicked) };
 }

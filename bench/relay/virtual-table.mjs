@@ -31,6 +31,23 @@ function checkAgreement(results) {
   for (const result of results) deepStrictEqual(result, results[0]);
 }
 
+/** The players move in turn. `kind` is `move`, or `die` for a move with a random result. */
+async function playMoves(kind) {
+  const moves = 2 * turns;
+  const before = relays.messages;
+  let allMs = 0;
+  for (let move = 0; move < moves; move += 1) {
+    const thinkMs = world.vary(THINK_MS);
+    const results = await world.wait(...players.map((player) => player.move(move, thinkMs, kind === 'die')));
+    checkAgreement(results.map(({ random }) => random));
+    allMs += results.find(({ waitMs }) => waitMs !== undefined).waitMs;
+  }
+  return {
+    [`messages of a ${kind}`]: (relays.messages - before) / moves,
+    [`ms from a click to its ${kind}`]: allMs / moves,
+  };
+}
+
 const PARTS = {
   /** It must be the first part. */
   lobby: () => ({ 'messages from the invitation to the first answers': relays.messages }),
@@ -54,21 +71,8 @@ const PARTS = {
     return { messages, packets, bytes: (relays.rooms.forwardedBytes - forwardedBytes) / turns };
   },
 
-  async die() {
-    const rolls = 2 * turns;
-    const before = relays.messages;
-    let allMs = 0;
-    for (let roll = 0; roll < rolls; roll += 1) {
-      const thinkMs = world.vary(THINK_MS);
-      const results = await world.wait(...players.map((player) => player.die(roll, thinkMs)));
-      checkAgreement(results.map(({ random }) => random));
-      allMs += results.find(({ waitMs }) => waitMs !== undefined).waitMs;
-    }
-    return {
-      'messages of a die': (relays.messages - before) / rolls,
-      'ms from a click to its die': allMs / rolls,
-    };
-  },
+  die: () => playMoves('die'),
+  move: () => playMoves('move'),
 
   async idle() {
     await world.pass(SETTLE_MS);
