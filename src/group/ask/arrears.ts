@@ -73,6 +73,9 @@ interface Account {
   startedUntil?: number;
 }
 
+const reaches = (bases: readonly number[], goal: readonly number[]): boolean =>
+  goal.every((base, sender) => base <= at(bases, sender));
+
 /** All private times are those of the `ForwardClock`. */
 export class Arrears {
   readonly #ports: ArrearsPorts;
@@ -138,11 +141,13 @@ export class Arrears {
     } else account.startedUntil = 0;
   }
 
-  /** Whether a peer is heard, and has a flood ahead of it. */
+  /** Whether a peer is heard, and has yet to get through a flood that must end. */
   isFlooded(peer: NodeId): boolean {
     this.#update();
+    const { self, time, basesOf } = this.#ports;
     const account = this.#accounts.get(peer);
-    return account?.line.isFlooded === true && this.#ports.time.now() - account.heardAt < SILENT_MS;
+    if (this.#quotasMs === undefined || !account?.line.isFlooded) return false;
+    return time.now() - account.heardAt < SILENT_MS && !reaches(basesOf(peer), basesOf(self));
   }
 
   /**
@@ -193,9 +198,7 @@ export class Arrears {
     for (const [peer, one] of this.#accounts) {
       const { line } = one;
       line.add(period, now - since);
-      const reported = basesOf(peer);
-      if (one.goal.every((base, sender) => base <= at(reported, sender)))
-        [one.goal, one.goalAt] = [bases, now];
+      if (reaches(basesOf(peer), one.goal)) [one.goal, one.goalAt] = [bases, now];
       // A spell is forgotten after a pause as long as itself.
       const pauseMs = now - one.excusedAt;
       const isForgotten = pauseMs > one.lostMs + GAP_MS;

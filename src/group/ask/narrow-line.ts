@@ -119,9 +119,9 @@ export class NarrowLine {
     if (!this.#isFlooded) for (const share of this.#shares) share.boughtMs = share.ms;
   }
 
-  /** Lengthens all shares of a flood alike. */
+  /** Lengthens all shares of a flood alike, by at most what that flood has bought. */
   prolong(ms: number): void {
-    const gain = ms / this.queuedMs;
+    const gain = Math.min(ms, sum(this.boughtMs)) / this.queuedMs;
     if (this.#isFlooded) for (const share of this.#shares) share.ms += gain * (share.ms + share.wasteMs);
   }
 

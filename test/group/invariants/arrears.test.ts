@@ -331,6 +331,14 @@ describe('a new link', () => {
     expect(relinking(flooded().load()) - flooded().load().overtime()).toBe(20);
   });
 
+  test('at most doubles a small flood', () => {
+    const flooded = () => new Script({ n: 7 }).send(2, 15_000).pass(500);
+    const queuedMs = flooded().arrears.queuedMs(1);
+    const script = flooded();
+    script.arrears.linked(1);
+    expect(script.arrears.queuedMs(1) / queuedMs).toBeCloseTo(2, 0);
+  });
+
   test('buys nothing in ordinary play', () => {
     expect(relinking(new Script().send(2, 100))).toBe(0);
   });
@@ -348,4 +356,12 @@ describe('a new link', () => {
     const script = new Script({ unlinked: [1] }).send(2, 100).load();
     expect(script.overtime(1, (now) => now === 7 && script.arrears.linked(1))).toBe(0);
   });
+});
+
+test('a table takes a peer for flooded only while it is heard and behind, and with a finite quota', () => {
+  const isFlooded = (script) =>
+    [1, 3].map((peer) => script.send(2, 360_000).pass(9_000).arrears.isFlooded(peer));
+  expect(isFlooded(new Script())).toEqual([true, false]);
+  expect(isFlooded(Object.assign(new Script(), { silent: [1] }))).toEqual([false, false]);
+  expect(isFlooded(new Script({ quotaBytes: Number.POSITIVE_INFINITY }))).toEqual([false, false]);
 });

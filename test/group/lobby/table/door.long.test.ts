@@ -197,3 +197,23 @@ test.each([
     expect(games[2]).toBe(plays ? 4 : 3);
   },
 );
+
+test.each([
+  [0, 'playing'],
+  [100, 'break'],
+])(
+  '35 s after three seats have chosen, with %i long messages that the fourth lacks, they are in the state %s',
+  async (count, state) => {
+    const { scene, people } = await tableOf({ rules: never });
+    const [anna, ben, ...others] = people;
+    await scene.ready([ben]);
+    await scene.pass(1_000);
+    const { say, sayBytes } = await scene.takeOver(ben);
+    scene.passes = ({ bytes }, to) => to !== anna || bytes.length < 200;
+    for (let sent = 0; sent < count; sent += 1) await sayBytes(Buffer.alloc(2_900, `${sent} `));
+    await scene.ready(others);
+    await say({ kind: 'begin' });
+    await scene.pass(35_000);
+    expect(others[0].status.state).toBe(state);
+  },
+);
