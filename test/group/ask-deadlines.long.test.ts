@@ -212,13 +212,15 @@ test('a reloaded peer is heard by its handshake before it has a link, but not by
     if (sent.from === 'p03' && sent.to === 'p00') requests.push(sent);
     if (sent.to !== 'p03') relay(sent);
   };
-  await phones[3].load();
-  await world.pass(3_000);
-  expect(heard).toHaveLength(1);
+  for (const count of [1, 2]) {
+    await phones[3].load();
+    await world.pass(3_000);
+    expect(heard).toHaveLength(count);
+  }
   phones[3].life.kill();
   for (let count = 0; count < 30; count += 1) {
     for (const sent of requests) relay(sent);
     await world.pass(2_000);
   }
-  expect(heard).toHaveLength(1);
+  expect(heard).toHaveLength(2);
 });

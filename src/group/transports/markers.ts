@@ -44,11 +44,12 @@ export class Markers {
     // The relay's time wraps around.
     const queueMs = (wayMs - (this.#leastMs ?? wayMs)) | 0;
     if (queueMs <= 0) this.#leastMs = wayMs;
+    const older = this.take();
     this.#waiting = marker;
     const isHeld = this.#timer !== undefined;
     if (!isHeld) [this.#heldSinceMs, this.#holdMs] = [nowMs, 0];
     this.#holdMs = Math.max(this.#holdMs, HOLD_FACTOR * (queueMs - FREE_QUEUE_MS));
-    this.#holdOrReturn(isHeld || view.getUint32(MARKER_USE_AT) > 0);
+    this.#holdOrReturn(isHeld || view.getUint32(MARKER_USE_AT) > 0, older);
   }
 
   /** Returns a marker that may go along with a message, once. */
@@ -63,10 +64,12 @@ export class Markers {
     this.#timer = undefined;
   }
 
-  #holdOrReturn(isUrgent: boolean): void {
+  /** An `older` marker shows the relay how much has arrived since, by which it widens the window. */
+  #holdOrReturn(isUrgent: boolean, older?: Uint8Array): void {
     this.stop();
     if (performance.now() - this.#heldSinceMs < Math.min(this.#holdMs, this.#yields?.() ?? 0))
       this.#timer = setTimeout(() => this.#holdOrReturn(true), CHECK_MS);
-    else if (isUrgent) this.#send(this.take() as Uint8Array);
+    else if (isUrgent)
+      for (const marker of [older, this.take()]) if (marker !== undefined) this.#send(marker);
   }
 }
