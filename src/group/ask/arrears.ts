@@ -206,7 +206,8 @@ export class Arrears {
       const isExplained = line.isFlooded || now < (one.startedUntil ?? 0);
       if (!isExplained || now - one.goalAt < LAG_MS) continue;
       one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
-      [one.excusedAt, one.boughtMs] = [now, line.boughtMs];
+      one.excusedAt = now;
+      if (line.isFlooded) one.boughtMs = line.boughtMs;
     }
     this.#store(now);
   }

@@ -352,6 +352,12 @@ describe('a new link', () => {
     expect(script.arrears.sendersFor(1)).toEqual([]);
   });
 
+  test('that is late makes no flooder of a member that plays', () => {
+    const script = new Script({ unlinked: [1] }).send(2, 100).pass(2_000);
+    script.arrears.linked(1);
+    expect(script.send(2, 9_000).pass(500).arrears.sendersFor(1)).toEqual([]);
+  });
+
   test('that is the first since a reload of this member gives nothing', () => {
     const script = new Script({ unlinked: [1] }).send(2, 100).load();
     expect(script.overtime(1, (now) => now === 7 && script.arrears.linked(1))).toBe(0);

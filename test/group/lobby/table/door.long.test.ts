@@ -217,3 +217,20 @@ test.each([
     expect(others[0].status.state).toBe(state);
   },
 );
+
+test('short floods that come again and again do not keep a break open', async () => {
+  const { scene, people } = await tableOf({ rules: never });
+  const [anna, ben, ...others] = people;
+  await scene.ready([ben]);
+  await scene.pass(1_000);
+  const { say, sayBytes } = await scene.takeOver(ben);
+  scene.passes = ({ bytes }, to) => to !== anna || bytes.length < 200;
+  await scene.ready(others);
+  await say({ kind: 'begin' });
+  for (let flood = 0; flood < 14 && others[0].status.state === 'break'; flood += 1) {
+    const bursts = Array.from({ length: 8 }, (_, sent) => Buffer.alloc(2_900, `${flood} ${sent} `));
+    for (const bytes of bursts) await sayBytes(bytes);
+    await scene.pass(20_000);
+  }
+  expect(others[0].status.state).toBe('playing');
+});
