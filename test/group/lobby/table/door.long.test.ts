@@ -198,18 +198,24 @@ test.each([
   },
 );
 
+/** A break in which Ben, who has chosen, is a rival, and Anna gets only short packets. */
+async function floodedBreak() {
+  const { scene, people } = await tableOf({ rules: never });
+  const [anna, ben, ...others] = people;
+  await scene.ready([ben]);
+  await scene.pass(1_000);
+  const { say, sayBytes } = await scene.takeOver(ben);
+  scene.passes = ({ bytes }, to) => to !== anna || bytes.length < 200;
+  return { scene, others, say, sayBytes };
+}
+
 test.each([
   [0, 'playing'],
   [100, 'break'],
 ])(
   '35 s after three seats have chosen, with %i long messages that the fourth lacks, they are in the state %s',
   async (count, state) => {
-    const { scene, people } = await tableOf({ rules: never });
-    const [anna, ben, ...others] = people;
-    await scene.ready([ben]);
-    await scene.pass(1_000);
-    const { say, sayBytes } = await scene.takeOver(ben);
-    scene.passes = ({ bytes }, to) => to !== anna || bytes.length < 200;
+    const { scene, others, say, sayBytes } = await floodedBreak();
     for (let sent = 0; sent < count; sent += 1) await sayBytes(Buffer.alloc(2_900, `${sent} `));
     await scene.ready(others);
     await say({ kind: 'begin' });
@@ -219,18 +225,13 @@ test.each([
 );
 
 test('short floods that come again and again do not keep a break open', async () => {
-  const { scene, people } = await tableOf({ rules: never });
-  const [anna, ben, ...others] = people;
-  await scene.ready([ben]);
-  await scene.pass(1_000);
-  const { say, sayBytes } = await scene.takeOver(ben);
-  scene.passes = ({ bytes }, to) => to !== anna || bytes.length < 200;
+  const { scene, others, say, sayBytes } = await floodedBreak();
   await scene.ready(others);
   await say({ kind: 'begin' });
   for (let flood = 0; flood < 14 && others[0].status.state === 'break'; flood += 1) {
-    const bursts = Array.from({ length: 8 }, (_, sent) => Buffer.alloc(2_900, `${flood} ${sent} `));
+    const bursts = Array.from({ length: 14 }, (_, sent) => Buffer.alloc(2_900, `${flood} ${sent} `));
     for (const bytes of bursts) await sayBytes(bytes);
-    await scene.pass(20_000);
+    await scene.pass(30_000);
   }
   expect(others[0].status.state).toBe('playing');
 });
