@@ -15,6 +15,7 @@ const NARROW = {
   reloads: true,
   trickles: false,
   mishap: 'nothing',
+  isMatched: false,
 };
 
 test('a bid on 128 kbit/s counts although the others reload, and their status names both sides', async () => {
@@ -36,6 +37,14 @@ test.each([
   const { violations } = await runFloods({ ...NARROW, n: 7, thinkMs: 11_000, reloads: false, ...flood });
   expect(violations).toEqual([]);
 });
+
+test.each(variants([4, 7]))(
+  'among %i, a bid counts although rivals send just as much as busy members',
+  async (n) => {
+    const { violations } = await runFloods({ ...NARROW, n, hasJunk: true, messages: 30, isMatched: true });
+    expect(violations).toEqual([]);
+  },
+);
 
 test.each(variants([4, 10]))('among %i, pretenders gain little by a correct burst', async (n) => {
   const { violations, flood } = await runFloods({ seed: 1, n, rivals: 'pretend to lag' });

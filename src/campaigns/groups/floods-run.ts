@@ -44,9 +44,11 @@ export interface FloodsScenario {
   readonly kbits?: number;
   /** Whether junk takes all the lanes that it can. This world has no relay, so the victim's line is divided for good. */
   readonly hasJunk?: boolean;
-  /** How many messages the rivals send together. */
+  /** How many messages are sent together. */
   readonly messages?: number;
-  /** Whether they also keep sending tiny ones. */
+  /** Whether n−2f correct members each send as many as each rival, so that all of it looks like ordinary play. */
+  readonly isMatched?: boolean;
+  /** Whether the rivals also keep sending tiny ones. */
   readonly trickles?: boolean;
   /** How long the victim thinks. */
   readonly thinkMs?: number;
@@ -78,9 +80,13 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
     thinkMs: prng.pick([0, 4_000, 8_000]),
     reloads: prng.chance(1, 3),
     mishap: prng.pick(MISHAPS),
+    isMatched: prng.chance(1, 5),
     ...given,
   };
   const isPretence = drawn.rivals === 'pretend to lag';
+  const isMatched = drawn.isMatched && !isPretence;
+  // Heavy play leaves the victim half of its time, and a reload forgets it.
+  const thinkMs = isMatched ? drawn.thinkMs / 2 : drawn.thinkMs;
   const options = { shards: true, quotaBytes: 2 ** 24, payloadBytes: PAYLOAD_BYTES } satisfies ProcessOptions;
   const { cluster } = planOf('runFloods', { name: 'virtual', members, key: at(world.keys, 0), ...options });
   const { ids, n, f } = cluster.committee;
@@ -116,7 +122,7 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
       timeoutMs: TIMEOUT_MS,
       onChange: ({ answer, dueAt }) => {
         if (bidders.includes(name))
-          world.after(name === victim ? drawn.thinkMs : 0, () => void answer?.(1).catch(ignore));
+          world.after(name === victim ? thinkMs : 0, () => void answer?.(1).catch(ignore));
         else if (dueAt !== undefined) parts.asks.runner.book.join(TOPIC)?.voteLate();
       },
     });
@@ -138,8 +144,10 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
   trickle();
   if (isTrickling) await world.pass(TRICKLE.leadMs);
   const count = isPretence ? BURST.messages : drawn.messages;
+  const busy = isMatched ? correct.slice(1, 1 + n - 2 * f).map((id) => lives.get(id) as GroupProcess) : [];
+  const bursting = [...senders, ...busy];
   const burst = Array.from({ length: count }, (_, sent) =>
-    at(senders, sent % senders.length).group.broadcast(prng.bytes(PAYLOAD_BYTES)),
+    at(bursting, sent % bursting.length).group.broadcast(prng.bytes(PAYLOAD_BYTES)),
   );
   await world.wait(Promise.all(burst), PATIENCE_MS);
   await world.pass(500);
@@ -149,7 +157,7 @@ export async function runFloods(given: FloodsScenario): Promise<FloodsRun> {
   world.after(2 * TIMEOUT_MS, () => (isTrickling = false));
 
   let flood: FloodsRun['flood'];
-  const toReload = drawn.reloads && !isPretence ? correct.slice(1) : [];
+  const toReload = drawn.reloads && !isPretence && !isMatched ? correct.slice(1) : [];
   while (!(await world.until(() => done.size > 0, 4_000)) && world.nowMs < startMs + PATIENCE_MS) {
     for (const { group } of lives.values()) flood = group.status().flood ?? flood;
     const id = flood && toReload.pop();

@@ -15,13 +15,11 @@ import { type Keeping, PEER_RENEWAL } from '../../node/engine/backlog/renewing-q
 import type { Undelivered } from '../../protocol/stream/stream.ts';
 import type { Added } from '../policy/quota.ts';
 import type { ForwardClock } from './forward-clock.ts';
+import { HeavyPlay } from './heavy-play.ts';
 import { Loads, NONE_STUCK } from './loads.ts';
 import { NarrowLine, narrowBytesPerMs } from './narrow-line.ts';
+import { GAP_MS, LAG_MS, Spell } from './spell.ts';
 
-/** A peer lags if it has not reported what this member had delivered so long ago. */
-const LAG_MS = 1_000;
-/** A peer that reaches its goal is not seen to lag behind the next one for up to this long. */
-const GAP_MS = 2 * LAG_MS;
 /** As long as a grace, so it covers a reload. */
 const SILENT_MS = 8_000;
 /** What it takes to connect and to learn what is missing, on the narrow line beside junk. */
@@ -58,13 +56,13 @@ export interface ArrearsPorts extends Partial<Record<keyof Keeping, number | und
 
 interface Account {
   readonly line: NarrowLine;
+  play: HeavyPlay;
   /** This member's bases at `goalAt`. */
   goal: readonly number[];
   goalAt: number;
-  /** When the peer last lagged while a flood explained it, and for how long it has. */
-  excusedAt: number;
-  lostMs: number;
-  /** The line's `boughtMs` at `excusedAt`. */
+  /** The peer's lag that a flood or a late start explains. */
+  readonly spell: Spell;
+  /** The line's `boughtMs` at the end of `spell`. */
   boughtMs: readonly number[];
   /** Whether a new link has bought time in this spell of lagging. */
   isRelinked: boolean;
@@ -86,6 +84,7 @@ export class Arrears {
   /** When the start of the group ends. */
   readonly #newUntil: number;
   #updatedAt: number;
+  #isPlayEnded = false;
 
   constructor(ports: ArrearsPorts) {
     const { committee, self, time, notes, quotaBytes = Infinity, keepMs = Infinity } = ports;
@@ -106,10 +105,10 @@ export class Arrears {
         notes.arrears.find(([peer]) => peer === id) ?? [];
       this.#accounts.set(id, {
         line: new NarrowLine(committee, id, msMax, restored(freeAt, msMax) - now, boughtMs),
+        play: new HeavyPlay(committee, id),
         goal: ports.basesOf(self),
         goalAt: now - LAG_MS,
-        excusedAt: restored(excusedAt + STORED_MS, 0),
-        lostMs,
+        spell: new Spell(restored(excusedAt + STORED_MS, 0), lostMs),
         boughtMs,
         isRelinked: false,
         heardAt: now,
@@ -129,16 +128,26 @@ export class Arrears {
     const account = this.#accounts.get(peer);
     if (account === undefined || account.isRelinked) return;
     this.#update();
-    const { line, startedUntil } = account;
+    const { line, spell, startedUntil } = account;
     const now = this.#ports.time.now();
     line.add(this.#loads.repeated, 0);
     if (startedUntil !== undefined) {
       account.isRelinked = line.isFlooded;
       line.prolong(RETURN_MS);
     } else if (now < this.#newUntil && this.#hasDelivered) {
-      [account.startedUntil, account.excusedAt] = [this.#newUntil, now];
-      account.lostMs = now + RETURN_MS - this.#newUntil;
+      [account.startedUntil, spell.lastAt] = [this.#newUntil, now];
+      spell.lostMs = now + RETURN_MS - this.#newUntil;
     } else account.startedUntil = 0;
+  }
+
+  /** Call it when a question is over. */
+  closed(): void {
+    for (const { play } of this.#accounts.values()) play.dropQuestion();
+  }
+
+  /** Makes the next update forget heavy play, so that it covers all that is delivered by now. */
+  endHeavyPlay(): void {
+    this.#isPlayEnded = true;
   }
 
   /** Whether a peer is heard, and has yet to get through a flood that must end. */
@@ -153,26 +162,23 @@ export class Arrears {
   /**
    * How much longer a question with this limit waits for a peer, as things stand; at most 0 if it does not. `overtimeMs` has passed
    * since its deadline. The deadline moves by the time that the peer has lost since the opening, and is no sooner than as long after its
-   * lag, up to the whole limit. `promisedMs` is what is left of an earlier result. That holds although its spell may be forgotten.
+   * lag, up to the whole limit. In heavy play it moves only by what is lost beyond half of the limit.
+   * `promisedMs` is what is left of an earlier result. That holds although its spell may be forgotten.
    */
   leftMs(peer: NodeId, timeoutMs: number, overtimeMs: number, promisedMs = 0): number {
     this.#update();
     const now = this.#ports.time.now();
     const account = this.#accounts.get(peer);
     if (account === undefined || now - account.heardAt >= SILENT_MS) return 0;
-    const { excusedAt, lostMs } = account;
+    const { spell, play } = account;
     const openedAt = now - overtimeMs - timeoutMs;
     const excusedMs = Math.max(
       promisedMs,
-      Math.min(lostMs, excusedAt - openedAt) - overtimeMs,
-      excusedAt + Math.max(GAP_MS, Math.min(lostMs, timeoutMs)) - now,
+      spell.lostSince(openedAt) - overtimeMs,
+      spell.lastAt + Math.max(GAP_MS, Math.min(spell.lostMs, timeoutMs)) - now,
+      play.spell.lostSince(openedAt) - timeoutMs / 2 - overtimeMs,
     );
     return Math.min(excusedMs, (this.#quotasMs ?? ENDLESS.limits * timeoutMs) - overtimeMs);
-  }
-
-  /** The queue on the modelled line to a peer, whether or not it is a flood. */
-  queuedMs(peer: NodeId): number {
-    return this.#accounts.get(peer)?.line.queuedMs ?? 0;
   }
 
   /** The members that have sent the flood which excuses this peer. */
@@ -193,22 +199,26 @@ export class Arrears {
     this.#updatedAt = now;
     // Its own instances stand still whenever this member is cut off.
     const stuck = committee.ids.map((id) => (id === self ? NONE_STUCK : undeliveredOf(id)));
-    const period = this.#loads.next(takeAdded(), stuck, now);
+    const added = takeAdded();
+    const period = this.#loads.next(added, stuck, now);
     const bases = basesOf(self);
     for (const [peer, one] of this.#accounts) {
-      const { line } = one;
+      const { line, play, spell } = one;
       line.add(period, now - since);
+      if (this.#isPlayEnded) one.play = new HeavyPlay(committee, peer);
+      else play.add(added, now - since);
       if (reaches(basesOf(peer), one.goal)) [one.goal, one.goalAt] = [bases, now];
-      // A spell is forgotten after a pause as long as itself.
-      const pauseMs = now - one.excusedAt;
-      const isForgotten = pauseMs > one.lostMs + GAP_MS;
-      if (isForgotten && !line.isFlooded) one.isRelinked = false;
-      const isExplained = line.isFlooded || now < (one.startedUntil ?? 0);
-      if (!isExplained || now - one.goalAt < LAG_MS) continue;
-      one.lostMs = isForgotten ? LAG_MS : one.lostMs + Math.min(pauseMs, GAP_MS);
-      one.excusedAt = now;
+      const isOver = spell.isForgotten(now) && !line.isFlooded;
+      if (isOver) one.isRelinked = false;
+      if (now - one.goalAt < LAG_MS) continue;
+      if (line.isFlooded || now < (one.startedUntil ?? 0)) spell.extend(now);
       if (line.isFlooded) one.boughtMs = line.boughtMs;
+      if (!play.isHeavy) continue;
+      // The senders of an earlier flood must not be named for it.
+      if (isOver && play.spell.isForgotten(now)) one.boughtMs = [];
+      play.spell.extend(now);
     }
+    this.#isPlayEnded = false;
     this.#store(now);
   }
 
@@ -217,13 +227,13 @@ export class Arrears {
     const { notes, time } = this.#ports;
     const wall = (at: number): number => Math.round(time.toWall(at));
     const next = [...this.#accounts]
-      .filter(([, { excusedAt, lostMs }]) => now < excusedAt + lostMs)
+      .filter(([, { spell }]) => now < spell.lastAt + spell.lostMs)
       .map(
-        ([peer, { line, excusedAt, lostMs, boughtMs }]): StoredArrears => [
+        ([peer, { line, spell, boughtMs }]): StoredArrears => [
           peer,
-          wall(line.isFlooded ? now + line.queuedMs : excusedAt),
-          wall(excusedAt),
-          Math.round(lostMs),
+          wall(line.isFlooded ? now + line.queuedMs : spell.lastAt),
+          wall(spell.lastAt),
+          Math.round(spell.lostMs),
           boughtMs.map(Math.round),
         ],
       );

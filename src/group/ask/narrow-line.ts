@@ -21,13 +21,13 @@ const LONG_FREE_BYTES = 32_768;
 /** What waste adds at most to a short queue. That falls to nothing as the queue grows to `BRISK_MS`. */
 const WASTE_MS = 20_000;
 /** Until a reader notices the queue, it fetches f−1 further copies in each of f streams. Each lets waste add this much more. */
-const COPIES_MS = 6_500;
+export const COPIES_MS = 6_500;
 /** A queue of f senders is a flood once it exceeds the slack, and until it is this short. */
 const EMPTY_MS = 2_000;
 /** For each member. So the slack has room for one round that travels alone. */
 const SLACK_MS = 350;
 /** A single rival causes few copies, so the slack can be a shuffle of 108 cards. */
-export const SINGLE_SLACK_MS = 8_000;
+const SINGLE_SLACK_MS = 8_000;
 
 /** What the line is taken to carry in the long run: half of what is left if junk takes the lanes of f members and that of strangers. */
 export function narrowBytesPerMs(committee: Committee): number {
@@ -42,7 +42,7 @@ interface Share {
   boughtMs: number;
 }
 
-const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
+export const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
 
 /** The line of one reader. */
 export class NarrowLine {

@@ -56,6 +56,18 @@ class Script {
     return this.send(sender, bytes, 1, 1);
   }
 
+  /** The last messages were a valid step of hidden cards. */
+  checked() {
+    this.arrears.endHeavyPlay();
+    return this;
+  }
+
+  /** A question is over. */
+  closed() {
+    this.arrears.closed();
+    return this;
+  }
+
   pass(ms) {
     for (let left = ms; left > 0; left -= 250) {
       this.nowMs += 250;
@@ -97,16 +109,20 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
   test('shuffles in long messages buy nothing', () => {
     const script = new Script({ n });
     const shufflers = n - script.committee.f;
-    for (let turn = 0; turn < 20 * shufflers; turn += 1) script.sendLong(turn % shufflers, 23_000).pass(250);
+    for (let turn = 0; turn < 20 * shufflers; turn += 1)
+      script
+        .sendLong(turn % shufflers, 23_000)
+        .checked()
+        .pass(250);
     expect(script.overtime()).toBe(0);
   });
 
-  test('quick play buys nothing although one member needs fewer instances', () => {
+  test('quick questions buy nothing although one member needs fewer instances', () => {
     const script = new Script({ n });
     for (let turn = 0; turn < 400; turn += 1) {
       for (let sender = script.committee.f; sender < n; sender += 1)
-        script.send(sender, sender === n - 1 ? 3_000 : 3_400, 0);
-      script.pass(250);
+        script.send(sender, sender === n - 1 ? 1_300 : 1_500, 0);
+      script.pass(250).closed();
     }
     expect(script.overtime()).toBe(0);
   });
@@ -152,23 +168,53 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
   test('shuffles of 108 cards in turn buy nothing, however many follow each other', () => {
     const script = new Script({ n });
     const shufflers = n - script.committee.f;
-    for (let turn = 0; turn < 20 * shufflers; turn += 1) script.send(turn % shufflers, 23_000).pass(250);
+    for (let turn = 0; turn < 20 * shufflers; turn += 1)
+      script
+        .send(turn % shufflers, 23_000)
+        .checked()
+        .pass(250);
     expect(script.overtime()).toBe(0);
   });
 
   test.each([250, 1_500, 5_000])('nor does one shuffle in which each takes %i ms', (ms) => {
     const script = new Script({ n });
-    for (let sender = script.committee.f; sender < n; sender += 1) script.pass(ms).send(sender, 23_000);
+    for (let sender = script.committee.f; sender < n; sender += 1)
+      script.pass(ms).send(sender, 23_000).checked();
     expect(script.overtime()).toBe(0);
   });
 
-  test('quick play buys nothing, even if f members take no part', () => {
+  test('quick steps of hidden cards buy nothing, even if f members take no part', () => {
     const script = new Script({ n });
     for (let turn = 0; turn < 100; turn += 1) {
       for (let sender = script.committee.f; sender < n; sender += 1) script.send(sender, 6_000);
-      script.pass(250);
+      script.checked().pass(250);
     }
     expect(script.overtime()).toBe(0);
+  });
+
+  describe('heavy play', () => {
+    function played(script = new Script({ n })) {
+      for (const sender of script.committee.ids) if (sender !== 1) script.send(sender, 30_000, 0);
+      return script;
+    }
+
+    test('leaves a peer half of its time, although all senders match each other, and nobody is named', () => {
+      const script = played();
+      const lineSeconds = ((n - 1) * 30_000) / (12_800 * ((n - script.committee.f - 1) / n));
+      expect(15 + script.overtime()).toBeGreaterThan(lineSeconds + 7.5);
+      expect([script.arrears.sendersFor(1), script.notes.writes]).toEqual([[], 0]);
+    });
+
+    test('buys nothing for a peer that keeps up, in a long question, or once the line has carried it', () => {
+      expect(played().overtime(2)).toBe(0);
+      expect(played().pass(240_000).arrears.leftMs(1, 240_000, 0)).toBeLessThanOrEqual(0);
+      expect(played().pass(120_000).overtime()).toBe(0);
+    });
+
+    test('does not name the sender of an earlier flood', () => {
+      const script = played(new Script({ n }).send(2, 360_000).pass(300_000));
+      expect([script.overtime() > 0, script.arrears.sendersFor(1)]).toEqual([true, []]);
+    });
   });
 
   test.each([0, 1])('rivals that match the busy member %i buy time all the same', (busy) => {
@@ -332,11 +378,10 @@ describe('a new link', () => {
   });
 
   test('at most doubles a small flood', () => {
-    const flooded = () => new Script({ n: 7 }).send(2, 15_000).pass(500);
-    const queuedMs = flooded().arrears.queuedMs(1);
+    const flooded = () => new Script({ n: 7 }).send(2, 24_000).pass(500);
     const script = flooded();
     script.arrears.linked(1);
-    expect(script.arrears.queuedMs(1) / queuedMs).toBeCloseTo(2, 0);
+    expect(script.overtime() / flooded().overtime()).toBeCloseTo(2, 0);
   });
 
   test('buys nothing in ordinary play', () => {

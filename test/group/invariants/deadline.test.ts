@@ -17,7 +17,7 @@ class Script {
   isOrdered = true;
   mayVote = true;
   excusedMs = () => 0;
-  queuedMs = () => 0;
+  heldUp = () => [];
 
   constructor({ n = 4, f = 1, timeoutMs = 30_000 } = {}) {
     const peers = Array.from({ length: n - 1 }, (_, at) => at + 1);
@@ -42,7 +42,7 @@ class Script {
       awaitedPeers: () => this.awaited,
       unansweredPeers: () => this.awaited,
       excusedMs: (...values) => this.excusedMs(...values),
-      queuedMs: (peer) => this.queuedMs(peer),
+      heldUp: (peer) => this.heldUp(peer),
       watchDelivered: () => () => this.isOrdered,
       send: (peer, message) => this.sent.push({ peer, ...message }),
       store: (stored) => Object.assign(this, { stored }),
@@ -234,14 +234,26 @@ describe('5: a member waits for answers that are under way', () => {
   );
 
   test.each([
-    { from: 27_000, ms: 7_000, votedAt: 36_000 },
-    { from: 31_000, ms: 5_000, votedAt: 37_000 },
-    { from: 30_000, ms: 99_000, votedAt: 40_000 },
-    { from: 0, ms: 8_000, votedAt: 32_000 },
-  ])('a queue of $ms ms from $from on puts off the vote until $votedAt', ({ from, ms, votedAt }) => {
-    const script = awaiting();
-    script.queuedMs = () => (script.wallMs < from ? 0 : Math.max(0, from + ms - script.wallMs));
-    expect(script.until(60_000).votedAt).toBeCloseTo(votedAt, -2);
+    { from: 27_000, to: 37_000, votedAt: 39_000 },
+    { from: 30_900, to: 35_000, votedAt: 37_000 },
+    { from: 30_000, to: 99_000, votedAt: 62_000 },
+    { from: 30_500, to: 31_400, votedAt: 32_000 },
+    { from: 0, to: 29_000, votedAt: 32_000 },
+  ])(
+    'an instance that is held up from $from to $to puts off the vote until $votedAt',
+    ({ from, to, votedAt }) => {
+      const script = awaiting();
+      script.heldUp = () => (script.wallMs >= from && script.wallMs < to ? [7] : []);
+      expect(script.until(99_000).votedAt).toBeCloseTo(votedAt, -2);
+    },
+  );
+
+  test('instances that each pass quickly do not, nor does one of a player that has replied', () => {
+    const [passing, replied] = [awaiting(), awaiting()];
+    passing.heldUp = () => [Math.floor(passing.wallMs / 500)];
+    replied.heldUp = () => [7];
+    expect(passing.until(60_000).votedAt).toBe(32_010);
+    expect(replied.until(30_500).reply(3, 0).until(60_000).votedAt).toBe(30_510);
   });
 
   test('a reply during the grace does not count at its end', () => {
