@@ -11,6 +11,7 @@ import { HINTS as WARNING_HINTS } from '../../dist/group/member/warnings.js';
 
 /** By their file in `dist/`: methods whose names the bundle does not use. `checkUncalled` fails the build once it does. */
 const UNCALLED = {
+  'base/crypto/digest.js': 'groupStatement beginningDigest',
   'host/storage/decision-files.js': 'checkValues',
   'host/storage/file-store.js': 'endedTopics removeArchive',
   'host/transport/frame-reader.js': 'partial partialBytes',
@@ -42,6 +43,7 @@ const UNCALLED = {
  * a state machine or a common coin.
  */
 const UNREACHED = {
+  'base/crypto/digest.js': 'statement',
   'node/broadcast-pause.js': 'broadcast agree',
   'node/calls/agreement-client.js': 'retire #recall earlierEpochError retiredError',
   'node/calls/agreement.js': 'common',
@@ -85,6 +87,7 @@ const IDLE = {
   'node/machines.js': 'pinned isBraking close',
   'node/node.js': '#changeReasons[] #openRecord',
   'node/running-epoch.js': '#watchStalls #logWaiting',
+  'protocol/member/ending.js': '#giveUp[]',
   'protocol/member/proof.js': 'batchSigner',
 };
 
@@ -137,7 +140,7 @@ function isReplacedHint(node, [object, call]) {
  * the hints that groups replace. An assertion has its place in `dist/` for a message.
  */
 export function forPages(file, text) {
-  if (!/^(host|node|protocol)\//.test(file)) return text;
+  if (!/^(base\/crypto|host|node|protocol)\//.test(file)) return text;
   const [uncalled, unreached, idle] = [UNCALLED, UNREACHED, IDLE].map((table) => namesIn(table, file));
   const listed = [...uncalled, ...unreached, ...idle.map((name) => name.replace('[]', ''))];
   const missing = new Set(listed);
