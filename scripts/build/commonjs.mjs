@@ -1,7 +1,8 @@
 /**
  * Writes prom-client and ws as one ES module each, `dist/bundled/NAME.mjs`, for programs that are bundled: they are CommonJS
- * packages that require modules of Node, which a bundled ES module cannot. All others use the packages themselves.
+ * packages that require modules of Node, which a bundled ES module cannot. All programs use this ws, since it has our masks.
  */
+import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -17,8 +18,10 @@ const PACKAGES = [
   },
   { name: 'ws', names: 'WebSocket, WebSocketServer', licenses: 'ws.LICENSES.md' },
 ];
-/** Keeps ws from looking for its optional add-ons, which would need `require`. */
-const NO_ADD_ONS = { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' };
+/** It stands in for ws's add-on `bufferutil`. */
+const MASKS = fileURLToPath(new URL('../../src/host/transport/masks.ts', import.meta.url));
+/** Keeps ws from looking for its other add-on, which would need `require`. */
+const ADD_ONS = { 'process.env.WS_NO_BUFFER_UTIL': 'false', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' };
 
 /** Replaces it at once: tests run beside each other. @param {string} name @param {string | Uint8Array} content */
 function put(name, content) {
@@ -33,7 +36,8 @@ async function bundled(entry, banner, output, licenses) {
   const result = await build({
     configFile: false,
     logLevel: 'warn',
-    define: NO_ADD_ONS,
+    define: ADD_ONS,
+    resolve: { alias: { bufferutil: MASKS } },
     plugins: [
       esmExternalRequirePlugin({ external: [/^node:/, ...builtinModules] }),
       {
@@ -68,7 +72,8 @@ async function buildPackage({ name, names, licenses }) {
   const output = `${name}.mjs`;
   const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`);
   const { main, version } = JSON.parse(readFileSync(manifest, 'utf8'));
-  const banner = `// ${name} ${version}, with what it needs, and without docstrings. Licenses: ${licenses}`;
+  const masks = name === 'ws' ? ` and masks ${hash('sha256', readFileSync(MASKS)).slice(0, 8)}` : '';
+  const banner = `// ${name} ${version}${masks}, with what it needs, and without docstrings. Licenses: ${licenses}`;
   const made = join(folder, output);
   if (existsSync(made) && readFileSync(made, 'utf8').startsWith(banner)) return;
   const entry = `export { ${names} } from ${JSON.stringify(join(dirname(manifest), main))};`;
