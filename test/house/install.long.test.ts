@@ -10,7 +10,7 @@ import { folderForTest, run, write } from '../kit/workshop.ts';
 
 /** What the build needs of the development dependencies: the others take long to install. */
 const TO_BUILD = [
-  ...['typescript', '@types/node', '@types/cli-progress'],
+  ...['typescript', '@types/node', '@types/cli-progress', 'ws'],
   ...['esbuild', 'vite', 'preact', 'preact-render-to-string', '@jitl/quickjs-wasmfile-release-sync'],
   ...['uqr', 'libsodium-wrappers-sumo', 'core-js-pure', 'whatwg-url', 'buffer'],
 ];
