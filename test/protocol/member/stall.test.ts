@@ -145,3 +145,24 @@ test('a peer that requests a resync too often gets one every ten ticks', () => {
   expect(ask()).toBeGreaterThan(0);
   expect(ask()).toBe(0);
 });
+
+test.each([
+  { vote: 'echo', droppers: 0, tick: 400 },
+  { vote: 'echo', droppers: 1, tick: 10 },
+  { vote: 'ready', droppers: 1, tick: 400 },
+  { vote: 'ready', droppers: 2, tick: 10 },
+])(
+  'in a group, after two of $vote and $droppers that have dropped it, the hash is polled at tick $tick',
+  ({ vote, droppers, tick }) => {
+    const member = connected({ isArriving: () => false }, WIRE_VERSION_LENGTHS);
+    const digest = hasher.digest(1, 1, new Uint8Array());
+    for (const peer of [2, 3]) {
+      member.handle(peer, { kind: 'instance', sender: p1, instance: 1, body: { kind: vote, digest } });
+      member.handle(peer, { kind: 'status', bases: [1, 3, 1, 1], resync: false });
+      if (peer - 2 < droppers)
+        member.handle(peer, { kind: 'history', sender: p1, instance: 2, body: { kind: 'horizon' } });
+    }
+    const polls = () => member.tick().some(({ message }) => message?.body?.kind === 'fetch-hash');
+    expect(Array.from({ length: 500 }, polls).indexOf(true) + 1).toBe(tick);
+  },
+);
