@@ -9,7 +9,7 @@ import { ask } from '../../src/group/ask/ask.ts';
 import { planOf } from '../../src/group/member/definition.ts';
 import { GroupWorld } from '../../src/lab/virtual/group-world.ts';
 
-const [LIARS, VICTIM, TIMEOUT_MS] = [[5, 6], 0, 5_000];
+const [LIARS, VICTIM, TIMEOUT_MS] = [[5, 6], 4, 5_000];
 
 /** `passes(from, to, message)` sees each message of the broadcast, and says whether it is sent. */
 async function start(passes) {
@@ -39,6 +39,14 @@ async function start(passes) {
   return { world, lives };
 }
 
+function delayVictim(world, isQueued) {
+  const { arrive } = world;
+  world.arrive = (to, packet) =>
+    isQueued() && to === world.names[VICTIM]
+      ? world.after(6_000, () => arrive(to, packet))
+      : arrive(to, packet);
+}
+
 /** Asks one member, which calls `onOpen` with its way to answer. The liars vote at once. */
 async function askOne({ world, lives }, asked, onOpen) {
   const startMs = world.nowMs;
@@ -65,11 +73,7 @@ test("an answer in time counts, although its delivery needs its sender's READY, 
       !(isQueued && sender === VICTIM && (LIARS.includes(from) || LIARS.includes(to))),
   );
   const { world } = group;
-  const { arrive } = world;
-  world.arrive = (to, packet) =>
-    isQueued && to === world.names[VICTIM]
-      ? world.after(6_000, () => arrive(to, packet))
-      : arrive(to, packet);
+  delayVictim(world, () => isQueued);
   const { counts } = await askOne(group, VICTIM, (answer) =>
     world.after(TIMEOUT_MS - 300, () => {
       isQueued = true;
@@ -78,6 +82,31 @@ test("an answer in time counts, although its delivery needs its sender's READY, 
   );
   expect(counts).toBe(true);
 });
+
+test.each([1, 2])(
+  'it also counts if the order needs its sender, after %i messages that move the lead',
+  async (messages) => {
+    let isQueued = false;
+    const group = await start(
+      (from, _to, { sender }) => !(isQueued && LIARS.includes(from) && sender === from),
+    );
+    const { world } = group;
+    delayVictim(world, () => isQueued);
+    for (let sent = 0; sent < messages; sent += 1) {
+      void group.lives[0].group.broadcast('chat');
+      await world.pass(1_000);
+    }
+    const { counts } = await askOne(group, VICTIM, (answer) => {
+      // This round stalls, so the answer must wait for the next, as would the votes.
+      world.after(TIMEOUT_MS - 800, () => {
+        isQueued = true;
+        void group.lives[0].group.broadcast('chat');
+      });
+      world.after(TIMEOUT_MS - 300, answer);
+    });
+    expect(counts).toBe(true);
+  },
+);
 
 test('liars gain no time by an answer that they leave just short of its delivery', async () => {
   let isLying = false;

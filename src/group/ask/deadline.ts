@@ -16,14 +16,13 @@ import type { Cancel, NodeClock } from '../../node/clock.ts';
 import { HEALTHY_MS } from '../links/peer-link.ts';
 import type { ForwardClock } from './forward-clock.ts';
 import { SERIALS, type TimeMessage } from './time-messages.ts';
+import { UnderWay, type UnderWayPorts } from './under-way.ts';
 
 /** It covers the longest pause of `webSocketTransport`, and a handshake. */
 const GRACE_MS = 8_000;
 /** After its time is up, a member waits this long for answers that are under way. */
 const UNDER_WAY_MS = 2_000;
 const UNDER_WAY_POLL_MS = 20;
-/** That wait begins anew while an instance of the peer has been held up for `ms`, but not after `untilMs`. */
-const HELD_UP = { ms: 1_000, untilMs: 30_000 };
 /** A reply that leaves the deadline more uncertain than this is requested again. */
 const UNCERTAIN_MS = 1_000;
 /** A shorter round causes no write and no query, and a smaller difference is not shown. A sleep is noticed within this time. */
@@ -43,7 +42,7 @@ export interface StoredDeadline {
 export type Promised = Readonly<Record<NodeId, number>>;
 
 /** What a deadline needs of its member and its round. */
-export interface DeadlinePorts {
+export interface DeadlinePorts extends UnderWayPorts {
   readonly time: ForwardClock;
   readonly after: NodeClock['after'];
   readonly peers: readonly NodeId[];
@@ -54,12 +53,8 @@ export interface DeadlinePorts {
   isAnswering(): boolean;
   /** The connected, asked peers whose answers the order lacks. */
   awaitedPeers(): readonly NodeId[];
-  /** The asked peers whose answers the order lacks, connected or not. */
-  unansweredPeers(): readonly NodeId[];
   /** How much longer a flood excuses a peer, once `overtimeMs` has passed since the deadline. See `Arrears.leftMs`. */
   excusedMs(peer: NodeId, overtimeMs: number, promisedMs: number): number;
-  /** The instances of a peer that are *held up*: all others that may be correct have sent READY, and the peer has not. */
-  heldUp(peer: NodeId): readonly number[];
   /** Returns a test of whether all that is delivered by now from the awaited members has been ordered. */
   watchDelivered(): () => boolean;
   send(peer: NodeId, message: Omit<TimeMessage, 'id'>): void;
@@ -69,15 +64,6 @@ export interface DeadlinePorts {
   vote(): void;
   /** Asks for a call of `advance` in a later task, and for `dueAt` and `isOverdue` to be read again. */
   wake(): void;
-}
-
-interface Settling {
-  readonly name: 'settling';
-  readonly since: number;
-  until: number;
-  isOrdered: () => boolean;
-  /** By peer and instance: since when that has been held up. */
-  readonly heldSince: Map<string, number>;
 }
 
 /** In their sequence. The comment of each says what ends it. */
@@ -92,8 +78,13 @@ type Stage =
   | { readonly name: 'overtime'; hasWaited?: true }
   /** This member's own answer is ordered, if it gave one. */
   | { readonly name: 'answering' }
-  /** No other answer is under way, or `until` has passed. The member then votes, as soon as it may. */
-  | Settling
+  /** No other answer is under way, or `until` has passed and none is sure to be. The member then votes, as soon as it may. */
+  | {
+      readonly name: 'settling';
+      readonly until: number;
+      readonly isOrdered: () => boolean;
+      readonly underWay: UnderWay;
+    }
   | { readonly name: 'over' };
 
 /** All private times are those of the `ForwardClock`. */
@@ -107,7 +98,7 @@ export class Deadline {
   /** When the grace of the last return ends. It is not shown before it is fixed, since the others may have none. */
   #graceAt = 0;
   /** Keeps reloads from renewing the wait for replies. */
-  #repliesUntil: number;
+  readonly #repliesUntil: number;
   #stored: StoredDeadline | undefined;
   readonly #storeAt: number;
   #queryAt: number;
@@ -256,18 +247,14 @@ export class Deadline {
         // Answers that are delivered later gain a liar no time.
         return {
           name: 'settling',
-          since: now,
           until: now + UNDER_WAY_MS,
           isOrdered: ports.watchDelivered(),
-          heldSince: new Map(),
+          underWay: new UnderWay(ports, now),
         };
       case 'settling': {
         if (this.excusedPeers.length > 0) return { name: 'overtime' };
         const awaited = ports.awaitedPeers().filter((peer) => this.#unreplied.has(peer));
-        if (this.#isHeldUp(stage, awaited, now)) {
-          stage.until = this.#repliesUntil = now + UNDER_WAY_MS;
-          stage.isOrdered = ports.watchDelivered();
-        }
+        if (this.#absentMax > 0 && stage.underWay.hasAnswer(awaited, now)) return undefined;
         if (now < stage.until && (!stage.isOrdered() || (now < this.#repliesUntil && awaited.length > 0)))
           return undefined;
         if (!ports.mayVote()) return undefined;
@@ -277,18 +264,6 @@ export class Deadline {
       case 'over':
         return undefined;
     }
-  }
-
-  /**
-   * Without the liars' votes, an answer is delivered only once its sender has got the others', which may stand in a queue. A liar
-   * cannot hold up its own instance, since so many READYs make all correct members send theirs.
-   */
-  #isHeldUp({ since, heldSince }: Settling, peers: readonly NodeId[], now: number): boolean {
-    const keys = peers.flatMap((peer) => this.#ports.heldUp(peer).map((instance) => `${peer} ${instance}`));
-    for (const key of keys) heldSince.set(key, heldSince.get(key) ?? now);
-    return (
-      now < since + HELD_UP.untilMs && keys.some((key) => now - (heldSince.get(key) ?? now) >= HELD_UP.ms)
-    );
   }
 
   #excusedMs(peer: NodeId): number {

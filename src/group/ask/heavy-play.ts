@@ -31,6 +31,8 @@ export class HeavyPlay {
   #sharesMs: readonly number[];
   /** `ROUNDS_MS`, less the time and the questions since the queue was empty. */
   #extraMs = 0;
+  /** Those that have ended since the last `add`, which may have yet to see their messages. */
+  #questions = 0;
 
   constructor(committee: Committee, reader: NodeId) {
     this.#reader = reader;
@@ -41,7 +43,7 @@ export class HeavyPlay {
 
   /** Takes the entries and answers of one question out of the queue, so that quick moves do not add up. */
   dropQuestion(): void {
-    this.#extraMs -= LIGHT_MS * this.#sharesMs.length;
+    this.#questions += 1;
   }
 
   /** Carries its queue for `passedMs`, and then adds what each sender has had delivered. */
@@ -52,6 +54,8 @@ export class HeavyPlay {
       ({ payloadBytes }, sender) =>
         at(this.#sharesMs, sender) + (sender === this.#reader ? 0 : payloadBytes / this.#bytesPerMs),
     );
+    this.#extraMs -= this.#questions * LIGHT_MS * added.length;
+    this.#questions = 0;
     if (this.isHeavy || this.#queuedMs <= LIGHT_MS * added.length) return;
     this.isHeavy = true;
     this.#extraMs += ROUNDS_MS * (this.#liars - 1);

@@ -127,6 +127,15 @@ describe.each([4, 5, 7, 10, 12])('among %i members', (n) => {
     expect(script.overtime()).toBe(0);
   });
 
+  test('questions that end before their messages are counted buy nothing', () => {
+    const script = new Script({ n });
+    for (let turn = 0; turn < 3; turn += 1) {
+      for (const sender of script.committee.ids) script.send(sender, 1_500, 0);
+      script.closed();
+    }
+    expect(script.pass(5_000).arrears.leftMs(1, 5_000, 0)).toBeLessThanOrEqual(0);
+  });
+
   test('quick moves of two players buy nothing', () => {
     const script = new Script({ n });
     for (let turn = 0; turn < 100; turn += 1) {

@@ -18,6 +18,7 @@ class Script {
   mayVote = true;
   excusedMs = () => 0;
   heldUp = () => [];
+  processedAnswer = () => undefined;
 
   constructor({ n = 4, f = 1, timeoutMs = 30_000 } = {}) {
     const peers = Array.from({ length: n - 1 }, (_, at) => at + 1);
@@ -43,6 +44,7 @@ class Script {
       unansweredPeers: () => this.awaited,
       excusedMs: (...values) => this.excusedMs(...values),
       heldUp: (peer) => this.heldUp(peer),
+      processedAnswer: (peer) => this.processedAnswer(peer),
       watchDelivered: () => () => this.isOrdered,
       send: (peer, message) => this.sent.push({ peer, ...message }),
       store: (stored) => Object.assign(this, { stored }),
@@ -234,10 +236,11 @@ describe('5: a member waits for answers that are under way', () => {
   );
 
   test.each([
-    { from: 27_000, to: 37_000, votedAt: 39_000 },
-    { from: 30_900, to: 35_000, votedAt: 37_000 },
-    { from: 30_000, to: 99_000, votedAt: 62_000 },
+    { from: 27_000, to: 37_000, votedAt: 37_500 },
+    { from: 30_900, to: 35_000, votedAt: 35_500 },
+    { from: 30_000, to: 99_000, votedAt: 60_500 },
     { from: 30_500, to: 31_400, votedAt: 32_000 },
+    { from: 31_100, to: 99_000, votedAt: 32_000 },
     { from: 0, to: 29_000, votedAt: 32_000 },
   ])(
     'an instance that is held up from $from to $to puts off the vote until $votedAt',
@@ -248,12 +251,19 @@ describe('5: a member waits for answers that are under way', () => {
     },
   );
 
-  test('instances that each pass quickly do not, nor does one of a player that has replied', () => {
+  test('later instances do not, nor does one of a player that has replied', () => {
     const [passing, replied] = [awaiting(), awaiting()];
-    passing.heldUp = () => [Math.floor(passing.wallMs / 500)];
+    passing.heldUp = () => [Math.floor(passing.wallMs / 1_500)];
     replied.heldUp = () => [7];
     expect(passing.until(60_000).votedAt).toBe(32_010);
     expect(replied.until(30_500).reply(3, 0).until(60_000).votedAt).toBe(30_510);
+  });
+
+  test('an answer that is sure to be ordered puts off the vote until it is, but the next one of that player does not', () => {
+    const [script, first, next] = [awaiting(), {}, {}];
+    script.processedAnswer = () =>
+      script.wallMs < 31_500 ? undefined : script.wallMs < 45_000 ? first : next;
+    expect(script.until(99_000).votedAt).toBeCloseTo(45_000, -2);
   });
 
   test('a reply during the grace does not count at its end', () => {
