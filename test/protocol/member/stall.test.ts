@@ -147,10 +147,10 @@ test('a peer that requests a resync too often gets one every ten ticks', () => {
 });
 
 test.each([
-  { vote: 'echo', droppers: 0, tick: 400 },
-  { vote: 'echo', droppers: 1, tick: 10 },
-  { vote: 'ready', droppers: 1, tick: 400 },
-  { vote: 'ready', droppers: 2, tick: 10 },
+  { vote: 'echo', droppers: 0, tick: 401 },
+  { vote: 'echo', droppers: 1, tick: 11 },
+  { vote: 'ready', droppers: 1, tick: 401 },
+  { vote: 'ready', droppers: 2, tick: 11 },
 ])(
   'in a group, after two of $vote and $droppers that have dropped it, the hash is polled at tick $tick',
   ({ vote, droppers, tick }) => {
