@@ -16,7 +16,7 @@ const PACKAGES = [
     names: 'Counter, collectDefaultMetrics, Gauge, Histogram, Registry',
     licenses: 'LICENSES.md',
   },
-  { name: 'ws', names: 'WebSocket, WebSocketServer', licenses: 'ws.LICENSES.md' },
+  { name: 'ws', names: 'Sender, WebSocket, WebSocketServer', licenses: 'ws.LICENSES.md' },
 ];
 /** It stands in for ws's add-on `bufferutil`. */
 const MASKS = fileURLToPath(new URL('../../src/host/transport/masks.ts', import.meta.url));
@@ -72,7 +72,7 @@ async function buildPackage({ name, names, licenses }) {
   const output = `${name}.mjs`;
   const manifest = createRequire(import.meta.url).resolve(`${name}/package.json`);
   const { main, version } = JSON.parse(readFileSync(manifest, 'utf8'));
-  const masks = name === 'ws' ? ` and masks ${hash('sha256', readFileSync(MASKS)).slice(0, 8)}` : '';
+  const masks = name === 'ws' ? ` and masks ${hash('sha256', names + readFileSync(MASKS)).slice(0, 8)}` : '';
   const banner = `// ${name} ${version}${masks}, with what it needs, and without docstrings. Licenses: ${licenses}`;
   const made = join(folder, output);
   if (existsSync(made) && readFileSync(made, 'utf8').startsWith(banner)) return;
