@@ -24,6 +24,7 @@ const UNCALLED = {
   'node/engine/agreement-runner.js': 'whenDurable',
   'node/engine/fault-log.js': 'addFork noteContradiction',
   'node/engine/ordering/order-ending.js': 'saveFrozen finishAt',
+  'node/engine/ordering/order-log.js': 'isCounted',
   'node/engine/ordering/orderer.js': 'mayHaveLostRound',
   'node/event-reporter.js': 'rulesInForce rulesLogged rulesRefused rulesQueried',
   'node/inventory.js': 'lastOf',
@@ -127,6 +128,8 @@ const valuesOf = (node) =>
 /** Whether a node is the `hint` of an error or a warning whose code has another hint in groups. */
 function isReplacedHint(node, [object, call]) {
   if (node.key.name !== 'hint') return false;
+  // Its codes are ERR_STATE_LOST and ERR_STATE_ROLLED_BACK, of which one call has a variable.
+  if (node.value.name === 'STALE_LOG_HINT') return true;
   if (call.callee?.name === 'QuorumcastError')
     return valuesOf(call.arguments[0]).every(
       (code) => code !== undefined && forGroups(new QuorumcastError(code, '', { hint: '?' })).hint !== '?',
