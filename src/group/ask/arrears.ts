@@ -24,6 +24,10 @@ import { GAP_MS, LAG_MS, Spell } from './spell.ts';
 const SILENT_MS = 8_000;
 /** What it takes to connect and to learn what is missing, on the narrow line beside junk. */
 const RETURN_MS = 20_000;
+/** From this length on, a queue delays a peer's votes, even if it is no flood. */
+const QUEUE_MS = 500;
+/** Votes need two trips through it, so it counts for this much longer, for each member. */
+const VOTES_MS = 1_000;
 const UPDATE_MS = 250;
 /** A smaller change causes no write. */
 const STORED_MS = 2_000;
@@ -64,6 +68,8 @@ interface Account {
   readonly spell: Spell;
   /** The line's `boughtMs` at the end of `spell`. */
   boughtMs: readonly number[];
+  /** When the peer last lagged behind any queue. */
+  queuedAt?: number;
   /** Whether a new link has bought time in this spell of lagging. */
   isRelinked: boolean;
   heardAt: number;
@@ -178,7 +184,19 @@ export class Arrears {
       spell.lastAt + Math.max(GAP_MS, Math.min(spell.lostMs, timeoutMs)) - now,
       play.spell.lostSince(openedAt) - timeoutMs / 2 - overtimeMs,
     );
-    return Math.min(excusedMs, (this.#quotasMs ?? ENDLESS.limits * timeoutMs) - overtimeMs);
+    return Math.min(excusedMs, this.#overtimeMax(timeoutMs) - overtimeMs);
+  }
+
+  /** The others whose votes on a peer's answer may stand behind a queue, unless that is a flood of this peer alone. */
+  delayersOf(peer: NodeId, timeoutMs: number, overtimeMs: number): readonly NodeId[] {
+    this.#update();
+    const { time, committee } = this.#ports;
+    const now = time.now();
+    return [...this.#accounts].flatMap(([id, { heardAt, queuedAt = -Infinity, spell }]) => {
+      const isOwn = id === peer || (!spell.isForgotten(now) && `${this.sendersFor(id)}` === `${peer}`);
+      const isDelayed = now - heardAt < SILENT_MS && now - queuedAt < VOTES_MS * committee.n;
+      return isDelayed && !isOwn && overtimeMs < this.#overtimeMax(timeoutMs) ? id : [];
+    });
   }
 
   /** The members that have sent the flood which excuses this peer. */
@@ -186,6 +204,10 @@ export class Arrears {
     const boughtMs = this.#accounts.get(peer)?.boughtMs ?? [];
     const leastMs = NAMED_SHARE * Math.max(0, ...boughtMs);
     return this.#ports.committee.ids.filter((sender) => (boughtMs[sender] ?? 0) > leastMs);
+  }
+
+  #overtimeMax(timeoutMs: number): number {
+    return this.#quotasMs ?? ENDLESS.limits * timeoutMs;
   }
 
   get #hasDelivered(): boolean {
@@ -213,6 +235,7 @@ export class Arrears {
       if (now - one.goalAt < LAG_MS) continue;
       if (line.isFlooded || now < (one.startedUntil ?? 0)) spell.extend(now);
       if (line.isFlooded) one.boughtMs = line.boughtMs;
+      if (line.queuedMs > QUEUE_MS || play.isHeavy) one.queuedAt = now;
       if (!play.isHeavy) continue;
       // The senders of an earlier flood must not be named for it.
       if (isOver && play.spell.isForgotten(now)) one.boughtMs = [];

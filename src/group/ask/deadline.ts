@@ -55,6 +55,8 @@ export interface DeadlinePorts extends UnderWayPorts {
   awaitedPeers(): readonly NodeId[];
   /** How much longer a flood excuses a peer, once `overtimeMs` has passed since the deadline. See `Arrears.leftMs`. */
   excusedMs(peer: NodeId, overtimeMs: number, promisedMs: number): number;
+  /** See `Arrears.delayersOf`. */
+  delayersOf(peer: NodeId, overtimeMs: number): readonly NodeId[];
   /** Returns a test of whether all that is delivered by now from the awaited members has been ordered. */
   watchDelivered(): () => boolean;
   send(peer: NodeId, message: Omit<TimeMessage, 'id'>): void;
@@ -157,8 +159,22 @@ export class Deadline {
 
   /** The peers for which this member puts off its vote. */
   get excusedPeers(): readonly NodeId[] {
-    if (this.#stage.name !== 'overtime' && this.#stage.name !== 'settling') return [];
+    if (this.#stage.name === 'overtime') return this.#excused;
+    return this.#stage.name === 'settling' ? [...new Set([...this.#excused, ...this.#delayers])] : [];
+  }
+
+  get #excused(): readonly NodeId[] {
     return this.#ports.unansweredPeers().filter((peer) => this.#excusedMs(peer) > 0);
+  }
+
+  /** The connected, asked peers that have not denied that an answer is under way. */
+  get #awaited(): readonly NodeId[] {
+    return this.#ports.awaitedPeers().filter((peer) => this.#unreplied.has(peer));
+  }
+
+  /** Without the liars' votes, such an answer needs those of every correct member, also of one that a queue delays. */
+  get #delayers(): readonly NodeId[] {
+    return this.#awaited.flatMap((peer) => this.#ports.delayersOf(peer, this.#ports.time.now() - this.#at));
   }
 
   get #isFixed(): boolean {
@@ -235,7 +251,7 @@ export class Deadline {
         this.#at = this.#graceAt;
         return { name: 'grace' };
       case 'overtime':
-        if (this.excusedPeers.length > 0) {
+        if (this.#excused.length > 0) {
           stage.hasWaited = true;
           return undefined;
         }
@@ -252,9 +268,10 @@ export class Deadline {
           underWay: new UnderWay(ports, now),
         };
       case 'settling': {
-        if (this.excusedPeers.length > 0) return { name: 'overtime' };
-        const awaited = ports.awaitedPeers().filter((peer) => this.#unreplied.has(peer));
+        if (this.#excused.length > 0) return { name: 'overtime' };
+        const awaited = this.#awaited;
         if (this.#absentMax > 0 && stage.underWay.hasAnswer(awaited, now)) return undefined;
+        if (this.#delayers.length > 0) return undefined;
         if (now < stage.until && (!stage.isOrdered() || (now < this.#repliesUntil && awaited.length > 0)))
           return undefined;
         if (!ports.mayVote()) return undefined;

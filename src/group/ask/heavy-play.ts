@@ -16,8 +16,8 @@ import { Spell } from './spell.ts';
 const LIGHT_MS = 400;
 /** What the rounds of a question then add, for each liar but one. The marks of liars must be fetched, in f copies. */
 const ROUNDS_MS = 4_000;
-/** The reader fetches some payloads that still wait in a slower lane. So beyond `freeMs`, all senders but one count for more. */
-const SEVERAL = { freeMs: 8_000, margin: 1 / 2 };
+/** The reader fetches some payloads that still wait in a slower lane. So beyond this, all senders but one count twice. */
+const SEVERAL_MS = 8_000;
 
 /** The line of one reader. */
 export class HeavyPlay {
@@ -65,7 +65,7 @@ export class HeavyPlay {
   get #queuedMs(): number {
     const [liars, shares] = [this.#liars, [...this.#sharesMs].sort((a, b) => b - a)];
     const copiesMs = (liars - 1) * Math.min(sum(shares.slice(0, liars)), COPIES_MS * liars);
-    const marginMs = SEVERAL.margin * Math.max(0, sum(shares.slice(1)) - SEVERAL.freeMs);
+    const marginMs = Math.max(0, sum(shares.slice(1)) - SEVERAL_MS);
     return sum(shares) + copiesMs + marginMs + this.#extraMs;
   }
 }

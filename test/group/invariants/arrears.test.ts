@@ -307,6 +307,19 @@ test('a flood of rounds keeps its name and its time across a reload, although pl
   expect(script.load().overtime()).toBeGreaterThan(10);
 });
 
+test("a queue delays a lagging member's votes on the answers of all but its only sender, for a bounded time", () => {
+  const script = new Script({ n: 7, quotaBytes: Number.POSITIVE_INFINITY }).send(2, 100_000).pass(2_000);
+  const delayersOf = (peer, overtimeMs = 0) => script.arrears.delayersOf(peer, TIMEOUT_MS, overtimeMs);
+  expect([delayersOf(3), delayersOf(1), delayersOf(2), delayersOf(3, 2 * TIMEOUT_MS)]).toEqual([
+    [1],
+    [],
+    [],
+    [],
+  ]);
+  script.pass(60_000);
+  expect(delayersOf(3)).toEqual([]);
+});
+
 test('a longer flood buys time at half the rate', () => {
   expect(new Script().send(2, 1_000_000).overtime()).toBe(264);
 });

@@ -18,6 +18,7 @@ class Script {
   mayVote = true;
   excusedMs = () => 0;
   heldUp = () => [];
+  delayersOf = () => [];
   processedAnswer = () => undefined;
 
   constructor({ n = 4, f = 1, timeoutMs = 30_000 } = {}) {
@@ -43,6 +44,7 @@ class Script {
       awaitedPeers: () => this.awaited,
       unansweredPeers: () => this.awaited,
       excusedMs: (...values) => this.excusedMs(...values),
+      delayersOf: (peer) => this.delayersOf(peer),
       heldUp: (peer) => this.heldUp(peer),
       processedAnswer: (peer) => this.processedAnswer(peer),
       watchDelivered: () => () => this.isOrdered,
@@ -264,6 +266,14 @@ describe('5: a member waits for answers that are under way', () => {
     script.processedAnswer = () =>
       script.wallMs < 31_500 ? undefined : script.wallMs < 45_000 ? first : next;
     expect(script.until(99_000).votedAt).toBeCloseTo(45_000, -2);
+  });
+
+  test('a queue of another member puts off the vote, until it ends or the player replies', () => {
+    const [silent, replied] = [awaiting(), awaiting()];
+    for (const script of [silent, replied]) script.delayersOf = () => (script.wallMs < 45_000 ? [2] : []);
+    expect(silent.until(40_000).deadline.excusedPeers).toEqual([2]);
+    expect(silent.until(99_000).votedAt).toBeCloseTo(45_000, -2);
+    expect(replied.until(35_000).reply(3, 0).until(99_000).votedAt).toBe(35_010);
   });
 
   test('a reply during the grace does not count at its end', () => {
