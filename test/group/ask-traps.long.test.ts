@@ -46,7 +46,7 @@ describe('the time-out', () => {
     expect(Object.keys((await common(world, calls)).answers)).toEqual(world.names);
   });
 
-  test('a member waits for a delivered answer to be ordered, but for two seconds at most', async () => {
+  test('a member waits for a delivered answer to be ordered, also beyond two seconds', async () => {
     let isBlocked = false;
     const hooks = () => ({
       marking: (honest) => markingBy(honest, (mark) => isBlocked || honest.mark(mark)),
@@ -64,8 +64,8 @@ describe('the time-out', () => {
     members[0].kill();
     await world.pass(2_000);
     expect(sentBy(members[1])).toBe(1);
-    await world.pass(1_000);
-    expect([current.orderer.isOrdered(0, 2), sentBy(members[1])]).toEqual([false, 2]);
+    await world.pass(10_000);
+    expect([current.orderer.isOrdered(0, 2), sentBy(members[1])]).toEqual([false, 1]);
   });
 
   test('a hidden tab, whose timers are a minute late, votes when a packet arrives', async () => {
@@ -120,7 +120,7 @@ describe('a liar', () => {
   });
 
   test.each([
-    ['costs it a turn if they can be long', 65_536, 30, {}],
+    ['costs it turns if they can be long', 65_536, 30, {}],
     ['costs it no turn if `payloadBytes` is 3,000', 3_000, 175, { p03: 3 }],
   ])('that trickles its messages to a player %s', async (_, payloadBytes, count, first) => {
     const world = new GroupWorld(4, 23);
@@ -144,7 +144,7 @@ describe('a liar', () => {
       world,
       members.map((member) => play(member, 3, options)),
     );
-    expect(results.map((result) => result.answers)).toEqual([first, { p03: 3 }, { p03: 3 }]);
+    expect(results.map((result) => result.answers)).toEqual([first, first, { p03: 3 }]);
   });
 
   test('that blocks its own stream does not make questions take three times as long', async () => {

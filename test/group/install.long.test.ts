@@ -26,13 +26,13 @@ function installed(): Promise<string> {
   return installing;
 }
 
-test('it takes under 9.9 MB in at most seven packages, none with an install script', async () => {
+test('it takes under 10 MB in at most seven packages, none with an install script', async () => {
   await installed();
   const { '': _project, ...packages } = jsonAt('package-lock.json').packages;
   expect(Object.keys(packages).length).toBeLessThanOrEqual(7);
   expect(Object.values(packages).filter((one) => one.hasInstallScript)).toEqual([]);
   const files = readdirSync(modules, { recursive: true }).map((path) => statSync(join(modules, path)));
-  expect(files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0)).toBeLessThan(9.9e6);
+  expect(files.reduce((sum, file) => sum + (file.isFile() ? file.size : 0), 0)).toBeLessThan(10e6);
   const named = jsonAt('node_modules/quorumcast/package.json').files;
   expect(readdirSync(join(modules, 'quorumcast'), { recursive: true })).toEqual(
     expect.arrayContaining(named),

@@ -121,7 +121,7 @@ test("a fast member's answer counts, although it needs the votes of a flooded on
       isLying = true;
       for (let sent = 0; sent < 40; sent += 1) {
         void lives[LIARS[0]].group.broadcast(new Uint8Array(3_000).fill(sent));
-        void lives[1 + (sent % 3)].group.broadcast(new Uint8Array(1_000).fill(sent));
+        void lives[1 + (sent % 3)].group.broadcast(new Uint8Array(3_000).fill(sent));
       }
     });
     world.after(TIMEOUT_MS - 300, answer);
