@@ -29,8 +29,8 @@ export const LIMITS = {
     in: 'group/ask/',
     constant: 'SERIALS',
     small: 2,
-    at: 'this.#ports.peers',
-    when: 'this.#serial === 0',
+    at: 'this.#serials.set(peer, serial)',
+    when: 'serial === 0',
   },
   'unread runs': { in: 'group/policy/', constant: 'RUNS_MAX', small: 1, at: 'b[2] - a[2]' },
   'skips without a holder': {
