@@ -88,8 +88,8 @@ export interface QuorumResult {
 
 /**
  * Runs a simulated cluster under load through epoch changes with `changes: 'quorum'`, while f members lie or fail at a
- * chosen step of the change. The simulated operators only propose, vote and restart processes that have exited. The
- * same options give the same run.
+ * chosen step of the change. The simulated operators only propose, vote, restart processes that have exited, and skip
+ * where the status advises it. The same options give the same run.
  */
 export function runQuorum(options: QuorumOptions): Promise<QuorumResult> {
   return new QuorumRun(options).run();
@@ -120,6 +120,8 @@ class QuorumRun {
   #earlier: readonly (Motion | Filing)[] = [];
   /** The members that have run with a wrong data directory, and so may have contradicted themselves. */
   readonly #strays = new Set<string>();
+  /** The member that was last kept down until the others had dropped messages that it lacks. */
+  #skipper: QuorumMember | undefined;
   #piecesFromMs = 0;
   #names = 0;
   #commands = 0;
@@ -391,6 +393,7 @@ class QuorumRun {
     member.stop();
     await this.#trimBeyond(ordered);
     member.isOff = false;
+    this.#skipper = member;
     this.#world.auditor.note('skipped');
   }
 
@@ -571,6 +574,8 @@ class QuorumRun {
         this.#judgeMembers();
         for (const member of this.#everybody) this.#traffic.look(member);
         if (isDone()) return;
+        // Beside a silent member, the others may agree only on a place to which a skip needs the operator.
+        if (this.#active.length < this.#members.length) this.#skipper?.skipAsAdvised();
         if (cluster.nowMs >= untilMs) auditor.report(`progress: in vain for ${what}: ${this.#describe()}`);
         for (const one of [...this.#everybody, ...this.#earlier, ...this.#proposals]) one.look();
       }
