@@ -193,7 +193,8 @@ export class Arrears {
     const { time, committee } = this.#ports;
     const now = time.now();
     return [...this.#accounts].flatMap(([id, { heardAt, queuedAt = -Infinity, spell }]) => {
-      const isOwn = id === peer || (!spell.isForgotten(now) && `${this.sendersFor(id)}` === `${peer}`);
+      const senders = spell.isForgotten(now) ? [] : this.sendersFor(id);
+      const isOwn = id === peer || (senders.length === 1 && senders[0] === peer);
       const isDelayed = now - heardAt < SILENT_MS && now - queuedAt < VOTES_MS * committee.n;
       return isDelayed && !isOwn && overtimeMs < this.#overtimeMax(timeoutMs) ? id : [];
     });
