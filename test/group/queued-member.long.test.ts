@@ -108,26 +108,35 @@ test.each([1, 2])(
   },
 );
 
-test("a fast member's answer counts, although it needs the votes of a flooded one", async () => {
-  let isLying = false;
-  const group = await start(
-    (from, to, { sender }) => !(isLying && sender === 0 && (LIARS.includes(from) || LIARS.includes(to))),
-  );
-  const { world, lives } = group;
-  const lineOf = (name) => ({ upKbits: 100_000, downKbits: name === world.names[VICTIM] ? 128 : undefined });
-  throttle(world, { lineOf });
-  const { counts } = await askOne(group, 0, (answer) => {
-    world.after(TIMEOUT_MS - 2_000, () => {
-      isLying = true;
-      for (let sent = 0; sent < 40; sent += 1) {
-        void lives[LIARS[0]].group.broadcast(new Uint8Array(3_000).fill(sent));
-        void lives[1 + (sent % 3)].group.broadcast(new Uint8Array(3_000).fill(sent));
-      }
+test.each([
+  { who: 'a liar and others', senders: [LIARS[0], 1, LIARS[0], 2, LIARS[0], 3], messages: 80 },
+  { who: 'that member itself', senders: [0], messages: 20 },
+])(
+  "a fast member's answer counts, although it needs the votes of one that is flooded by $who",
+  async ({ senders, messages }) => {
+    let isLying = false;
+    const group = await start(
+      (from, to, { sender }) => !(isLying && sender === 0 && (LIARS.includes(from) || LIARS.includes(to))),
+    );
+    const { world, lives } = group;
+    const lineOf = (name) => ({
+      upKbits: 100_000,
+      downKbits: name === world.names[VICTIM] ? 128 : undefined,
     });
-    world.after(TIMEOUT_MS - 300, answer);
-  });
-  expect(counts).toBe(true);
-});
+    throttle(world, { lineOf });
+    const { counts } = await askOne(group, 0, (answer) => {
+      world.after(TIMEOUT_MS - 2_000, () => {
+        for (let sent = 0; sent < messages; sent += 1)
+          void lives[senders[sent % senders.length]].group.broadcast(new Uint8Array(3_000).fill(sent));
+      });
+      world.after(TIMEOUT_MS - 300, () => {
+        isLying = true;
+        answer();
+      });
+    });
+    expect(counts).toBe(true);
+  },
+);
 
 test('liars gain no time by an answer that they leave just short of its delivery', async () => {
   let isLying = false;

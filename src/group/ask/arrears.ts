@@ -187,16 +187,19 @@ export class Arrears {
     return Math.min(excusedMs, this.#overtimeMax(timeoutMs) - overtimeMs);
   }
 
-  /** The others whose votes on a peer's answer may stand behind a queue, unless that is a flood of this peer alone. */
+  /**
+   * The others whose votes on a peer's answer may stand behind a queue, whoever has caused it. A queue that is neither a flood nor
+   * heavy play names no sender, so it counts only once after the deadline, and once after each of those.
+   */
   delayersOf(peer: NodeId, timeoutMs: number, overtimeMs: number): readonly NodeId[] {
     this.#update();
     const { time, committee } = this.#ports;
-    const now = time.now();
-    return [...this.#accounts].flatMap(([id, { heardAt, queuedAt = -Infinity, spell }]) => {
-      const senders = spell.isForgotten(now) ? [] : this.sendersFor(id);
-      const isOwn = id === peer || (senders.length === 1 && senders[0] === peer);
-      const isDelayed = now - heardAt < SILENT_MS && now - queuedAt < VOTES_MS * committee.n;
-      return isDelayed && !isOwn && overtimeMs < this.#overtimeMax(timeoutMs) ? id : [];
+    const [now, votesMs] = [time.now(), VOTES_MS * committee.n];
+    return [...this.#accounts].flatMap(([id, { heardAt, queuedAt = -Infinity, spell, play, line }]) => {
+      const lightMs = Math.min(overtimeMs, now - spell.lastAt, now - play.spell.lastAt);
+      const isDelayed =
+        now - heardAt < SILENT_MS && now - queuedAt < votesMs && lightMs < line.slackMs + votesMs;
+      return isDelayed && id !== peer && overtimeMs < this.#overtimeMax(timeoutMs) ? id : [];
     });
   }
 

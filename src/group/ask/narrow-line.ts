@@ -46,6 +46,8 @@ export const sum = (values: readonly number[]): number => values.reduce((all, ea
 
 /** The line of one reader. */
 export class NarrowLine {
+  /** The longest queue of f senders that is no flood. */
+  readonly slackMs: number;
   readonly #reader: NodeId;
   readonly #bytesPerMs: number;
   readonly #liars: number;
@@ -67,6 +69,7 @@ export class NarrowLine {
     this.#reader = reader;
     this.#bytesPerMs = 2 * narrowBytesPerMs(committee);
     this.#liars = thresholdsOf(committee).liars;
+    this.slackMs = this.#liars === 1 ? SINGLE_SLACK_MS : SLACK_MS * committee.n;
     this.#otherLanes = thresholdsOf(committee).present - 2;
     this.#msMax = msMax;
     this.#isFlooded = queuedMs > 0;
@@ -128,9 +131,7 @@ export class NarrowLine {
   /** Only f senders can be rivals. */
   get #exceedsSlack(): boolean {
     const longest = this.#shares.map(({ ms, wasteMs }) => ms + wasteMs).sort((a, b) => b - a);
-    return (
-      sum(longest.slice(0, this.#liars)) > (this.#liars === 1 ? SINGLE_SLACK_MS : SLACK_MS * longest.length)
-    );
+    return sum(longest.slice(0, this.#liars)) > this.slackMs;
   }
 
   #limitWaste(): void {

@@ -307,17 +307,30 @@ test('a flood of rounds keeps its name and its time across a reload, although pl
   expect(script.load().overtime()).toBeGreaterThan(10);
 });
 
-test("a queue delays a lagging member's votes on the answers of all but its only sender, for a bounded time", () => {
+test("a queue delays a lagging member's votes on the answers of all others, for a bounded time", () => {
   const script = new Script({ n: 7, quotaBytes: Number.POSITIVE_INFINITY }).send(2, 100_000).pass(2_000);
   const delayersOf = (peer, overtimeMs = 0) => script.arrears.delayersOf(peer, TIMEOUT_MS, overtimeMs);
   expect([delayersOf(3), delayersOf(1), delayersOf(2), delayersOf(3, 2 * TIMEOUT_MS)]).toEqual([
     [1],
     [],
-    [],
+    [1],
     [],
   ]);
   script.pass(60_000);
   expect(delayersOf(3)).toEqual([]);
+});
+
+test('a trickle that is no flood delays votes only once after a deadline', () => {
+  const script = new Script({ n: 7 });
+  const delayed = [];
+  for (let seconds = -6; seconds < 60; seconds += 1) {
+    if (seconds % 6 === 0) script.send(2, 1);
+    script.pass(1_000);
+    if (seconds >= 0 && script.arrears.delayersOf(2, TIMEOUT_MS, 1_000 * seconds).length > 0)
+      delayed.push(seconds);
+  }
+  expect(script.arrears.sendersFor(1)).toEqual([]);
+  expect(delayed).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
 test('a longer flood buys time at half the rate', () => {
