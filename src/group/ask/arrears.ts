@@ -188,17 +188,18 @@ export class Arrears {
   }
 
   /**
-   * The others whose votes on a peer's answer may stand behind a queue, whoever has caused it. A queue that is neither a flood nor
-   * heavy play names no sender, so it counts only once after the deadline, and once after each of those.
+   * The others whose votes on a peer's answer may stand behind a queue, whoever has caused it. A member that has caught up on a flood
+   * may still be getting copies of it. Other queues name no sender, so they count only once after the deadline or a flood.
    */
   delayersOf(peer: NodeId, timeoutMs: number, overtimeMs: number): readonly NodeId[] {
     this.#update();
     const { time, committee } = this.#ports;
     const [now, votesMs] = [time.now(), VOTES_MS * committee.n];
     return [...this.#accounts].flatMap(([id, { heardAt, queuedAt = -Infinity, spell, play, line }]) => {
-      const lightMs = Math.min(overtimeMs, now - spell.lastAt, now - play.spell.lastAt);
+      const unnamedMs = line.slackMs + votesMs + (now - play.spell.lastAt < votesMs ? timeoutMs : 0);
+      const isQueued = now - queuedAt < votesMs && Math.min(overtimeMs, now - spell.lastAt) < unnamedMs;
       const isDelayed =
-        now - heardAt < SILENT_MS && now - queuedAt < votesMs && lightMs < line.slackMs + votesMs;
+        now - heardAt < SILENT_MS && (isQueued || (line.isFlooded && !spell.isForgotten(now)));
       return isDelayed && id !== peer && overtimeMs < this.#overtimeMax(timeoutMs) ? id : [];
     });
   }

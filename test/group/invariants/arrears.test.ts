@@ -333,6 +333,25 @@ test('a trickle that is no flood delays votes only once after a deadline', () =>
   expect(delayed).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
 });
 
+test('heavy play that is no flood delays votes for at most one more time limit', () => {
+  const script = new Script();
+  let lastSeconds = 0;
+  for (let seconds = -5; seconds < 90; seconds += 1) {
+    if (seconds % 5 === 0) script.send(2, 12_000);
+    script.pass(1_000);
+    if (script.arrears.delayersOf(2, TIMEOUT_MS, 1_000 * seconds).length > 0) lastSeconds = seconds;
+  }
+  expect(script.arrears.sendersFor(1)).toEqual([]);
+  expect(lastSeconds).toBe(8 + 4 + 15 - 1);
+});
+
+test('a member that has caught up on a flood delays votes for as long again as it has lagged', () => {
+  const script = new Script({ n: 7 }).send(2, 360_000).pass(20_000);
+  script.lagging = [];
+  expect(script.pass(19_000).arrears.delayersOf(2, TIMEOUT_MS, 0)).toEqual([1]);
+  expect(script.pass(4_000).arrears.delayersOf(2, TIMEOUT_MS, 0)).toEqual([]);
+});
+
 test('a longer flood buys time at half the rate', () => {
   expect(new Script().send(2, 1_000_000).overtime()).toBe(264);
 });
