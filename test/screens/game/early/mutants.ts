@@ -1,3 +1,6 @@
+/** A member that has promised also waits for the answer that it has processed, which would hide a broken promise. */
+const NO_WAIT = { file: 'group/ask/under-way.js', find: 'unordered.length > 0', replace: 'false' };
+
 /** Bugs in the results that come before the order. Each has the scenario that exposes it, and the violation. */
 export const MOVE_MUTANTS = [
   {
@@ -21,6 +24,7 @@ export const MOVE_MUTANTS = [
     file: 'protocol/ask/ask-round.js',
     find: ' && !this.#promised.has(this.#context.self)',
     replace: '',
+    beside: [NO_WAIT],
     scenario: { n: 4, lie: 'moves at the deadline', powerLoss: 'none', stallMs: 6_000 },
     checker: /^promise: /,
   },
@@ -29,6 +33,7 @@ export const MOVE_MUTANTS = [
     file: 'group/ask/deadlines.js',
     find: 'runner.mayVote()',
     replace: 'true',
+    beside: [NO_WAIT],
     scenario: { n: 4, lie: 'moves at the deadline', powerLoss: 'promise', stallMs: 6_000 },
     checker: /^promise: /,
   },
