@@ -54,13 +54,15 @@ export function codedWords(
   });
   return { coding, words, plainDigest: (payload) => hasher.digest(sender, 1, payload) };
 
-  /** Returns shards that are not a valid code word: each is a different byte, and no payload encodes to all of them. */
+  /** Returns a code word with one wrong shard. Its k bytes need no padding, so only a new encoding shows the fault. */
   function noCodeWord(): ExploredWord {
-    const shards = committee.ids.map((id) => Uint8Array.of(0x40 + id));
+    const shards = code
+      .encode(new Uint8Array(k).fill(0x40))
+      .map((shard, member) => (member === n - 1 ? shard.map((byte) => byte ^ 1) : shard));
     const tree = merkleTree(sha256, shards);
-    const digest = digestOf(1, tree.root);
+    const digest = digestOf(k, tree.root);
     const messages = shards.map((shard, member): ShardMessage => {
-      return { kind: 'shard', digest, length: 1, proof: tree.proof(member), shard };
+      return { kind: 'shard', digest, length: k, proof: tree.proof(member), shard };
     });
     const shardOf = (member: NodeId): ShardMessage => at(messages, member);
     const answer = badEncodingProof(

@@ -45,7 +45,7 @@ export class MemberReplay {
       // Shards that are not a valid code word can decode to any payload, which must not be rejected as invalid by
       // accident.
       valid: (payload: Uint8Array): boolean => coded !== undefined || (payload[0] ?? 0) < values,
-      payloadBytesMax: 1,
+      payloadBytesMax: coded?.coding.dataShards ?? 1,
     };
     this.#machine =
       coded === undefined
