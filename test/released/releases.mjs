@@ -145,11 +145,29 @@ export const RELEASES = [
   {
     version: '0.14.0',
     commit: 'ec20d7fb9cb1bfbf0a038dbcac591f71914bd961',
+    lanes: [['data', 'screens'], ['project']],
+    stored: ['groups', 'cluster', 'wolves', 'screens', 'project', 'game'],
+    borrows: {
+      '0.7.0': ['programs/page.mjs'],
+      '0.10.0': ['data/views.mjs', 'programs/kit.mjs'],
+      '0.12.0': ['data/make-game.mjs', 'data/make-project.mjs', 'programs/dice.mjs', 'programs/project.mjs'],
+      '0.13.0': [
+        'data/make-wolves.mjs',
+        'programs/liars.mjs',
+        'programs/stored-wolves.mjs',
+        'programs/tab.mjs',
+        'programs/tabs.mjs',
+      ],
+    },
+  },
+  {
+    version: '0.15.0',
+    commit: 'f6e335af295e90aa9f4aa07df1d02171ed844070',
     lanes: [
-      ['data', 'calls', 'screens', 'types'],
+      ['data', 'calls', 'screens', 'race', 'types'],
       ['mixed', 'project'],
     ],
-    stored: ['groups', 'cluster', 'wolves', 'screens', 'project', 'game'],
+    stored: ['services', 'table', 'cluster', 'carry', 'wolves', 'screens', 'project', 'game', 'race'],
     borrows: {
       '0.7.0': ['programs/page.mjs'],
       '0.9.0': ['data/states.mjs'],
@@ -161,6 +179,14 @@ export const RELEASES = [
         'programs/stored-wolves.mjs',
         'programs/tab.mjs',
         'programs/tabs.mjs',
+      ],
+      '0.14.0': [
+        'data/make-screens.mjs',
+        'programs/copies.mjs',
+        'programs/game.mjs',
+        'programs/members.mjs',
+        'programs/stored-game.mjs',
+        'programs/wolves.mjs',
       ],
     },
     library: {

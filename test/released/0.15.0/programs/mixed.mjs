@@ -1,6 +1,7 @@
 // Pages of this release, and processes and a page of the later one, meet in a lobby and play in its group. Both releases call every round.
 // Each release is host and relay twice: for an ordinary group, of seven or of four, and for a unanimous group of three. Then both relays serve one table.
 // Then both releases spend an evening at `joinTable`, and send bundles to the other's relay. They play with early results and with secrets, and with the screens.
+// At last their services and their broadcasters meet.
 import * as inNode from 'quorumcast/group';
 import * as lobbyInNode from 'quorumcast/lobby';
 import * as laterRelay from 'quorumcast/relay';
@@ -12,8 +13,10 @@ import { STATES } from '../data/states.mjs';
 import { answering, drawnOf, endOf, gatheredOf, hex, namesAt, patterned, PEOPLE, resultOf, shown, summaryOf, upTo } from '../data/views.mjs';
 import { bundleScreens } from './copies.mjs';
 import { alike, bounded, ends, say, take, until } from './kit.mjs';
+import { sayBroadcasters } from './mixed-broadcasters.mjs';
 import { sayDigits, sayMoves } from './mixed-screens.mjs';
 import { sayEarlyMoves, sayLiars, saySecrets } from './mixed-secrets.mjs';
+import { sayServices } from './mixed-services.mjs';
 import { sayBundles, sayEvening } from './mixed-tables.mjs';
 import { forBrowsers } from './page.mjs';
 import { sayStoredGame } from './stored-game.mjs';
@@ -191,4 +194,8 @@ await sayLiars('this release lies', RELEASED, NODE);
   await sayStoredGame('the later release is watched', relay, [later, own, own]);
   await sayStoredWolves('secrets on the screens', relay, [later, own]);
 }
+await sayServices('services at this relay', releasedPlainRelay);
+await sayServices('services at the later relay', laterRelay);
+await sayBroadcasters('four broadcasters', 1, [true, true, false, false]);
+await sayBroadcasters('seven broadcasters', 2, [true, true, true, false, false, false, false]);
 process.exit();
